@@ -118,7 +118,9 @@ public sealed partial class HubGate
     {
         PeerId? peer = PeerId.TryParse(peerId, out PeerId id) ? id : null;
         DateTimeOffset now = _time.Now;
-        ConnectResult result = _context.Cluster is { IsMember: false } ? NotInCluster : _context.Limiter.TryConnect(address, peer, now);
+        ConnectResult result = _context.Cluster is { IsMember: false }
+            ? NotInCluster
+            : _context.Limiter.TryConnect(address, peer, _time.MonotonicNow, now);
         if (result.Lease is not null)
             return result;
         Counters.Refuse(result.Reason);
@@ -158,7 +160,7 @@ public sealed partial class HubGate
     {
         DateTimeOffset now = _time.Now;
         Counters.Refuse(Refusal.NotAdmitted);
-        if (lease.ShouldReport(now))
+        if (lease.ShouldReport(_time.MonotonicNow))
             _events.Publish(new ClientRejected(now, Refusal.NotAdmitted, peer));
     }
 

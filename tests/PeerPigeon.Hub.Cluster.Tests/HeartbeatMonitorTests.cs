@@ -1,10 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 public sealed class HeartbeatMonitorTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
     private static readonly ActorSelection Other = new(ActorRefs.Nobody, "/user/hub/ids");
 
     private readonly HeartbeatMonitor _signs = new(TimeSpan.FromSeconds(3));
@@ -40,18 +41,18 @@ public sealed class HeartbeatMonitorTests
     public void Lost_process_counts_as_missing_for_a_minute()
     {
         Ask(0, 1);
-        Assert.False(_signs.IsAnyMissing(Start.AddSeconds(2)));
+        Assert.False(_signs.IsAnyMissing(Start + TimeSpan.FromSeconds(2)));
         for (var second = 2; second <= 62; second++)
-            _signs.OnAsked([], Start.AddSeconds(second));
-        Assert.True(_signs.IsAnyMissing(Start.AddSeconds(61.9)));
-        Assert.False(_signs.IsAnyMissing(Start.AddSeconds(62)));
+            _signs.OnAsked([], Start + TimeSpan.FromSeconds(second));
+        Assert.True(_signs.IsAnyMissing(Start + TimeSpan.FromSeconds(61.9)));
+        Assert.False(_signs.IsAnyMissing(Start + TimeSpan.FromSeconds(62)));
     }
 
     private void Ask(params IEnumerable<double> seconds)
     {
         foreach (double second in seconds)
-            _signs.OnAsked([Other], Start.AddSeconds(second));
+            _signs.OnAsked([Other], Start + TimeSpan.FromSeconds(second));
     }
 
-    private bool IsSilent(double second) => _signs.IsSilent(Other, Start.AddSeconds(second));
+    private bool IsSilent(double second) => _signs.IsSilent(Other, Start + TimeSpan.FromSeconds(second));
 }

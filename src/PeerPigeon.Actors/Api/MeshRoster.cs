@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
@@ -88,7 +89,7 @@ public sealed partial class MeshRoster
     {
         using EcdsaPeerKey key = ManagedSetup.ReadRecoveryKey(UserPath.ExpandHome(recoveryKeyPath));
         return ManagedSetup.UseStopped(statePath, network => ManagedSetup.Recover(
-            network, key, remove is { } admin ? Single(admin) : default(To?), lastValid, TimeProvider.System.GetUtcNow(), force));
+            network, key, remove is { } admin ? Single(admin) : default(To?), lastValid, MeshClock.SystemUtcNow, force));
     }
 
     /// <summary>Completes when this peer is a member.</summary>
@@ -259,9 +260,7 @@ public sealed partial class MeshRoster
         + $"`pigeon remove {Network.Roster.Former.Named(name).LastOrDefault()?.Id}`, which holds its messages";
 
     private Snapshot Describe(IReadOnlySet<PeerIdentity>? upToDate) =>
-        RosterReports.Snapshot(Network, upToDate, _view.Endpoints.Context is { } context
-            ? DateTimeOffset.FromUnixTimeMilliseconds(context.Mesh.Stamp(context.UtcNow))
-            : TimeProvider.System.GetUtcNow());
+        RosterReports.Snapshot(Network, upToDate, _view.Endpoints.Context?.UtcNow ?? MeshClock.SystemUtcNow);
 
     private Task<object?> ChangeAsync(
         Action<RosterAdministration> change, CancellationToken cancellationToken, To? revoked = null, bool force = false) =>

@@ -53,7 +53,11 @@ public sealed class BridgeAdmission(
     /// <param name="isVerified">Whether its signature is valid and by the key behind its origin.</param>
     /// <param name="now">The time.</param>
     /// <param name="trail">The frame's bridge trail; null if it cannot be read.</param>
-    public BridgeAdmittance Judge(GossipFrame frame, bool isVerified, DateTimeOffset now, out BridgeTrail? trail)
+    public BridgeAdmittance Judge(GossipFrame frame, bool isVerified, DateTimeOffset now, out BridgeTrail? trail) =>
+        Judge(frame, isVerified, MonotonicTime.FromCore(now), now, out trail);
+
+    /// <summary>Uses the date only for the expiry of grants.</summary>
+    internal BridgeAdmittance Judge(GossipFrame frame, bool isVerified, MonotonicTime now, DateTimeOffset utcNow, out BridgeTrail? trail)
     {
         ArgumentNullException.ThrowIfNull(frame);
         if (!BridgeTrail.TryRead(frame.Bridge, out trail, out _)
@@ -61,9 +65,9 @@ public sealed class BridgeAdmission(
             return BridgeAdmittance.Malformed;
         if (accept == BridgeAccept.Off)
             return BridgeAdmittance.Off;
-        if (accept == BridgeAccept.Granted && !(isVerified && IsGranted(frame, trail, now)))
+        if (accept == BridgeAccept.Granted && !(isVerified && IsGranted(frame, trail, utcNow)))
             return BridgeAdmittance.NotGranted;
-        return trail.Origin.SameBytes(self) || !delivered.Add(trail.Message, now) ? BridgeAdmittance.Repeated : BridgeAdmittance.Admitted;
+        return trail.Origin.SameBytes(self) || !delivered.Add(trail.Message, now.ToCore()) ? BridgeAdmittance.Repeated : BridgeAdmittance.Admitted;
     }
 
     private bool IsGranted(GossipFrame frame, BridgeTrail trail, DateTimeOffset now) =>

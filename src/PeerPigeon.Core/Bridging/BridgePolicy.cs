@@ -80,7 +80,11 @@ public sealed class BridgePolicy
     /// <param name="heard">The message.</param>
     /// <param name="now">The time.</param>
     /// <param name="relay">The destination end and the extended trail, if the message is relayed.</param>
-    public BridgeVerdict Decide(BridgeHeard heard, DateTimeOffset now, out (BridgeEnd To, BridgeTrail Trail) relay)
+    public BridgeVerdict Decide(BridgeHeard heard, DateTimeOffset now, out (BridgeEnd To, BridgeTrail Trail) relay) =>
+        Decide(heard, MonotonicTime.FromCore(now), now, out relay);
+
+    /// <summary>Uses the date only for the expiry of grants.</summary>
+    internal BridgeVerdict Decide(BridgeHeard heard, MonotonicTime now, DateTimeOffset utcNow, out (BridgeEnd To, BridgeTrail Trail) relay)
     {
         ArgumentNullException.ThrowIfNull(heard);
         relay = default;
@@ -94,12 +98,12 @@ public sealed class BridgePolicy
         FrameId message = heard.Trail?.Message ?? heard.Id;
         if (_relayed.Contains(message))
             return BridgeVerdict.Repeated;
-        if (_grants.Find(route, now) is not { } grant)
+        if (_grants.Find(route, utcNow) is not { } grant)
             return BridgeVerdict.NotGranted;
         if (!(toB ? _toB : _toA).TryTake(now))
             return BridgeVerdict.TooFast;
 
-        _relayed.Add(message, now);
+        _relayed.Add(message, now.ToCore());
         relay = (route.To, Extend(heard, message, route.To.Self, grant));
         return BridgeVerdict.Relay;
     }

@@ -17,13 +17,21 @@ public sealed class RateLimit(double perSecond, int burst)
     /// <summary>
     /// Takes all the requested tokens or none. A request larger than the capacity succeeds on a full bucket and leaves a negative balance.
     /// </summary>
-    public bool TryTake(double tokens, DateTimeOffset now) => _bucket.TryTake(now, tokens, Required(tokens));
+    public bool TryTake(double tokens, DateTimeOffset now) => TryTake(tokens, MonotonicTime.FromCore(now));
 
     /// <summary>The time until one token is available.</summary>
     public TimeSpan Wait(DateTimeOffset now) => Wait(1, now);
 
     /// <summary>The time until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this number of tokens.</summary>
-    public TimeSpan Wait(double tokens, DateTimeOffset now) => _bucket.TimeUntil(now, Required(tokens));
+    public TimeSpan Wait(double tokens, DateTimeOffset now) => Wait(tokens, MonotonicTime.FromCore(now));
+
+    internal bool TryTake(MonotonicTime now) => TryTake(1, now);
+
+    internal bool TryTake(double tokens, MonotonicTime now) => _bucket.TryTake(now, tokens, Required(tokens));
+
+    internal TimeSpan Wait(MonotonicTime now) => Wait(1, now);
+
+    internal TimeSpan Wait(double tokens, MonotonicTime now) => _bucket.TimeUntil(now, Required(tokens));
 
     private double Required(double tokens) => Math.Min(tokens, _burst);
 }

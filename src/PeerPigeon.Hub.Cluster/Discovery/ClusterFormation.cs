@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
@@ -17,7 +18,7 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
 
     private readonly Dictionary<Address, KnownProcess> _others = [];
     private readonly string _name = self.ToString();
-    private DateTimeOffset? _settled;
+    private MonotonicTime? _settled;
 
     /// <summary>The number of known processes that are in no cluster, including this one.</summary>
     public int Count => _others.Values.Count(static other => !other.Status.IsInHub) + 1;
@@ -33,7 +34,7 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
 
     public bool IsSeeking(Address other) => _others.TryGetValue(other, out KnownProcess? known) && !known.Status.IsInHub;
 
-    public void OnStatus(Address other, ProcessStatus status, DateTimeOffset now)
+    public void OnStatus(Address other, ProcessStatus status, MonotonicTime now)
     {
         if (!_others.TryGetValue(other, out KnownProcess? before) || before.Status.IsInHub != status.IsInHub)
             _settled = now + settle;
@@ -41,14 +42,14 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
     }
 
     /// <summary>The status of this process while it is in no cluster.</summary>
-    public ProcessStatus OwnStatus(DateTimeOffset now)
+    public ProcessStatus OwnStatus(MonotonicTime now)
     {
         RemoveExpired(now);
         return new(IsInHub: false, now >= _settled ? Lowest() : "", Members: 0);
     }
 
     /// <summary>The next step while this process is in no cluster.</summary>
-    public FormationStep DecideOutside(DateTimeOffset now)
+    public FormationStep DecideOutside(MonotonicTime now)
     {
         ProcessStatus own = OwnStatus(now);
         ProcessStatus[] hubs = [.. _others.Values.Select(static other => other.Status).Where(static other => other.IsInHub)];
@@ -68,7 +69,7 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
     /// <param name="own">The status of this process.</param>
     /// <param name="members">The members of its cluster.</param>
     /// <param name="now">The time.</param>
-    public FormationStep DecideInside(ProcessStatus own, IReadOnlySet<Address> members, DateTimeOffset now)
+    public FormationStep DecideInside(ProcessStatus own, IReadOnlySet<Address> members, MonotonicTime now)
     {
         RemoveExpired(now);
         return _others.Any(other => other.Value.Status.IsInHub && !members.Contains(other.Key) && now - other.Value.InHubSince >= GracePeriod
@@ -80,7 +81,7 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
     private string Lowest() => _others.Where(static other => !other.Value.Status.IsInHub).Select(static other => other.Key.ToString()).Append(_name)
         .Min(StringComparer.Ordinal)!;
 
-    private void RemoveExpired(DateTimeOffset now)
+    private void RemoveExpired(MonotonicTime now)
     {
         _settled ??= now + settle;
         foreach (Address silent in _others.Where(other => now - other.Value.ReceivedAt > ExpireAfter).Select(static other => other.Key).ToArray())
@@ -90,5 +91,5 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
         }
     }
 
-    private sealed record KnownProcess(ProcessStatus Status, DateTimeOffset ReceivedAt, DateTimeOffset InHubSince);
+    private sealed record KnownProcess(ProcessStatus Status, MonotonicTime ReceivedAt, MonotonicTime InHubSince);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
@@ -29,10 +30,10 @@ internal sealed class DiscoveryActor : UntypedActor, IWithTimers
     private readonly ClusterFormation _formation;
     private readonly int _quorum;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<Address, DateTimeOffset> _found = [];
-    private DateTimeOffset _lookupAt;
-    private DateTimeOffset _joinAt;
-    private DateTimeOffset _warnAt;
+    private readonly Dictionary<Address, MonotonicTime> _found = [];
+    private MonotonicTime _lookupAt;
+    private MonotonicTime _joinAt;
+    private MonotonicTime _warnAt;
     private string? _failure;
     private bool _hasFormed;
 
@@ -57,7 +58,7 @@ internal sealed class DiscoveryActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
 
     /// <inheritdoc />
     protected override void PreStart()
@@ -136,7 +137,7 @@ internal sealed class DiscoveryActor : UntypedActor, IWithTimers
 
     private void Lookup()
     {
-        _lookupAt = DateTimeOffset.MaxValue;      // one at a time
+        _lookupAt = MonotonicTime.MaxValue;      // one at a time
         _finder.FindAsync().PipeTo(
             Self, success: static found => new Found(found), failure: static fault => new NotFound(fault.GetBaseException().Message));
     }

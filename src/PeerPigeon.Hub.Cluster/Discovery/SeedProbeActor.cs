@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
@@ -17,7 +18,7 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
     private readonly ImmutableArray<Address> _seeds;
     private readonly ClusterFormation _formation;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private DateTimeOffset _probeAt;
+    private MonotonicTime _probeAt;
 
     public SeedProbeActor(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
         (_membership, _seeds, _formation) = (membership, seeds, new(membership.Self, quorum: 1, settle));
@@ -25,7 +26,7 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
 
     public static Props Props(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
         Akka.Actor.Props.Create<SeedProbeActor>(membership, seeds, settle);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
@@ -15,14 +16,14 @@ internal sealed class HeartbeatMonitor(TimeSpan timeout)
     // After this time the cluster has removed a lost process and restarted its entities elsewhere.
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
-    private Dictionary<string, DateTimeOffset> _lastReply = new(StringComparer.Ordinal);
-    private DateTimeOffset _askedAt = DateTimeOffset.MinValue;
-    private DateTimeOffset _lostOneAt = DateTimeOffset.MinValue;
+    private Dictionary<string, MonotonicTime> _lastReply = new(StringComparer.Ordinal);
+    private MonotonicTime _askedAt = MonotonicTime.MinValue;
+    private MonotonicTime _lostOneAt = MonotonicTime.MinValue;
 
     /// <summary>Records that a heartbeat was sent to these processes.</summary>
-    public void OnAsked(IEnumerable<ActorSelection> others, DateTimeOffset now)
+    public void OnAsked(IEnumerable<ActorSelection> others, MonotonicTime now)
     {
-        Dictionary<string, DateTimeOffset> known = WasPaused(now) ? [] : _lastReply;
+        Dictionary<string, MonotonicTime> known = WasPaused(now) ? [] : _lastReply;
         _lastReply = others.Select(PathOf).ToDictionary(path => path, path => known.GetValueOrDefault(path, now), StringComparer.Ordinal);
         if (!known.Keys.All(_lastReply.ContainsKey))
             _lostOneAt = now;
@@ -30,7 +31,7 @@ internal sealed class HeartbeatMonitor(TimeSpan timeout)
     }
 
     /// <summary>Records a heartbeat reply.</summary>
-    public void OnAnswered(IActorRef process, DateTimeOffset now)
+    public void OnAnswered(IActorRef process, MonotonicTime now)
     {
         string path = PathOf(process);
         if (_lastReply.ContainsKey(path))
@@ -38,11 +39,11 @@ internal sealed class HeartbeatMonitor(TimeSpan timeout)
     }
 
     /// <summary>Whether it has not answered for too long.</summary>
-    public bool IsSilent(ActorSelection process, DateTimeOffset now) =>
-        !WasPaused(now) && _lastReply.TryGetValue(PathOf(process), out DateTimeOffset lastReply) && now - lastReply > timeout;
+    public bool IsSilent(ActorSelection process, MonotonicTime now) =>
+        !WasPaused(now) && _lastReply.TryGetValue(PathOf(process), out MonotonicTime lastReply) && now - lastReply > timeout;
 
     /// <summary>Whether any process is silent or was lost recently. It may have hosted an id's registry.</summary>
-    public bool IsAnyMissing(DateTimeOffset now) =>
+    public bool IsAnyMissing(MonotonicTime now) =>
         !WasPaused(now) && (now - _lostOneAt < Memory || _lastReply.Values.Any(lastReply => now - lastReply > timeout));
 
     /// <summary>The full path of an actor at another process.</summary>
@@ -52,5 +53,5 @@ internal sealed class HeartbeatMonitor(TimeSpan timeout)
     public static string PathOf(ActorSelection process) => $"{process.Anchor.Path.Address}{process.PathString}";
 
     // After a pause of this process, replies may still be unread in the mailbox.
-    private bool WasPaused(DateTimeOffset now) => now - _askedAt > Interval + Interval;
+    private bool WasPaused(MonotonicTime now) => now - _askedAt > Interval + Interval;
 }

@@ -34,7 +34,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     private readonly HeartbeatMonitor _heartbeats;
     private readonly Dictionary<long, IdClaim> _claims = [];
     private readonly Dictionary<(IActorRef Process, long Number), HubSession> _remoteClaims = [];
-    private readonly Dictionary<PeerId, DateTimeOffset> _unconfirmed = [];      // ids in use here that no registry has confirmed
+    private readonly Dictionary<PeerId, MonotonicTime> _unconfirmed = [];      // ids in use here that no registry has confirmed
     private readonly IActorRef?[] _registryActors = new IActorRef?[IdRegistry.Count];
     private bool _isCheckScheduled;
 
@@ -62,7 +62,9 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
+
+    private static DateTimeOffset UtcNow => Context.System.Scheduler.Now;
 
     /// <inheritdoc />
     protected override void PreStart()
@@ -109,7 +111,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
 
     private void OnClaim(HubSession session)
     {
-        DateTimeOffset now = Now;
+        MonotonicTime now = Now;
         IdClaim claim = new(session, now + RegistryTimeout, now + _settings.TakeOverWait + Margin);
         _claims.Add(session.Number, claim);
         Claim(session, isSettled: false);
@@ -167,13 +169,13 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     }
 
     private void Claim(HubSession session, bool isSettled) => _registries.Tell(
-        new IdMessages.Claim(session.Peer, session.Number, isSettled, Now.ToUnixTimeMilliseconds(), IsRepeated: false));
+        new IdMessages.Claim(session.Peer, session.Number, isSettled, UtcNow.ToUnixTimeMilliseconds(), IsRepeated: false));
 
     private void OnRepeat(IdMessages.Repeat repeat)
     {
         if (_held.Find(repeat.Peer) is not { } session || session.Number != repeat.Number)
             return;
-        if (Now - DateTimeOffset.FromUnixTimeMilliseconds(repeat.SentAt) <= MaxClaimAge)
+        if (UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(repeat.SentAt) <= MaxClaimAge)
             Sender.Tell(new IdMessages.Claim(repeat.Peer, repeat.Number, IsSettled: true, repeat.SentAt, IsRepeated: true));
         else
             Claim(session, isSettled: false);      // another session may have legitimately taken the id meanwhile
@@ -197,7 +199,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
 
     private (ActorSelection[] Answering, int Silent) Others()
     {
-        DateTimeOffset now = Now;
+        MonotonicTime now = Now;
         IReadOnlyCollection<ActorSelection> all = _others();
         ActorSelection[] answering = [.. all.Where(other => !_heartbeats.IsSilent(other, now))];
         return (answering, all.Count - answering.Length);
@@ -291,7 +293,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     private void OnCheckClaims()
     {
         _isCheckScheduled = false;
-        DateTimeOffset now = Now;
+        MonotonicTime now = Now;
         (ActorSelection[] Answering, int Silent) others = _claims.Count == 0 ? ([], 0) : Others();
         bool isOneMissing = _heartbeats.IsAnyMissing(now);
         foreach ((long number, IdClaim claim) in _claims.ToArray())
@@ -309,7 +311,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
             ScheduleCheck();
     }
 
-    private void ResendUnconfirmed(DateTimeOffset now)
+    private void ResendUnconfirmed(MonotonicTime now)
     {
         foreach (PeerId peer in _unconfirmed.Where(id => id.Value <= now).Select(id => id.Key).ToArray())
         {

@@ -20,7 +20,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
     private Dictionary<PeerId, HomeCountsProtocol.Placed>? _unsettled;
     private IActorRef? _network;
     private IActorRef? _counts;
-    private DateTimeOffset _countsSince;
+    private MonotonicTime _countsSince;
 
     public NetworkEntity(HubContext context) => _context = context;
 
@@ -133,7 +133,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
 
     private void OnAddPresence(NetworkName network, NetworkMessages.AddPresence presence)
     {
-        DateTimeOffset now = Context.System.Scheduler.Now;
+        MonotonicTime now = Context.System.Scheduler.MonotonicNow;
         if (_counts is null)
             (_counts, _countsSince) = (Context.ActorOf(HomeCountsActor.Props(_context)), now);
         if (presence.IsRejoin && _unsettled is null && now - _countsSince < SettleTime)

@@ -31,15 +31,15 @@ internal sealed class HubSync(HubContext context, HubNetworks networks, IActorRe
     }
 
     /// <summary>Applies a message from another process, or from the operator of this one.</summary>
-    public void Apply(IClusterMessage message, IActorRef sender, DateTimeOffset now)
+    public void Apply(IClusterMessage message, IActorRef sender, MonotonicTime now, DateTimeOffset utcNow)
     {
         switch (message)
         {
             case HubSyncMessages.Unlisted unlisted:
                 networks.Hide(unlisted.Network, now);
                 break;
-            case HubSyncMessages.Banned { Ban: var ban } when ban.Until > now:
-                context.Limiter.Ban(ban.Address, ban.PeerId, ban.Until - now, now);
+            case HubSyncMessages.Banned { Ban: var ban } when ban.Until > utcNow:
+                context.Limiter.Ban(ban.Address, ban.PeerId, ban.Until - utcNow, utcNow);
                 closeBanned(ban);
                 break;
             case HubSyncMessages.Unbanned unbanned:
@@ -48,16 +48,16 @@ internal sealed class HubSync(HubContext context, HubNetworks networks, IActorRe
                     others.Tell(unbanned);
                 break;
             case HubSyncMessages.GetAll:
-                SendAll(sender, now);
+                SendAll(sender, utcNow);
                 break;
         }
     }
 
-    private void SendAll(IActorRef process, DateTimeOffset now)
+    private void SendAll(IActorRef process, DateTimeOffset utcNow)
     {
         foreach (NetworkName name in networks.Unlisted)
             process.Tell(new HubSyncMessages.Unlisted(name));
-        foreach (HubBan ban in context.Limiter.BansAt(now))
+        foreach (HubBan ban in context.Limiter.BansAt(utcNow))
             process.Tell(new HubSyncMessages.Banned(ban));
     }
 }

@@ -69,7 +69,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
             case KeepAliveDue: OnKeepAliveDue(); break;
             case HubSyncMessages.GetNetworks: Sender.Tell(new HubSyncMessages.Networks(_networks.Listed, [.. _networks.Unlisted])); break;
             case HubSyncMessages.Renew: _sync!.Renew(); break;
-            case IClusterMessage m: _sync!.Apply(m, Sender, Now); break;
+            case IClusterMessage m: _sync!.Apply(m, Sender, Now, UtcNow); break;
             case HubProtocol.GetSnapshot: Sender.Tell(Snapshot()); break;
             case HubProtocol.GetPeers m: Sender.Tell(Latest(m.MaxCount)); break;
             case HubProtocol.Stop: OnStop(); break;
@@ -82,7 +82,9 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     private HubSettings Settings => _context.Settings;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
+
+    private static DateTimeOffset UtcNow => Context.System.Scheduler.Now;
 
     protected override void PreStart()
     {
@@ -236,20 +238,20 @@ internal sealed class HubActor : UntypedActor, IWithTimers
             return;
         }
 
-        DateTimeOffset now = Now;
+        DateTimeOffset utcNow = UtcNow;
         _ids?.Tell(new IdProtocol.Accepted(session));
-        _directory.Add(session.Peer, new DirectoryEntry(session, now));
+        _directory.Add(session.Peer, new DirectoryEntry(session, utcNow));
         _keepAlive.Add(session);
         session.Actor.Tell(SessionProtocol.Accept.Instance);
         _context.Counters.AddSessions(1);
-        Publish(new SessionOpened(now, session.Peer));
-        if (_context.Limiter.IsBanned(session.Lease?.Address, session.Peer, now))      // banned while it waited
+        Publish(new SessionOpened(utcNow, session.Peer));
+        if (_context.Limiter.IsBanned(session.Lease?.Address, session.Peer, utcNow))      // banned while it waited
             CloseBanned(session);
     }
 
     private void OnFlooded(HubSession session)
     {
-        foreach (HubBan ban in _context.Limiter.OnFlood(session.Lease?.Address, session.Peer, Now))
+        foreach (HubBan ban in _context.Limiter.OnFlood(session.Lease?.Address, session.Peer, UtcNow))
             OnEnforce(ban);
     }
 
@@ -261,7 +263,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     private void CloseAllBanned(HubBan ban)
     {
-        Publish(new ClientBanned(Now, ban));
+        Publish(new ClientBanned(UtcNow, ban));
         foreach (DirectoryEntry entry in _directory.Values.Where(entry => ban.Covers(entry.Session.Lease?.Address, entry.Session.Peer)))
             CloseBanned(entry.Session);
     }
@@ -270,12 +272,12 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     private void OnEnter(HubProtocol.Enter enter)
     {
-        DateTimeOffset now = Now;
+        DateTimeOffset utcNow = UtcNow;
         if (!IsPresent(enter.Session))
             return;
         _sync?.Publish(enter.Announcement);
-        if (_networks.Enter(enter.Session, enter.Announcement, now))
-            Publish(new SessionEntered(now, enter.Session.Peer, _networks.VisibleOf(enter.Session.Peer)));
+        if (_networks.Enter(enter.Session, enter.Announcement, Now, utcNow))
+            Publish(new SessionEntered(utcNow, enter.Session.Peer, _networks.VisibleOf(enter.Session.Peer)));
     }
 
     private void OnLeave(HubProtocol.Leave leave)
@@ -296,13 +298,13 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     private void Remove(DirectoryEntry entry, string reason)
     {
-        DateTimeOffset now = Now;
+        DateTimeOffset utcNow = UtcNow;
         PeerId peer = entry.Session.Peer;
         NetworkName? network = _networks.VisibleOf(peer);
-        _networks.Leave(peer, goodbye: null, now);
+        _networks.Leave(peer, goodbye: null, Now);
         _directory.Remove(peer);
         _context.Counters.AddSessions(-1);
-        Publish(new SessionClosed(now, peer, network, reason));
+        Publish(new SessionClosed(utcNow, peer, network, reason));
     }
 
     private bool IsPresent(HubSession session) => _directory.TryGetValue(session.Peer, out DirectoryEntry? entry) && entry.Session == session;
@@ -364,7 +366,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     private void Count(Refusal reason, PeerId? peer)
     {
         _context.Counters.Refuse(reason);
-        Publish(new ClientRejected(Now, reason, peer));
+        Publish(new ClientRejected(UtcNow, reason, peer));
     }
 
     private static void Publish(HubEvent hubEvent) => Context.System.EventStream.Publish(hubEvent);

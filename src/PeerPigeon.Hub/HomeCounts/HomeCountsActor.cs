@@ -37,7 +37,9 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
+
+    private static DateTimeOffset UtcNow => Context.System.Scheduler.Now;
 
     private void OnPlaced(HomeCountsProtocol.Placed placed)
     {
@@ -94,7 +96,7 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
     private void Send(NetworkPopulation network, IEnumerable<CountsReceiver> receivers)
     {
         NetworkCountsData counts = network.Count();
-        byte[] frame = HubFrames.NetworkCounts(network.Name, counts, Now.ToUnixTimeMilliseconds());
+        byte[] frame = HubFrames.NetworkCounts(network.Name, counts, UtcNow.ToUnixTimeMilliseconds());
         foreach (CountsReceiver receiver in receivers.Where(receiver => receiver.Needs(counts)))
         {
             receiver.Sent = counts;

@@ -15,7 +15,7 @@ internal sealed class NetworkPopulation(NetworkName name)
     public SortedDictionary<PeerId, CountsReceiver> Receivers { get; } = [];
 
     /// <summary>The time of the last push to all receivers.</summary>
-    public DateTimeOffset? PushedAt { get; set; }
+    public MonotonicTime? PushedAt { get; set; }
 
     /// <summary>Whether a delayed push is scheduled.</summary>
     public bool IsWaiting { get; set; }

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>
@@ -25,8 +27,8 @@ internal sealed class IntroductionBatcher(Action<TimeSpan> schedule)
     private const int MaxImmediate = 8;
 
     private readonly List<Member> _waiting = [];
-    private DateTimeOffset _intervalEnds = DateTimeOffset.MinValue;
-    private DateTimeOffset _quietEnds;
+    private MonotonicTime _intervalEnds = MonotonicTime.MinValue;
+    private MonotonicTime _quietEnds;
     private int _deliveries;
     private bool _isBurst;
 
@@ -38,7 +40,7 @@ internal sealed class IntroductionBatcher(Action<TimeSpan> schedule)
     }
 
     /// <summary>Sends the queued introductions at once, or later during a burst.</summary>
-    public void Deliver(DateTimeOffset now)
+    public void Deliver(MonotonicTime now)
     {
         _quietEnds = now + QuietPeriod;
         if (_isBurst)
@@ -55,9 +57,9 @@ internal sealed class IntroductionBatcher(Action<TimeSpan> schedule)
     }
 
     /// <summary>Called when the scheduled delay has expired.</summary>
-    public void OnDue(DateTimeOffset now)
+    public void OnDue(MonotonicTime now)
     {
-        DateTimeOffset latest = _intervalEnds - Interval + LongestWait, due = _quietEnds < latest ? _quietEnds : latest;
+        MonotonicTime latest = _intervalEnds - Interval + LongestWait, due = _quietEnds < latest ? _quietEnds : latest;
         if (now < due && IsLargeBatch())
         {
             schedule(due - now);

@@ -15,7 +15,7 @@ internal sealed class AddressState(string address, HubLimits limits)
     private TokenBucket _messageBucket = new(limits.MessagesPerAddress, Burst(limits.MessagesPerAddress));
     private TokenBucket _connects = new(limits.ConnectsPerAddress, Burst(limits.ConnectsPerAddress));
     private FloodDetector _flood;
-    private DateTimeOffset _reportedAt;
+    private MonotonicTime _reportedAt;
 
     public string Address => address;
 
@@ -29,7 +29,7 @@ internal sealed class AddressState(string address, HubLimits limits)
 
     /// <summary>Charges a connection attempt.</summary>
     /// <returns>Zero if it is allowed. Otherwise how long the address has exceeded its rate, at least one tick.</returns>
-    public TimeSpan Connect(DateTimeOffset now)
+    public TimeSpan Connect(MonotonicTime now)
     {
         if (_connects.TryTake(now))
             return TimeSpan.Zero;
@@ -39,14 +39,14 @@ internal sealed class AddressState(string address, HubLimits limits)
 
     /// <summary>Charges messages of one of its sessions.</summary>
     /// <returns>How long that session has to wait.</returns>
-    public TimeSpan Charge(DateTimeOffset now, int messages)
+    public TimeSpan Charge(MonotonicTime now, int messages)
     {
         lock (_messageLock)
             return _messageBucket.Charge(now, messages);
     }
 
     /// <summary>Whether to publish an event for this refusal. True at most once a minute.</summary>
-    public bool ShouldReport(DateTimeOffset now)
+    public bool ShouldReport(MonotonicTime now)
     {
         if (now - _reportedAt < ReportInterval)
             return false;
@@ -55,7 +55,7 @@ internal sealed class AddressState(string address, HubLimits limits)
     }
 
     /// <summary>Whether it has no connections and full buckets, so that it can be discarded.</summary>
-    public bool IsIdle(DateTimeOffset now)
+    public bool IsIdle(MonotonicTime now)
     {
         lock (_messageLock)
             return Connections == 0 && _connects.IsFull(now) && _messageBucket.IsFull(now);

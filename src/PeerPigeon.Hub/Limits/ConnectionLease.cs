@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>Counts one open connection against the limits of its IP address, until it is released.</summary>
@@ -11,10 +13,10 @@ internal sealed class ConnectionLease(ConnectionLimiter limiter, AddressState? a
 
     /// <summary>Charges messages to the address.</summary>
     /// <returns>How long the session has to wait.</returns>
-    public TimeSpan Charge(DateTimeOffset now, int messages) => address?.Charge(now, messages) ?? TimeSpan.Zero;
+    public TimeSpan Charge(MonotonicTime now, int messages) => address?.Charge(now, messages) ?? TimeSpan.Zero;
 
     /// <summary>Whether to publish an event for a refusal of this connection.</summary>
-    public bool ShouldReport(DateTimeOffset now) => address is null || limiter.ShouldReport(address, now);
+    public bool ShouldReport(MonotonicTime now) => address is null || limiter.ShouldReport(address, now);
 
     /// <summary>Releases the lease. Further calls do nothing.</summary>
     public void Release()

@@ -33,19 +33,20 @@ internal sealed class ConnectionLimiter(HubSettings settings)
     /// <summary>Checks a connection attempt, and grants a lease if it is allowed.</summary>
     /// <param name="address">The client's <see cref="AddressKey"/>; null if unknown, in which case no limits apply.</param>
     /// <param name="peer">The client's id; null if it is invalid, which the hub actor reports later.</param>
-    /// <param name="now">The time.</param>
-    public ConnectResult TryConnect(string? address, PeerId? peer, DateTimeOffset now)
+    /// <param name="now">The time, for rates.</param>
+    /// <param name="utcNow">The date, for bans.</param>
+    public ConnectResult TryConnect(string? address, PeerId? peer, MonotonicTime now, DateTimeOffset utcNow)
     {
         lock (_lock)
         {
-            if (_bans.Find(address, peer, now) is { } ban)
-                return Refuse(Refusal.Banned, $"banned until {ban.Until.UtcDateTime.ToString("u", CultureInfo.InvariantCulture)}", ban.Until - now);
+            if (_bans.Find(address, peer, utcNow) is { } ban)
+                return Refuse(Refusal.Banned, string.Create(CultureInfo.InvariantCulture, $"banned until {ban.Until:u}"), ban.Until - utcNow);
             if (address is null)
                 return new() { Lease = new(this, null) };
             Sweep(now);
             if (!_addresses.TryGetValue(address, out AddressState? caller))
                 _addresses.Add(address, caller = new(address, LimitsOf(address)));
-            return CheckLimits(caller, peer, now);
+            return CheckLimits(caller, peer, now, utcNow);
         }
     }
 
@@ -57,7 +58,7 @@ internal sealed class ConnectionLimiter(HubSettings settings)
     }
 
     /// <summary>Whether to publish an event for a refusal of this address.</summary>
-    public bool ShouldReport(AddressState caller, DateTimeOffset now)
+    public bool ShouldReport(AddressState caller, MonotonicTime now)
     {
         lock (_lock)
             return caller.ShouldReport(now);
@@ -110,14 +111,14 @@ internal sealed class ConnectionLimiter(HubSettings settings)
             return _bans.Find(address, peer, now) is not null;
     }
 
-    private ConnectResult CheckLimits(AddressState caller, PeerId? peer, DateTimeOffset now)
+    private ConnectResult CheckLimits(AddressState caller, PeerId? peer, MonotonicTime now, DateTimeOffset utcNow)
     {
         ConnectResult refused;
         if (caller.Connect(now) is var flooding && flooding > TimeSpan.Zero)
         {
             refused = Refuse(Refusal.ConnectsPerAddress, $"your address connects more than {_limits.ConnectsPerAddress} times a second (connects-per-address)");
             if (flooding >= _rules.FloodTime)
-                refused = refused with { Ban = TryBan(caller.Address, now) };
+                refused = refused with { Ban = TryBan(caller.Address, utcNow) };
         }
         else if (caller.Connections >= caller.Limits.ConnectionsPerAddress)
             refused = Refuse(Refusal.ConnectionsPerAddress, $"your address has {caller.Connections} connections, which is the limit (connections-per-address)");
@@ -133,7 +134,7 @@ internal sealed class ConnectionLimiter(HubSettings settings)
     }
 
     // Keyed by address and id together; otherwise any client could use up the connection budget of another's id.
-    private bool MayConnect((string Address, PeerId Peer) id, DateTimeOffset now)
+    private bool MayConnect((string Address, PeerId Peer) id, MonotonicTime now)
     {
         TokenBucket bucket = _ids.TryGetValue(id, out TokenBucket known)
             ? known
@@ -163,7 +164,7 @@ internal sealed class ConnectionLimiter(HubSettings settings)
         new(null, reason, $"{text}; try again later", retryAfter ?? TimeSpan.FromSeconds(1), ShouldReport: false, Ban: null);
 
     // Removes idle entries whenever the tables have doubled since the last sweep.
-    private void Sweep(DateTimeOffset now)
+    private void Sweep(MonotonicTime now)
     {
         if (_addresses.Count + _ids.Count < _sweepAt)
             return;

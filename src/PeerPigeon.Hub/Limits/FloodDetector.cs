@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>
@@ -8,14 +10,14 @@ internal struct FloodDetector
 {
     private static readonly TimeSpan ResetAfter = TimeSpan.FromSeconds(1);
 
-    private DateTimeOffset _since;
-    private DateTimeOffset _until;
+    private MonotonicTime _since;
+    private MonotonicTime _until;
 
     /// <summary>Records that the client exceeded its limit.</summary>
     /// <param name="now">The time.</param>
     /// <param name="wait">How long it is throttled.</param>
     /// <returns>How long it has exceeded the limit without a break.</returns>
-    public TimeSpan Record(DateTimeOffset now, TimeSpan wait)
+    public TimeSpan Record(MonotonicTime now, TimeSpan wait)
     {
         if (now - _until > ResetAfter)
             _since = now;

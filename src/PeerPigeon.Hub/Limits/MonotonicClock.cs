@@ -7,5 +7,5 @@ internal sealed class MonotonicClock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
 
-    public DateTimeOffset Now => DateTimeOffset.UnixEpoch + time.GetElapsedTime(_start);
+    public MonotonicTime Now => MonotonicTime.Start + time.GetElapsedTime(_start);
 }

@@ -16,7 +16,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     private readonly Dictionary<PeerId, Member> _members = [];
     private readonly NetworkRoster _roster;
     private readonly IntroductionBatcher _batcher;
-    private readonly Queue<(Member Member, DateTimeOffset Due)> _rounds = new();
+    private readonly Queue<(Member Member, MonotonicTime Due)> _rounds = new();
 
     private sealed record RoundDue
     {
@@ -53,7 +53,9 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
+
+    private static DateTimeOffset UtcNow => Context.System.Scheduler.Now;
 
     private void OnJoin(NetworkProtocol.Join join)
     {
@@ -101,7 +103,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
         _members.Remove(member.Peer);
         _roster.Remove(member.Peer);
-        long now = Now.ToUnixTimeMilliseconds();
+        long now = UtcNow.ToUnixTimeMilliseconds();
         // A cluster forgets contacts when a network moves to another process, and a leaf must still learn that its server is gone.
         bool isServer = member.Role == MemberRole.Server;
         foreach (Member other in isServer ? member.Contacts.Union(_roster.Leaves.Select(leaf => _members[leaf])) : member.Contacts)
@@ -168,8 +170,8 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     // Only members with too few signaling partners get top-up rounds. Each has its own deadline, which spreads the load.
     private void OnRoundDue()
     {
-        DateTimeOffset now = Now;
-        while (_rounds.TryPeek(out (Member Member, DateTimeOffset Due) first) && first.Due <= now)
+        MonotonicTime now = Now;
+        while (_rounds.TryPeek(out (Member Member, MonotonicTime Due) first) && first.Due <= now)
         {
             Member member = _rounds.Dequeue().Member;
             member.AwaitsTopUp = false;
@@ -185,7 +187,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         }
 
         _batcher.Deliver(now);
-        if (_rounds.TryPeek(out (Member Member, DateTimeOffset Due) next))
+        if (_rounds.TryPeek(out (Member Member, MonotonicTime Due) next))
             Timers.StartSingleTimer("round", RoundDue.Instance, next.Due - now);
     }
 
@@ -217,7 +219,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     private void QueueIntroduction(Member listener, Member subject)
     {
         _context.Counters.AddIntroduced();
-        _batcher.Add(listener, HubFrames.PeerDiscovered(subject.Announcement.Public, _network, listener.Peer, Now.ToUnixTimeMilliseconds()));
+        _batcher.Add(listener, HubFrames.PeerDiscovered(subject.Announcement.Public, _network, listener.Peer, UtcNow.ToUnixTimeMilliseconds()));
     }
 
     private void AddContact(Member left, Member right)

@@ -36,7 +36,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
 
     /// <summary>Moves the session to the network that it announced, or sends it a refusal if a limit is reached.</summary>
     /// <returns>Whether it is now in a network that it was not in before.</returns>
-    public bool Enter(HubSession session, Announcement announcement, DateTimeOffset now)
+    public bool Enter(HubSession session, Announcement announcement, MonotonicTime now, DateTimeOffset utcNow)
     {
         NetworkName active = announcement.Network;
         if (!HasRoom(active))
@@ -61,8 +61,8 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         else if (before is not null)
             RemovePlacement(before, now);
 
-        Placement placement = new(session, announcement, HomeOf(announcement), now);
-        AddPlacement(placement);
+        Placement placement = new(session, announcement, HomeOf(announcement), utcNow);
+        AddPlacement(placement, now);
         homeCounts.Tell(new HomeCountsProtocol.Placed(session, active, placement.Home, announcement.WantsCounts, announcement.TakesCoarseCounts));
         ActorOf(active).Tell(new NetworkProtocol.Join(session, announcement));
         return isMove;
@@ -72,7 +72,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     /// <param name="peer">The leaving peer.</param>
     /// <param name="goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
     /// <param name="now">The time.</param>
-    public void Leave(PeerId peer, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
+    public void Leave(PeerId peer, ReadOnlyMemory<byte>? goodbye, MonotonicTime now)
     {
         if (!_placements.TryGetValue(peer, out Placement? placement))
             return;
@@ -87,7 +87,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     public IEnumerable<NetworkName> RequestedUnlisted => _unlisted.Requested;
 
     /// <summary>Unlists a name on behalf of another process. It expires as if its last requester had just left.</summary>
-    public void Hide(NetworkName name, DateTimeOffset now)
+    public void Hide(NetworkName name, MonotonicTime now)
     {
         if (!_unlisted.Request(name, now))
             counters.AddUnlistedForgotten();
@@ -96,7 +96,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     }
 
     /// <summary>Lists names again that no session has wanted unlisted for <c>unlisted-memory</c>.</summary>
-    public void Expire(DateTimeOffset now)
+    public void Expire(MonotonicTime now)
     {
         int unlisted = _unlisted.Count;
         _unlisted.Expire(now);
@@ -105,7 +105,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     }
 
     // Does not notify the counts actor, which learns of a move from the announce that follows.
-    private void RemoveFromNetwork(Placement placement, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
+    private void RemoveFromNetwork(Placement placement, ReadOnlyMemory<byte>? goodbye, MonotonicTime now)
     {
         RemovePlacement(placement, now);
         IActorRef network = _actors[placement.Active];
@@ -116,7 +116,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         network.Tell(PoisonPill.Instance);      // queued behind the Leave; the next member gets a new actor
     }
 
-    private void AddPlacement(Placement placement)
+    private void AddPlacement(Placement placement, MonotonicTime now)
     {
         _placements.Add(placement.Session.Peer, placement);
         _census.Enter(placement.Active, placement.Home);
@@ -124,14 +124,14 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
             _hubs.Add(placement.Session.Peer);
         foreach (NetworkName name in placement.Unlisted)
         {
-            if (!_unlisted.Request(name, placement.AnnouncedAt))
+            if (!_unlisted.Request(name, now))
                 counters.AddUnlistedForgotten();
         }
 
         _listed = null;
     }
 
-    private void RemovePlacement(Placement placement, DateTimeOffset now)
+    private void RemovePlacement(Placement placement, MonotonicTime now)
     {
         _placements.Remove(placement.Session.Peer);
         _census.Leave(placement.Active, placement.Home);

@@ -68,7 +68,7 @@ internal sealed class RelayLimiter(RelaySettings settings, bool limitsOwnMachine
     }
 
     /// <summary>Charges a frame to its address. Call <see cref="ChargeShared"/> after the returned wait.</summary>
-    public TimeSpan ChargeAddress(Lease lease, int bytes, DateTimeOffset now)
+    public TimeSpan ChargeAddress(Lease lease, int bytes, MonotonicTime now)
     {
         lock (_gate)
         {
@@ -80,7 +80,7 @@ internal sealed class RelayLimiter(RelaySettings settings, bool limitsOwnMachine
     }
 
     /// <summary>Charges the same frame to the shared limits. It may be forwarded after the returned wait.</summary>
-    public TimeSpan ChargeShared(Lease lease, int bytes, DateTimeOffset now)
+    public TimeSpan ChargeShared(Lease lease, int bytes, MonotonicTime now)
     {
         lock (_gate)
             return WaitOf(lease, _total.Charge(now, bytes), lease.IsGlobal ? _global.Charge(now, bytes) : TimeSpan.Zero);
@@ -88,7 +88,7 @@ internal sealed class RelayLimiter(RelaySettings settings, bool limitsOwnMachine
 
     /// <summary>Forgets addresses without connections, but not before their debt is repaid: reconnecting must not clear it.</summary>
     /// <returns>Whether any address is still remembered.</returns>
-    public bool Sweep(DateTimeOffset now)
+    public bool Sweep(MonotonicTime now)
     {
         lock (_gate)
         {

@@ -29,7 +29,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
     private const int BindCost = 4096;
 
     private readonly HashSet<UInt128> _keys = [];
-    private readonly DateTimeOffset _openedAt = server.Clock.Now;
+    private readonly MonotonicTime _openedAt = server.Clock.Now;
     private Task _handling = Task.CompletedTask;
     private NetworkName _network;
     private volatile bool _isAdmitted;

@@ -40,7 +40,7 @@ internal sealed class SessionActor : UntypedActor
     private bool _isHub;
     private bool _isNative;
     private bool _hasEnded;
-    private DateTimeOffset? _resumeAt;
+    private MonotonicTime? _resumeAt;
     private int _misses;
     private ulong _reported;
     private string _endReason = "disconnected";
@@ -57,9 +57,11 @@ internal sealed class SessionActor : UntypedActor
     // A native peer pings within a minute, which takes the place of the hub's first ping. A shorter keep-alive is meant for a proxy, and stays.
     private bool IsPingingItself => _isNative && _context.Settings is { KeepAliveMisses: > 1, KeepAlive.TotalSeconds: >= 30 };
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+    private static MonotonicTime Now => Context.System.Scheduler.MonotonicNow;
 
-    private static long Timestamp => Now.ToUnixTimeMilliseconds();
+    private static DateTimeOffset UtcNow => Context.System.Scheduler.Now;
+
+    private static long Timestamp => UtcNow.ToUnixTimeMilliseconds();
 
     protected override void OnReceive(object message)
     {
@@ -104,7 +106,7 @@ internal sealed class SessionActor : UntypedActor
 
     private void OnReceived(List<byte[]> messages)
     {
-        DateTimeOffset now = Now;
+        MonotonicTime now = Now;
         Charge(now, messages.Count);
         var handled = 0;
         foreach (byte[] utf8 in messages)
@@ -136,7 +138,7 @@ internal sealed class SessionActor : UntypedActor
     }
 
     // Returns false if the message must be queued.
-    private bool TryHandle(byte[] utf8, DateTimeOffset now)
+    private bool TryHandle(byte[] utf8, MonotonicTime now)
     {
         if (_phase != Phase.Open)
             return false;
@@ -172,21 +174,21 @@ internal sealed class SessionActor : UntypedActor
         }
     }
 
-    private void Apply(FrameVerdict verdict, SignalMessage message, DateTimeOffset now)
+    private void Apply(FrameVerdict verdict, SignalMessage message, MonotonicTime now)
     {
         if (verdict.Action != FrameAction.Relay)
             FlushSignals();      // they precede this message, which may leave their network
         switch (verdict.Action)
         {
             case FrameAction.Relay:
-                if (TryMakeRelayed(message, now, out byte[]? signal))
+                if (TryMakeRelayed(message, out byte[]? signal))
                     (_signals ??= []).Add(new(message.Target!.Value, signal));
                 break;
             case FrameAction.Announce:
                 Announce(message, now);
                 break;
             case FrameAction.Goodbye:
-                if (!TryMakeRelayed(message, now, out byte[]? goodbye))
+                if (!TryMakeRelayed(message, out byte[]? goodbye))
                     break;
                 _hub.Tell(new HubProtocol.Leave(_session, goodbye));
                 _network = null;
@@ -197,7 +199,7 @@ internal sealed class SessionActor : UntypedActor
                 _session.Send(HubFrames.Pong(_network ?? NetworkName.Global, _session.Peer, Timestamp));
                 break;
             case FrameAction.IceServers:
-                _session.Send(HubFrames.IceServers(_context.IceServersFor(_session, now), Timestamp));
+                _session.Send(HubFrames.IceServers(_context.IceServersFor(_session, UtcNow), Timestamp));
                 break;
             case FrameAction.Refuse:
                 Refuse(verdict.Reason, verdict.Error);
@@ -207,9 +209,9 @@ internal sealed class SessionActor : UntypedActor
 
     // Adding sender, network and timestamp makes the message longer, and recipients close a connection that exceeds a limit. So the message is
     // checked again, and its sender gets the error.
-    private bool TryMakeRelayed(SignalMessage message, DateTimeOffset now, [NotNullWhen(true)] out byte[]? frame)
+    private bool TryMakeRelayed(SignalMessage message, [NotNullWhen(true)] out byte[]? frame)
     {
-        frame = HubFrames.Relay(message, _session.Peer, _network!.Value, now.ToUnixTimeMilliseconds());
+        frame = HubFrames.Relay(message, _session.Peer, _network!.Value, Timestamp);
         if (frame.Length <= Limits.MessageBytes && message.Extra.IsEmpty)
             return true;
         if (SignalCodec.TryDecode(frame, _context.Limits, out _, out Rejection rejection))
@@ -222,7 +224,7 @@ internal sealed class SessionActor : UntypedActor
     }
 
     // An announcement makes the hub send up to two frames per introduction, so it costs more than a message.
-    private void Announce(SignalMessage message, DateTimeOffset now)
+    private void Announce(SignalMessage message, MonotonicTime now)
     {
         Charge(now, _context.Settings.Introductions.Sample - 1);
         if (!AnnounceRules.TryAccept(message, _session.Peer, _announced, _context.Settings, _context.Epoch, out _entering, out FrameVerdict refused))
@@ -290,7 +292,7 @@ internal sealed class SessionActor : UntypedActor
 
     private void OnKeepAlive()
     {
-        if (_session.Ticket?.HasExpired(Now) == true)
+        if (_session.Ticket?.HasExpired(UtcNow) == true)
         {
             Drop(Refusal.AdmissionEnded, 1008, "Token has ended");
             return;
@@ -304,7 +306,7 @@ internal sealed class SessionActor : UntypedActor
             _session.Socket.Ping();
     }
 
-    private void Charge(DateTimeOffset now, int messages)
+    private void Charge(MonotonicTime now, int messages)
     {
         TimeSpan own = _bucket.Charge(now, messages), shared = _session.Lease?.Charge(now, messages) ?? TimeSpan.Zero;
         TimeSpan wait = own > shared ? own : shared;
@@ -328,7 +330,7 @@ internal sealed class SessionActor : UntypedActor
 
     private void OnResume()
     {
-        DateTimeOffset now = Now;
+        MonotonicTime now = Now;
         if (_resumeAt is { } at && at > now)
         {
             ResumeAfter(at - now);
@@ -352,7 +354,7 @@ internal sealed class SessionActor : UntypedActor
         if ((_reported & bit) == 0)
         {
             _reported |= bit;
-            Context.System.EventStream.Publish(new ClientRejected(Now, reason, _session.Peer));
+            Context.System.EventStream.Publish(new ClientRejected(UtcNow, reason, _session.Peer));
         }
 
         if (error is not null)

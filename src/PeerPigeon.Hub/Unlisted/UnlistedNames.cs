@@ -11,12 +11,12 @@ namespace PeerPigeon.Hub;
 internal sealed class UnlistedNames(TimeSpan retention, int capacity)
 {
     private readonly Dictionary<NetworkName, Entry> _names = [];
-    private readonly SortedSet<(DateTimeOffset Until, NetworkName Name)> _expiries = [];
+    private readonly SortedSet<(MonotonicTime Until, NetworkName Name)> _expiries = [];
 
     private sealed class Entry
     {
         public int Requesters;
-        public DateTimeOffset Until;
+        public MonotonicTime Until;
     }
 
     public int Count => _names.Count;
@@ -31,7 +31,7 @@ internal sealed class UnlistedNames(TimeSpan retention, int capacity)
 
     /// <summary>Registers a session's request to unlist a name.</summary>
     /// <returns>False when another name had to be forgotten to make room.</returns>
-    public bool Request(NetworkName name, DateTimeOffset now)
+    public bool Request(NetworkName name, MonotonicTime now)
     {
         if (name.IsGlobal)
             return true;
@@ -51,7 +51,7 @@ internal sealed class UnlistedNames(TimeSpan retention, int capacity)
     }
 
     /// <summary>Withdraws a session's request.</summary>
-    public void Release(NetworkName name, DateTimeOffset now)
+    public void Release(NetworkName name, MonotonicTime now)
     {
         if (!_names.TryGetValue(name, out Entry? known) || known.Requesters == 0 || --known.Requesters > 0)
             return;
@@ -60,13 +60,13 @@ internal sealed class UnlistedNames(TimeSpan retention, int capacity)
     }
 
     /// <summary>Removes the names whose retention time has passed.</summary>
-    public void Expire(DateTimeOffset now)
+    public void Expire(MonotonicTime now)
     {
         while (_expiries.Count > 0 && _expiries.Min.Until <= now)
             Forget(_expiries.Min);
     }
 
-    private void Forget((DateTimeOffset Until, NetworkName Name) oldest)
+    private void Forget((MonotonicTime Until, NetworkName Name) oldest)
     {
         _expiries.Remove(oldest);
         _names.Remove(oldest.Name);

@@ -9,11 +9,11 @@ namespace PeerPigeon.Protocol;
 internal struct TokenBucket(double perSecond, int burst)
 {
     private double _tokens = burst;
-    private long _refilledAt;
+    private MonotonicTime _refilledAt;
 
     /// <summary>Takes the tokens even if that leaves a debt. For callers that delay work instead of rejecting it.</summary>
     /// <returns>The time until the debt is repaid, or zero if there is none.</returns>
-    public TimeSpan Charge(DateTimeOffset now, double cost)
+    public TimeSpan Charge(MonotonicTime now, double cost)
     {
         Refill(now);
         _tokens -= cost;
@@ -21,10 +21,10 @@ internal struct TokenBucket(double perSecond, int burst)
     }
 
     /// <summary>Takes the tokens only if the bucket holds that many.</summary>
-    public bool TryTake(DateTimeOffset now, double cost = 1) => TryTake(now, cost, required: cost);
+    public bool TryTake(MonotonicTime now, double cost = 1) => TryTake(now, cost, required: cost);
 
     /// <summary>Takes <paramref name="cost"/> tokens only if the bucket holds <paramref name="required"/>. Any shortfall becomes a debt.</summary>
-    public bool TryTake(DateTimeOffset now, double cost, double required)
+    public bool TryTake(MonotonicTime now, double cost, double required)
     {
         Refill(now);
         if (_tokens < required)
@@ -34,24 +34,23 @@ internal struct TokenBucket(double perSecond, int burst)
     }
 
     /// <summary>The time until the bucket holds <paramref name="required"/> tokens, which must not exceed its capacity.</summary>
-    public TimeSpan TimeUntil(DateTimeOffset now, double required)
+    public TimeSpan TimeUntil(MonotonicTime now, double required)
     {
         Refill(now);
         return TimeSpan.FromSeconds(Math.Max(0, required - _tokens) / perSecond);
     }
 
-    public bool IsFull(DateTimeOffset now)
+    public bool IsFull(MonotonicTime now)
     {
         Refill(now);
         return _tokens >= burst;
     }
 
-    private void Refill(DateTimeOffset now)
+    private void Refill(MonotonicTime now)
     {
-        long ticks = now.UtcTicks;
-        if (ticks <= _refilledAt)
+        if (now <= _refilledAt)
             return;
-        _tokens = Math.Min(burst, _tokens + (TimeSpan.FromTicks(ticks - _refilledAt).TotalSeconds * perSecond));
-        _refilledAt = ticks;
+        _tokens = Math.Min(burst, _tokens + ((now - _refilledAt).TotalSeconds * perSecond));
+        _refilledAt = now;
     }
 }

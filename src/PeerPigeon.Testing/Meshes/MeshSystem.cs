@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Protocol;
@@ -38,8 +39,8 @@ internal sealed class MeshSystem(ActorSystem system)
         NetworkName network = NetworkName.Parse(options.NetworkName);
         if (options.NetworkKey is not null)
         {
-            ports =
-                ports with { Networks = new(NetworkKey.Parse(options.NetworkKey), ports.NewRandom, Runtime.TimeProvider) { Ring = ports.Managed } };
+            WallClockProvider time = new(ports.WallClock ?? Runtime.TimeProvider.GetUtcNow);
+            ports = ports with { Networks = new(NetworkKey.Parse(options.NetworkKey), ports.NewRandom, time) { Ring = ports.Managed } };
             network = ports.Networks.NameOf(network);
         }
 

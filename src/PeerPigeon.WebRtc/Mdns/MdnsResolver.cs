@@ -27,6 +27,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(5);
 
     private readonly Lock _guard = new();
+    private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<string, Query> _queries = new(StringComparer.OrdinalIgnoreCase);
     private readonly CancellationTokenSource _stop = new();
     private int _running;
@@ -41,7 +42,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
         lock (_guard)
         {
             _stop.Token.ThrowIfCancellationRequested();
-            DateTimeOffset now = time.GetUtcNow();
+            TimeSpan now = time.GetElapsedTime(_start);
             if (_queries.TryGetValue(name, out Query? known) && known.Until > now)
                 return known.Answer.Task.WaitAsync(cancel);
             if (_running >= MaxQueries || !HasRoom(now))
@@ -107,7 +108,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
             query.Answer.TrySetResult([]);
             lock (_guard)
             {
-                query.Until = time.GetUtcNow() + CacheLifetime;
+                query.Until = time.GetElapsedTime(_start) + CacheLifetime;
                 _running--;
             }
         }
@@ -142,7 +143,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
             ? new(address.GetAddressBytes(), from.ScopeId)
             : address;
 
-    private bool HasRoom(DateTimeOffset now)
+    private bool HasRoom(TimeSpan now)
     {
         foreach (Query stale in _queries.Values.Where(query => query.Until <= now).ToArray())
             _queries.Remove(stale.Name);
@@ -162,7 +163,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
 
         public ushort Id { get; } = id;
 
-        public DateTimeOffset Until { get; set; } = DateTimeOffset.MaxValue;
+        public TimeSpan Until { get; set; } = TimeSpan.MaxValue;
 
         public TaskCompletionSource<ImmutableArray<IPAddress>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

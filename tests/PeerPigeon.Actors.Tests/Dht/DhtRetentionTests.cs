@@ -38,7 +38,7 @@ public sealed class DhtRetentionTests : IDisposable
         await StartWithAsync([.. Enumerable.Range(0, 16).Select(number => Stored($"k{number}", secondsAgo: 30 * Day))]);
         var clock = _bench.Actors.Time.Scheduler;
         if (memberDaysBehind is { } days)
-            _bench.Actors.Mesh.Clocks.Add(Peer(1), clock.Now.AddDays(-days).ToUnixTimeMilliseconds(), clock.HighResMonotonicClock);
+            _bench.Actors.Mesh.Clocks.Add(Peer(1), clock.Now.AddDays(-days).ToUnixTimeMilliseconds(), _bench.Actors.Clock);
 
         Probe put = _bench.Put("new", "v");
 

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class KeyWatchersTests : IDisposable
 {
     private readonly VirtualActors _actors = new("dht { watches = 1, watchers = 2 }");
-    private readonly DateTimeOffset _now = DateTimeOffset.UnixEpoch;
+    private readonly MonotonicTime _now = MonotonicTime.Start;
     private readonly KeyWatchers _watchers;
 
     public KeyWatchersTests() => _watchers = new(_actors.Mesh.Settings.Dht, _actors.Mesh.Counters);
@@ -32,14 +32,14 @@ public sealed class KeyWatchersTests : IDisposable
     {
         Watch("a", peer: 1, seconds: 10);
         Watch("b", peer: 1, seconds: 10);
-        _watchers.Sweep(_now.AddSeconds(10));
+        _watchers.Sweep(_now + TimeSpan.FromSeconds(10));
         Watch("c", peer: 1, seconds: 20);
 
         Assert.Empty(Watchers("b"));
         Assert.Equal([Peer(1)], Watchers("c"));
     }
 
-    private PeerId[] Watchers(string key, int at = 0) => [.. _watchers.Of(key, _now.AddSeconds(at))];
+    private PeerId[] Watchers(string key, int at = 0) => [.. _watchers.Of(key, _now + TimeSpan.FromSeconds(at))];
 
-    private void Watch(string key, int peer, int seconds) => _watchers.Watch(key, Peer(peer), _now.AddSeconds(seconds), _now);
+    private void Watch(string key, int peer, int seconds) => _watchers.Watch(key, Peer(peer), _now + TimeSpan.FromSeconds(seconds), _now);
 }

@@ -47,9 +47,11 @@ public sealed class RecordReadersTests : MessagingSpec
         (TestPeer writer, TestPeer reader) = (Member("writer"), Member("reader"));
         DhtValue written = Write(writer, reader);
 
-        World.Runtime.Scheduler.WallClockStep = TimeSpan.FromDays(30);
+        writer.ClockOffset = TimeSpan.FromDays(30);
+        reader.ClockOffset = TimeSpan.FromDays(30);
         Pass(7200);
-        World.Runtime.Scheduler.WallClockStep = TimeSpan.Zero;
+        writer.ClockOffset = TimeSpan.Zero;
+        reader.ClockOffset = TimeSpan.Zero;
         Pass(600);
 
         Assert.All([writer, reader], peer => Assert.Equal(("launch", written.Timestamp), Read(peer)));

@@ -1,13 +1,19 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A manually advanced clock, for testing the components of an actor without the actor.</summary>
 internal sealed class ManualClock : IActorClock
 {
-    private readonly Dictionary<object, (DateTimeOffset Due, TimeSpan? Interval, Action Then)> _timers = [];
+    private readonly Dictionary<object, (MonotonicTime Due, TimeSpan? Interval, Action Then)> _timers = [];
 
-    public DateTimeOffset Now { get; private set; } = DateTimeOffset.UnixEpoch.AddYears(30);
+    public MonotonicTime Now { get; private set; } = MonotonicTime.Start;
+
+    public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch.AddYears(30) + this.Elapsed + Offset;
+
+    /// <summary>How far the date has been set forward.</summary>
+    public TimeSpan Offset { get; set; }
 
     public void Once(object key, TimeSpan delay, Action then) => _timers[key] = (Now + delay, null, then);
 
@@ -23,7 +29,7 @@ internal sealed class ManualClock : IActorClock
     /// <summary>Advances the clock, and runs the callbacks that fall due in order.</summary>
     public void Advance(TimeSpan by)
     {
-        DateTimeOffset end = Now + by;
+        MonotonicTime end = Now + by;
         while (_timers.Count > 0 && _timers.MinBy(timer => timer.Value.Due) is var (key, next) && next.Due <= end)
         {
             Now = next.Due;

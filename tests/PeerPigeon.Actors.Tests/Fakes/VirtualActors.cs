@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
@@ -50,6 +51,8 @@ public sealed class VirtualActors : IDisposable
     public FakeTransport Links { get; }
 
     public MeshContext Mesh { get; }
+
+    internal MeshClock Clock => new(Time.Scheduler, Mesh.Ports.WallClock);
 
     public PeerId Self => Mesh.Self;
 

@@ -51,7 +51,8 @@ public sealed class FileFaultTests : MessagingSpec
         });
         Pass(5);
 
-        ((VirtualScheduler)World.System.Scheduler).WallClockStep = TimeSpan.FromHours(hours);
+        foreach (TestPeer peer in World.Peers)
+            peer.ClockOffset = TimeSpan.FromHours(hours);
         Pass(60);
 
         Assert.Equal("ok", OutcomeOf(sending));

@@ -95,7 +95,9 @@ public sealed class LanTrafficTests(ITestOutputHelper output)
 
         public int Port => 4100;
 
-        public DateTimeOffset Now => _lan.Time.GetUtcNow();
+        public MonotonicTime Now => MonotonicTime.Start + _lan.Time.GetElapsedTime(0);
+
+        public DateTimeOffset UtcNow => throw new NotSupportedException("LAN discovery must not depend on the date");
 
         public void Send(LanInterface nic, ReadOnlyMemory<byte> datagram, IPEndPoint? to = null)
         {

@@ -1,11 +1,12 @@
 using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class BacklogFeedTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
 
     [Fact]
     public void Link_keeps_fetching_if_its_report_crossed_the_answer_that_unblocked_it()
@@ -16,7 +17,7 @@ public sealed class BacklogFeedTests
         feed.OnDrained(queued: 0, window: 0);
 
         // The router finds its backlog empty, and then reads the second report, which makes it queue broadcasts again.
-        feed.OnWaiting(sent: 0, Start.AddSeconds(1));
+        feed.OnWaiting(sent: 0, Start + TimeSpan.FromSeconds(1));
         feed.OnFetched(isBlocked: false);
         feed.OnDrained(queued: 0, window: 0);
 

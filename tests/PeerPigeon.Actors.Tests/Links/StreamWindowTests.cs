@@ -56,7 +56,7 @@ public sealed class StreamWindowTests
         StreamWindow window = new();
         window.Begin(sent: 0, _bench.Clock.Now);
 
-        window.Update(bytesPerSecond, _bench.Clock.Now.AddSeconds(1));
+        window.Update(bytesPerSecond, _bench.Clock.Now + TimeSpan.FromSeconds(1));
 
         Assert.Equal(expected, window.Bytes);
     }

@@ -1,10 +1,11 @@
 using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class SequenceGapsTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
 
     [Fact]
     public void Exactly_the_missing_sequence_numbers_are_counted_in_any_arrival_order()

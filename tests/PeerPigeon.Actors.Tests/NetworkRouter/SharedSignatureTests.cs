@@ -64,8 +64,8 @@ public sealed class SharedSignatureTests : IDisposable
     public void Signatures_are_not_shared_while_a_known_member_lacks_support()
     {
         Link(Capabilities.SharedSignatures);
-        _bench.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(60)));
-        _bench.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(20)));
+        _bench.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(60)));
+        _bench.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(20)));
 
         _bench.Advance(59);
         AssertAlone(Say(3));
@@ -81,7 +81,7 @@ public sealed class SharedSignatureTests : IDisposable
         _bench.Forget(Peer(1));
         for (var i = 0; i < 3; i++)
             _bench.Router.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString($"{i}"), SendOptions.Default), _bench.Application.Ref);
-        _bench.Router.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(60)), _bench.Application.Ref);
+        _bench.Router.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(60)), _bench.Application.Ref);
 
         _bench.Advance(0);
 

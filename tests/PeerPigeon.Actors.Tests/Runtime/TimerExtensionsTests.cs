@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
@@ -15,27 +16,28 @@ public sealed class TimerExtensionsTests : IDisposable
     [InlineData(5, 5)]
     public void A_timer_is_due_at_its_instant_or_at_once_if_that_has_passed(int dueIn, int told)
     {
-        DateTimeOffset now = _actors.Time.Now;
-        List<DateTimeOffset> heard = [];
+        MonotonicTime now = _actors.Clock.Now;
+        List<MonotonicTime> heard = [];
 
-        _actors.Start(Props.Create(() => new Waiter(now.AddSeconds(dueIn), heard)));
+        _actors.Start(Props.Create(() => new Waiter(now + TimeSpan.FromSeconds(dueIn), heard)));
         _actors.Time.Advance(TimeSpan.FromSeconds(10));
 
-        Assert.Equal(now.AddSeconds(told), Assert.Single(heard));
+        Assert.Equal(now + TimeSpan.FromSeconds(told), Assert.Single(heard));
     }
 
     private sealed class Waiter : ReceiveActor, IWithTimers
     {
-        private readonly DateTimeOffset _due;
+        private readonly MeshClock _clock = new(Context.System.Scheduler, wallClock: null);
+        private readonly MonotonicTime _due;
 
-        public Waiter(DateTimeOffset due, List<DateTimeOffset> heard)
+        public Waiter(MonotonicTime due, List<MonotonicTime> heard)
         {
             _due = due;
-            Receive<string>(_ => heard.Add(Context.System.Scheduler.Now));
+            Receive<string>(_ => heard.Add(_clock.Now));
         }
 
         public ITimerScheduler Timers { get; set; } = null!;
 
-        protected override void PreStart() => Timers.StartTimerAt("due", "due", _due, Context.System.Scheduler.Now);
+        protected override void PreStart() => Timers.StartTimerAt("due", "due", _due, _clock.Now);
     }
 }

@@ -40,7 +40,7 @@ public sealed class CapabilityListTests
     [InlineData("dht/1", false)]
     public void Neighbour_is_sent_the_frames_of_its_level_and_of_lower_ones(string required, bool isSupported)
     {
-        Neighbour neighbour = new(VirtualActors.Peer(1), ActorRefs.Nobody, DateTimeOffset.UnixEpoch);
+        Neighbour neighbour = new(VirtualActors.Peer(1), ActorRefs.Nobody, MonotonicTime.Start);
 
         neighbour.SetCapabilities(["level/7"]);
 

@@ -16,7 +16,7 @@ public sealed class PreferenceWriterTests : IDisposable
     {
         using (PeerState state = PeerState.Open(_directory))
         {
-            PreferenceWriter keeper = new(state, TimeProvider.System, []);
+            PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);
             for (var i = 0; i < 200; i++)
                 keeper.OnStatus(Connected($"n{i}"));
             keeper.OnFallbackChosen(allow: false);
@@ -33,7 +33,7 @@ public sealed class PreferenceWriterTests : IDisposable
     public async Task Preferred_hub_is_remembered_while_a_backup_hub_is_in_use()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceWriter keeper = new(state, TimeProvider.System, [new("ws://first/"), new("ws://hub/")]);
+        PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, [new("ws://first/"), new("ws://hub/")]);
 
         keeper.OnStatus(Connected("gaming"));
         await keeper.FlushAsync().WaitAsync(HangGuard);
@@ -45,7 +45,7 @@ public sealed class PreferenceWriterTests : IDisposable
     public async Task Only_values_that_a_hub_accepted_are_remembered()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceWriter keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);
 
         keeper.OnStatus(Connected("gaming") with { Change = MeshStatusChange.Connecting });
         await keeper.FlushAsync().WaitAsync(HangGuard);
@@ -58,7 +58,7 @@ public sealed class PreferenceWriterTests : IDisposable
     public async Task A_directory_that_cannot_be_written_is_reported_and_tried_again_at_the_next_change()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceWriter keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);
         List<Exception> failures = [];
         keeper.WriteFailed += failures.Add;
         string obstacle = Path.Combine(_directory, "preferences.json.new");
@@ -79,7 +79,7 @@ public sealed class PreferenceWriterTests : IDisposable
     public async Task Nothing_is_written_after_shutdown()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceWriter keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);
         await keeper.CloseAsync().WaitAsync(HangGuard);
 
         keeper.OnFallbackChosen(allow: false);
@@ -96,7 +96,7 @@ public sealed class PreferenceWriterTests : IDisposable
         using (PeerState state = PeerState.Open(_directory))
         {
             state.Save(state.Preferences.WithFallback(allow: true));
-            PreferenceWriter keeper = new(state, TimeProvider.System, []);
+            PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);
             DirectoryInfo obstacle = Directory.CreateDirectory(Path.Combine(_directory, "preferences.json.new"));
             keeper.OnStatus(Connected("gaming"));
             keeper.OnFallbackChosen(allow: false);

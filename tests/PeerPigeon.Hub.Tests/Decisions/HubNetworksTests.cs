@@ -5,7 +5,7 @@ namespace PeerPigeon.Hub.Tests;
 
 public sealed class HubNetworksTests
 {
-    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Now = MonotonicTime.Start;
 
     private readonly List<string> _notified = [];
     private readonly HubSession _session = new(NoSocket.Instance, unhandledLimit: 1) { Peer = PeerId.Parse(HubClient.Name(1)) };
@@ -50,7 +50,7 @@ public sealed class HubNetworksTests
     private bool Enter(string network) => _networks.Enter(
         _session,
         new Announcement(NetworkName.Parse(network), Home: null, Unlisted: false, IsHub: false, IsNative: true, WantsCounts: false, default),
-        Now);
+        Now, DateTimeOffset.UnixEpoch);
 
     /// <summary>Records the messages that it receives, in a list shared with other recorders.</summary>
     private sealed class Recorder(string name, List<string> told) : MinimalActorRef

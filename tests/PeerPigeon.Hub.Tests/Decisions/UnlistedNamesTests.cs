@@ -4,7 +4,7 @@ namespace PeerPigeon.Hub.Tests;
 
 public sealed class UnlistedNamesTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private static readonly NetworkName Hidden = NetworkName.Parse("hidden");
 
@@ -14,14 +14,14 @@ public sealed class UnlistedNamesTests
         UnlistedNames names = new(Day, 10);
         names.Request(Hidden, Start);
         names.Request(Hidden, Start);
-        names.Release(Hidden, Start.AddHours(1));
-        names.Expire(Start.AddDays(10));
+        names.Release(Hidden, Start + TimeSpan.FromHours(1));
+        names.Expire(Start + TimeSpan.FromDays(10));
         Assert.True(names.Contains(Hidden));
 
-        names.Release(Hidden, Start.AddDays(10));
-        names.Expire(Start.AddDays(11).AddSeconds(-1));
+        names.Release(Hidden, Start + TimeSpan.FromDays(10));
+        names.Expire(Start + TimeSpan.FromDays(11) - TimeSpan.FromSeconds(1));
         Assert.True(names.Contains(Hidden));
-        names.Expire(Start.AddDays(11));
+        names.Expire(Start + TimeSpan.FromDays(11));
         Assert.False(names.Contains(Hidden));
     }
 
@@ -31,8 +31,8 @@ public sealed class UnlistedNamesTests
         UnlistedNames names = new(Day, 10);
         names.Request(Hidden, Start);
         names.Release(Hidden, Start);
-        names.Request(Hidden, Start.AddHours(23));
-        names.Expire(Start.AddDays(5));
+        names.Request(Hidden, Start + TimeSpan.FromHours(23));
+        names.Expire(Start + TimeSpan.FromDays(5));
         Assert.True(names.Contains(Hidden));
     }
 
@@ -51,7 +51,7 @@ public sealed class UnlistedNamesTests
         names.Request(NetworkName.Parse("one"), Start);
         names.Release(NetworkName.Parse("one"), Start);
         names.Request(NetworkName.Parse("two"), Start);
-        Assert.False(names.Request(Hidden, Start.AddHours(1)));
+        Assert.False(names.Request(Hidden, Start + TimeSpan.FromHours(1)));
         Assert.False(names.Contains(NetworkName.Parse("one")));
         Assert.True(names.Contains(NetworkName.Parse("two")));
         Assert.True(names.Contains(Hidden));

@@ -15,14 +15,14 @@ public sealed class ConnectionLimiterTests
     public void Open_connections_are_limited_per_address()
     {
         ConnectionLimiter limiter = Open("connections-per-address = 2");
-        ConnectionLease first = limiter.TryConnect(Here, Id(1), _now).Lease!;
-        Assert.NotNull(limiter.TryConnect(Here, Id(2), _now).Lease);
-        Assert.Equal(Refusal.ConnectionsPerAddress, limiter.TryConnect(Here, Id(3), _now).Reason);
-        Assert.NotNull(limiter.TryConnect(There, Id(3), _now).Lease);
+        ConnectionLease first = Connect(limiter, Here, Id(1), _now).Lease!;
+        Assert.NotNull(Connect(limiter, Here, Id(2), _now).Lease);
+        Assert.Equal(Refusal.ConnectionsPerAddress, Connect(limiter, Here, Id(3), _now).Reason);
+        Assert.NotNull(Connect(limiter, There, Id(3), _now).Lease);
         first.Release();
         first.Release();      // releasing twice frees only one slot
-        Assert.NotNull(limiter.TryConnect(Here, Id(3), _now).Lease);
-        Assert.Null(limiter.TryConnect(Here, Id(4), _now).Lease);
+        Assert.NotNull(Connect(limiter, Here, Id(3), _now).Lease);
+        Assert.Null(Connect(limiter, Here, Id(4), _now).Lease);
     }
 
     [Theory]
@@ -32,22 +32,22 @@ public sealed class ConnectionLimiterTests
     {
         const string Few = "connections-per-address = 1, connects-per-address = 1";
         ConnectionLimiter limiter = Open(Few);
-        Assert.All(Enumerable.Range(0, 100), i => Assert.NotNull(limiter.TryConnect(own, Id(i), _now).Lease));
+        Assert.All(Enumerable.Range(0, 100), i => Assert.NotNull(Connect(limiter, own, Id(i), _now).Lease));
         limiter = Open($"{Few}, own-machine = on");
-        Assert.NotNull(limiter.TryConnect(own, Id(1), _now).Lease);
-        Assert.Equal(Refusal.ConnectionsPerAddress, limiter.TryConnect(own, Id(2), _now).Reason);
+        Assert.NotNull(Connect(limiter, own, Id(1), _now).Lease);
+        Assert.Equal(Refusal.ConnectionsPerAddress, Connect(limiter, own, Id(2), _now).Reason);
     }
 
     [Fact]
     public void Connection_rate_is_limited_per_address_and_reported_once_a_minute()
     {
         ConnectionLimiter limiter = Open("connects-per-address = 3");
-        Assert.Equal(30, Enumerable.Range(0, 100).Count(i => limiter.TryConnect(Here, Id(i), _now).Lease is not null));
-        Assert.Equal((Refusal.ConnectsPerAddress, false), Refused(limiter.TryConnect(Here, Id(1), _now)));
+        Assert.Equal(30, Enumerable.Range(0, 100).Count(i => Connect(limiter, Here, Id(i), _now).Lease is not null));
+        Assert.Equal((Refusal.ConnectsPerAddress, false), Refused(Connect(limiter, Here, Id(1), _now)));
         _now += TimeSpan.FromSeconds(1);
-        Assert.Equal(3, Enumerable.Range(0, 100).Count(i => limiter.TryConnect(Here, Id(i), _now).Lease is not null));
+        Assert.Equal(3, Enumerable.Range(0, 100).Count(i => Connect(limiter, Here, Id(i), _now).Lease is not null));
         _now += TimeSpan.FromSeconds(60);
-        ConnectResult[] more = [.. Enumerable.Range(0, 32).Select(i => limiter.TryConnect(Here, Id(i), _now))];
+        ConnectResult[] more = [.. Enumerable.Range(0, 32).Select(i => Connect(limiter, Here, Id(i), _now))];
         Assert.Equal([true, false], more.Where(result => result.Lease is null).Select(result => result.ShouldReport));
     }
 
@@ -59,19 +59,19 @@ public sealed class ConnectionLimiterTests
         for (var i = 0; ban is null; i++)
         {
             Assert.True(i < 1_000, "nobody ends the flood");
-            ban = limiter.TryConnect(Here, Id(i), _now).Ban;
+            ban = Connect(limiter, Here, Id(i), _now).Ban;
             _now += TimeSpan.FromMilliseconds(50);
         }
 
         Assert.Equal((Here, null), (ban.Address, ban.PeerId));
         Assert.InRange(_now - Start, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(25));
-        Assert.Equal(Refusal.Banned, limiter.TryConnect(Here, Id(1), ban.Until.AddTicks(-1)).Reason);
-        Assert.NotNull(limiter.TryConnect(Here, Id(1), ban.Until).Lease);
+        Assert.Equal(Refusal.Banned, Connect(limiter, Here, Id(1), ban.Until.AddTicks(-1)).Reason);
+        Assert.NotNull(Connect(limiter, Here, Id(1), ban.Until).Lease);
 
         for (var rush = 0; rush < 10; rush++)      // clients of a restarted hub, with growing back-off
         {
             Assert.Null(
-                Enumerable.Range(0, 100).Select(i => limiter.TryConnect(There, Id(i), _now).Ban).FirstOrDefault(banned => banned is not null));
+                Enumerable.Range(0, 100).Select(i => Connect(limiter, There, Id(i), _now).Ban).FirstOrDefault(banned => banned is not null));
             _now += TimeSpan.FromSeconds(2);
         }
     }
@@ -83,7 +83,7 @@ public sealed class ConnectionLimiterTests
     {
         ConnectionLimiter limiter = Open("connects-per-address = 1");
         for (var i = 0; i < 1_000; i++, _now += TimeSpan.FromMilliseconds(50))
-            Assert.Null(limiter.TryConnect(address, Id(i), _now).Ban);
+            Assert.Null(Connect(limiter, address, Id(i), _now).Ban);
         Assert.Empty(limiter.BansAt(_now));
     }
 
@@ -91,21 +91,21 @@ public sealed class ConnectionLimiterTests
     public void Connection_rate_of_an_id_is_limited_separately_at_each_address()
     {
         ConnectionLimiter limiter = Open("connects-per-id = 1");
-        Assert.Equal(10, Enumerable.Range(0, 20).Count(_ => limiter.TryConnect(Here, Id(1), _now).Lease is not null));
-        Assert.Equal(Refusal.ConnectsPerId, limiter.TryConnect(Here, Id(1), _now).Reason);
-        Assert.NotNull(limiter.TryConnect(There, Id(1), _now).Lease);
-        Assert.NotNull(limiter.TryConnect(Here, Id(2), _now).Lease);
+        Assert.Equal(10, Enumerable.Range(0, 20).Count(_ => Connect(limiter, Here, Id(1), _now).Lease is not null));
+        Assert.Equal(Refusal.ConnectsPerId, Connect(limiter, Here, Id(1), _now).Reason);
+        Assert.NotNull(Connect(limiter, There, Id(1), _now).Lease);
+        Assert.NotNull(Connect(limiter, Here, Id(2), _now).Lease);
     }
 
     [Fact]
     public void Idle_addresses_are_removed_and_connected_ones_are_kept()
     {
         ConnectionLimiter limiter = Open("connections-per-address = 1");
-        Assert.NotNull(limiter.TryConnect(Here, Id(1), _now).Lease);
+        Assert.NotNull(Connect(limiter, Here, Id(1), _now).Lease);
         for (var i = 0; i < 50_000; i++, _now += TimeSpan.FromMilliseconds(10))
-            limiter.TryConnect($"10.{i >> 16}.{(i >> 8) & 255}.{i & 255}", Id(i), _now).Lease!.Release();
+            Connect(limiter, $"10.{i >> 16}.{(i >> 8) & 255}.{i & 255}", Id(i), _now).Lease!.Release();
         Assert.InRange(limiter.TrackedCount, 1, 5_000);
-        Assert.Equal(Refusal.ConnectionsPerAddress, limiter.TryConnect(Here, Id(1), _now).Reason);
+        Assert.Equal(Refusal.ConnectionsPerAddress, Connect(limiter, Here, Id(1), _now).Reason);
     }
 
     [Theory]
@@ -122,4 +122,7 @@ public sealed class ConnectionLimiterTests
     private static (Refusal Reason, bool IsNews) Refused(ConnectResult result) => (result.Reason, result.ShouldReport);
 
     private static PeerId Id(int number) => PeerId.Parse(HubClient.Name(number));
+
+    private static ConnectResult Connect(ConnectionLimiter limiter, string? address, PeerId? peer, DateTimeOffset now) =>
+        limiter.TryConnect(address, peer, MonotonicTime.Start + (now - DateTimeOffset.UnixEpoch), now);
 }

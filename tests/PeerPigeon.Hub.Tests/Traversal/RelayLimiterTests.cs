@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>Senders that obey the limiter's waits, in virtual time.</summary>
@@ -5,7 +7,7 @@ public sealed class RelayLimiterTests
 {
     private const int MiB = 1 << 20, Frame = 16 * 1024, Seconds = 60;
 
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
 
     private readonly RelayLimiter _limiter =
         new(new(Rate: 12 * MiB, RatePerAddress: 3 * MiB, Connections: 100, ConnectionsPerAddress: 50, GlobalShare: 0.1), limitsOwnMachine: false);
@@ -76,7 +78,7 @@ public sealed class RelayLimiterTests
         Sender second = Connect("192.0.2.0");
         Assert.True(_limiter.ChargeAddress(second.Lease, Frame, Start) > TimeSpan.FromSeconds(2));
         _limiter.Release(second.Lease);
-        Assert.False(_limiter.Sweep(Start.AddSeconds(10)));
+        Assert.False(_limiter.Sweep(Start + TimeSpan.FromSeconds(10)));
     }
 
     private Sender[] Flood(int addresses, int connectionsEach, bool isGlobal) =>
@@ -91,8 +93,8 @@ public sealed class RelayLimiterTests
 
     private void Run(Sender[] senders)
     {
-        PriorityQueue<(Sender Sender, bool IsCharged), DateTimeOffset> due = new(senders.Select(sender => ((sender, false), Start)));
-        while (due.TryDequeue(out (Sender Sender, bool IsCharged) next, out DateTimeOffset now) && now < Start.AddSeconds(Seconds))
+        PriorityQueue<(Sender Sender, bool IsCharged), MonotonicTime> due = new(senders.Select(sender => ((sender, false), Start)));
+        while (due.TryDequeue(out (Sender Sender, bool IsCharged) next, out MonotonicTime now) && now < Start + TimeSpan.FromSeconds(Seconds))
         {
             Sender sender = next.Sender;
             TimeSpan wait = next.IsCharged

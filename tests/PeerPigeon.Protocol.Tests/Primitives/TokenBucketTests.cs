@@ -2,7 +2,7 @@ namespace PeerPigeon.Protocol.Tests;
 
 public sealed class TokenBucketTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+    private static readonly MonotonicTime Start = MonotonicTime.Start;
 
     [Fact]
     public void Burst_is_allowed_and_later_requests_wait_until_the_deficit_is_refilled()
@@ -12,7 +12,7 @@ public sealed class TokenBucketTests
             Assert.Equal(TimeSpan.Zero, bucket.Charge(Start, 1));
         Assert.Equal(TimeSpan.FromMilliseconds(100), bucket.Charge(Start, 1));
         Assert.Equal(TimeSpan.FromMilliseconds(300), bucket.Charge(Start, 2));
-        Assert.Equal(TimeSpan.Zero, bucket.Charge(Start.AddMilliseconds(400), 1));
+        Assert.Equal(TimeSpan.Zero, bucket.Charge(Start + TimeSpan.FromMilliseconds(400), 1));
     }
 
     [Fact]
@@ -20,8 +20,8 @@ public sealed class TokenBucketTests
     {
         TokenBucket bucket = new(perSecond: 10, burst: 5);
         bucket.Charge(Start, 1);
-        Assert.Equal(TimeSpan.Zero, bucket.Charge(Start.AddDays(1), 5));
-        Assert.True(bucket.Charge(Start.AddDays(1), 1) > TimeSpan.Zero);
+        Assert.Equal(TimeSpan.Zero, bucket.Charge(Start + TimeSpan.FromDays(1), 5));
+        Assert.True(bucket.Charge(Start + TimeSpan.FromDays(1), 1) > TimeSpan.Zero);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class TokenBucketTests
     {
         TokenBucket bucket = new(perSecond: 10, burst: 1);
         bucket.Charge(Start, 1);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), bucket.Charge(Start.AddHours(-1), 1));
+        Assert.Equal(TimeSpan.FromMilliseconds(100), bucket.Charge(Start + TimeSpan.FromHours(-1), 1));
         Assert.Equal(TimeSpan.FromMilliseconds(200), bucket.Charge(Start, 1));
     }
 }

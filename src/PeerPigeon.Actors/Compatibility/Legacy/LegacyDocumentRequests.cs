@@ -48,7 +48,7 @@ internal sealed class LegacyDocumentRequests(
         }
 
         EntryHead head = EntryHead.Of(new(entry, RecordProof.Unsigned));
-        if (rules.Judge(head.Entry!, held: null, clock.Now) == RecordVerdict.Accept && table.Take(head, clock.Now) == RecordVerdict.Accept)
+        if (rules.Judge(head.Entry!, held: null, clock.UtcNow) == RecordVerdict.Accept && table.Take(head, clock.Now) == RecordVerdict.Accept)
             publish([head]);
     }
 

@@ -18,9 +18,8 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// <param name="frames">Creates the key exchange response.</param>
 /// <param name="neighbours">The router's open links.</param>
 /// <param name="clock">The actor's clock.</param>
-/// <param name="wallClock">Selects the current key.</param>
 internal sealed class LegacyEncryption(
-    MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock, ITimeProvider wallClock)
+    MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock)
 {
     // Each message costs up to three elliptic-curve operations, and its sender may be unknown.
     private const int OpenedPerSecond = 200;
@@ -63,7 +62,7 @@ internal sealed class LegacyEncryption(
     /// <returns>Null if the peer has sent no key, or may still identify itself as a native peer, for which this key would be wrong.</returns>
     public RawJson? Seal(PeerId to, RawJson content) =>
         HasKey(to) && neighbours.Find(to)!.IsKindKnown(clock.Now) && legacyKeys.Use(to) is { } key
-        ? _cipher?.Seal(key, content, BrowserCipher.SigningKeyOf(mesh.Ports.Key!), mesh.Stamp(clock.Now))
+        ? _cipher?.Seal(key, content, BrowserCipher.SigningKeyOf(mesh.Ports.Key!), clock.UnixTime)
         : null;
 
     /// <summary>Decrypts content that a legacy peer encrypted for this peer.</summary>
@@ -78,8 +77,8 @@ internal sealed class LegacyEncryption(
         ["type"] = Subtypes.KeyExchangeResponse,
         ["publicKey"] = new JObject
         {
-            ["pub"] = BrowserCipher.SigningKeyOf(mesh.Ports.Key!), ["epub"] = cipher.PublicKeyAt(wallClock.Now),
+            ["pub"] = BrowserCipher.SigningKeyOf(mesh.Ports.Key!), ["epub"] = cipher.PublicKeyAt(clock.UtcNow),
         },
-        ["timestamp"] = mesh.Stamp(clock.Now),
+        ["timestamp"] = clock.UnixTime,
     });
 }

@@ -30,9 +30,9 @@ internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, Rec
     /// <summary>Queries all legacy neighbours in parallel. They are not trusted for keys that have an owner.</summary>
     /// <returns>False if no query was sent: the key is owned, there are no legacy neighbours, the deadline has passed, or too many queries are
     /// pending.</returns>
-    public bool TryAsk(DhtKey key, DateTimeOffset until, Action<ProvenRecord?> done)
+    public bool TryAsk(DhtKey key, MonotonicTime until, Action<ProvenRecord?> done)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         if (!links().Legacy.Any() || until <= now || key.IsOwned)
             return false;
         if (_asked.Count >= _settings.Lookups)
@@ -48,7 +48,7 @@ internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, Rec
 
         TimeSpan timeout = _settings.RequestTimeout * _settings.Tries;
         _asked.Add(number, new(key, until - now < timeout ? until : now + timeout, [.. links().Legacy.Select(link => link.Peer)], done));
-        byte[] frame = new DhtMessage.Query(key, number.ToString(CultureInfo.InvariantCulture)).Encode(mesh.Self, mesh.Stamp(now));
+        byte[] frame = new DhtMessage.Query(key, number.ToString(CultureInfo.InvariantCulture)).Encode(mesh.Self, clock.UnixTime);
         foreach (LinkEntry link in links().Legacy)
             link.Actor.Tell(new RemotePeerProtocol.SendFrame(frame));
         ticks.Start();
@@ -71,7 +71,7 @@ internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, Rec
             End(number, query);
     }
 
-    public void Check(DateTimeOffset now)
+    public void Check(MonotonicTime now)
     {
         foreach ((long number, PendingQuery query) in _asked.Where(pair => pair.Value.Until <= now).ToArray())
             End(number, query);
@@ -103,11 +103,11 @@ internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, Rec
         query.Done(query.Best);
     }
 
-    private sealed class PendingQuery(DhtKey key, DateTimeOffset until, SortedSet<PeerId> waiting, Action<ProvenRecord?> done)
+    private sealed class PendingQuery(DhtKey key, MonotonicTime until, SortedSet<PeerId> waiting, Action<ProvenRecord?> done)
     {
         public DhtKey Key => key;
 
-        public DateTimeOffset Until => until;
+        public MonotonicTime Until => until;
 
         public SortedSet<PeerId> Waiting => waiting;
 

@@ -43,7 +43,7 @@ internal sealed class LegacyReceipts
         _unproven.Enqueue(message);
         var request = message.ToString();
         _output.Send(
-            new DhtMessage.Query(DhtKey.Plain(_remote.Network, request), request).Encode(_mesh.Self, _mesh.Stamp(_clock.Now)), isControl: false);
+            new DhtMessage.Query(DhtKey.Plain(_remote.Network, request), request).Encode(_mesh.Self, _clock.UnixTime), isControl: false);
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ internal sealed class LegacyRequests(
     /// <summary>Sends the current record of a key to legacy neighbours. They keep whichever record is later.</summary>
     public void SendRecord(DhtRecord record, IEnumerable<IActorRef> links)
     {
-        byte[] frame = new DhtMessage.Store(record).Encode(mesh.Self, mesh.Stamp(clock.Now));
+        byte[] frame = new DhtMessage.Store(record).Encode(mesh.Self, clock.UnixTime);
         foreach (IActorRef link in links)
             link.Tell(new RemotePeerProtocol.SendFrame(frame));
     }
@@ -113,5 +113,5 @@ internal sealed class LegacyRequests(
     }
 
     private void Answer(IActorRef link, DhtMessage.Query query, DhtRecord? found) =>
-        link.Tell(new RemotePeerProtocol.SendFrame(new DhtMessage.Response(query.Request, found).Encode(mesh.Self, mesh.Stamp(clock.Now))));
+        link.Tell(new RemotePeerProtocol.SendFrame(new DhtMessage.Response(query.Request, found).Encode(mesh.Self, clock.UnixTime)));
 }

@@ -25,7 +25,7 @@ internal sealed class LegacyStreamSender(
         var isDone = false;
         try
         {
-            DateTimeOffset start = context.Now;
+            MonotonicTime start = context.Now;
             long index = 0;
             while (true)
             {

@@ -46,7 +46,7 @@ internal sealed class MediaRenegotiation(
         if (answered.Link != remote.LinkNumber)
             return;
         var answer = new SessionDescription(SessionDescription.Answer, answered.Sdp);
-        output.Send(WrappedSignal.RenegotiationAnswer(answer, mesh.Self, mesh.Stamp(clock.Now)), isControl: true);
+        output.Send(WrappedSignal.RenegotiationAnswer(answer, mesh.Self, clock.UnixTime), isControl: true);
     }
 
     private void Refuse(string reason)

@@ -38,7 +38,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
             return;
         }
 
-        long now = mesh.Stamp(clock.Now);
+        long now = clock.UnixTime;
         var id = string.Create(CultureInfo.InvariantCulture, $"stream-{now}-{remote.LinkNumber}x{++_lastNumber}");
         TaskCompletionSource<string> broken = _open[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         output.Send(open.Init(id, now).Encode(), isControl: true);

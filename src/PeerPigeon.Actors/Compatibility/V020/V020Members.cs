@@ -85,7 +85,7 @@ internal sealed class V020Members(MeshContext mesh, DocumentTable table, Storage
 
     private static string ItemOf(PeerId member) => member.ToLowerCase().ToString();
 
-    private double AgeOf(EntryHead note) => (double)mesh.Stamp(clock.Now) - note.Time;
+    private double AgeOf(EntryHead note) => (double)clock.UnixTime - note.Time;
 
     private void UpdateNotes(Writers writers)
     {

@@ -22,7 +22,7 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
     private readonly List<PeerId> _due = [];
     private HashSet<PeerId> _members = [];
     private LinkTable _links = LinkTable.Empty;
-    private DateTimeOffset _changedAt = DateTimeOffset.MinValue, _periodicAt = DateTimeOffset.MaxValue;
+    private MonotonicTime _changedAt = MonotonicTime.MinValue, _periodicAt = MonotonicTime.MaxValue;
 
     private StorageMemory Memory => context.Memory;
 
@@ -107,7 +107,7 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
         _periodicAt = Clock.Now + delay;
         Clock.Once(Periodic, delay, () =>
         {
-            _periodicAt = DateTimeOffset.MaxValue;
+            _periodicAt = MonotonicTime.MaxValue;
             ScheduleAny();
         });
     }

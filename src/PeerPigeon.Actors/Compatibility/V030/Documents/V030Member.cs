@@ -1,4 +1,5 @@
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
@@ -16,7 +17,7 @@ internal sealed class V030Member
     public int Failures { get; set; }
 
     /// <summary>Until when its entries are accepted.</summary>
-    public DateTimeOffset AskedUntil { get; set; }
+    public MonotonicTime AskedUntil { get; set; }
 
     /// <summary>The versions that it was last asked for.</summary>
     public (ulong Number, ulong Version)[] Asked { get; set; } = [];

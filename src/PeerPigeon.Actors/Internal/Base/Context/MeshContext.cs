@@ -52,7 +52,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     internal SendScheduler Sending { get; } = new();
 
     /// <summary>The clocks of the other members.</summary>
-    internal MemberClocks Clocks { get; } = new();
+    internal MemberClocks Clocks { get; } = new(capacity: 15);
 
     /// <summary>The <c>MonitorActor</c> of the mesh; null for actors that run without a mesh actor.</summary>
     internal IActorRef? Monitor { get; init; }
@@ -94,6 +94,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
 
+    /// <summary>The clock of this mesh, for one of its actors.</summary>
+    internal MeshClock ClockOf(IActorContext actor) => new(actor.System.Scheduler, Ports.WallClock);
+
     /// <summary>Creates the log of one of the mesh's actors.</summary>
     internal ILoggingAdapter LogOf(IActorContext actor) => RoomLog.Wrap(actor.GetLogger(), Room);
 
@@ -103,10 +106,6 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
 
     /// <summary>Null for actors that run without a mesh actor.</summary>
     internal IActorRef? ReceiverOf(UnicastKind kind) => Receivers.GetValueOrDefault(kind);
-
-    /// <summary>Returns a copy for an actor on <see cref="MonotonicTime"/>, whose timestamps must still follow the wall clock.</summary>
-    internal MeshContext WithWallClock(ITimeProvider time) =>
-        Ports.WallClock is null ? this with { Ports = Ports with { WallClock = () => time.Now } } : this;
 
     /// <summary>The roster of a network; null unless it is the managed home network.</summary>
     /// <remarks>A name that was read from a frame does not show whether it is private, and a managed peer joins no other named network.</remarks>

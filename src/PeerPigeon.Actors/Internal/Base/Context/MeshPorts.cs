@@ -35,7 +35,7 @@ public sealed record MeshPorts
     /// <summary>Checks the signatures of others.</summary>
     public required ISignatureVerifier Verifier { get; init; }
 
-    /// <summary>The wall clock, used only for timestamps in outgoing messages. If null, the actor system's clock is used.</summary>
+    /// <summary>The date, for timestamps and expiry but not for timeouts. If null, the actor system's clock is used.</summary>
     public Func<DateTimeOffset>? WallClock { get; init; }
 
     /// <summary>Where the records of the DHT are kept; in memory unless the mesh has a state directory.</summary>

@@ -1,37 +1,46 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>The wall clocks of some other members, by which a peer judges its own. One actor writes it, and any thread may read it.</summary>
 /// <remarks>They are kept relative to monotonic time, so that a correction of this peer's clock shows at once.</remarks>
-internal sealed class MemberClocks
+/// <param name="capacity">How many members count; they are those that have reported most recently.</param>
+internal sealed class MemberClocks(int capacity)
 {
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(2);
 
-    private const int Capacity = 15;
+    private volatile ImmutableList<(PeerIdentity Member, long Offset)> _readings = [];
 
-    private volatile ImmutableList<(PeerIdentity Member, double Ahead)> _readings = [];
+    public int Count => _readings.Count;
 
     /// <param name="member">The member.</param>
     /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
-    /// <param name="monotonic">The monotonic time of this peer.</param>
-    public void Add(PeerId member, long time, TimeSpan monotonic) =>
-        _readings = [.. _readings.Where(one => one.Member != member).TakeLast(Capacity - 1), (member, time - monotonic.TotalMilliseconds)];
+    /// <param name="clock">The clock of this peer.</param>
+    public void Add(PeerId member, long time, IMeshClock clock)
+    {
+        long offset = Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - clock.ElapsedMilliseconds;
+        _readings = [.. _readings.Where(one => one.Member != member).TakeLast(capacity - 1), (member, offset)];
+    }
+
+    /// <summary>What their clocks show now, in Unix milliseconds.</summary>
+    public IEnumerable<long> Read(IMeshClock clock)
+    {
+        long elapsed = clock.ElapsedMilliseconds;
+        return _readings.Select(one => one.Offset + elapsed);
+    }
 
     /// <summary>The time that the clocks of most members have reached, in Unix milliseconds; null if none is known.</summary>
-    public long? FindReachedTime(TimeSpan monotonic)
-    {
-        double[] ahead = [.. _readings.Select(one => one.Ahead).Order()];
-        return ahead.Length == 0 ? null : (long)(ahead[(ahead.Length - 1) / 2] + monotonic.TotalMilliseconds);
-    }
+    public long? FindReachedTime(IMeshClock clock) => LowerMedian([.. Read(clock).Order()]);
 
     /// <summary>How many seconds this peer's clock is ahead, if it differs from those of most members; otherwise null.</summary>
-    /// <param name="time">This peer's clock, in Unix milliseconds.</param>
-    /// <param name="monotonic">Its monotonic time.</param>
-    public double? FindOwnOffset(long time, TimeSpan monotonic)
+    public double? FindOwnOffset(IMeshClock clock)
     {
-        double[] offsets = [.. _readings.Select(one => (time - monotonic.TotalMilliseconds - one.Ahead) / 1000).OrderBy(Math.Abs)];
-        return offsets.Length > 0 && offsets[(offsets.Length - 1) / 2] is var median && Math.Abs(median) >= Tolerance.TotalSeconds ? median : null;
+        long own = clock.UnixTime;
+        long median = LowerMedian([.. Read(clock).Select(other => own - other).OrderBy(Math.Abs)]) ?? 0;
+        return Math.Abs(median) >= Tolerance.TotalMilliseconds ? median / 1000.0 : null;
     }
+
+    private static long? LowerMedian(long[] sorted) => sorted.Length == 0 ? null : sorted[(sorted.Length - 1) / 2];
 }

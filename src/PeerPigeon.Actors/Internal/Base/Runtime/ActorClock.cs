@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
@@ -6,14 +7,14 @@ namespace PeerPigeon.Actors.Internal.Base.Runtime;
 /// Implements <see cref="IActorClock"/> on Akka.NET timers. Each callback reaches the actor as a <see cref="Due"/> message, which the actor must
 /// invoke.
 /// </summary>
-internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActorClock
+internal sealed class ActorClock(IWithTimers actor, MeshClock clock) : IActorClock
 {
     private readonly IActorRef _self =
         ActorCell.GetCurrentSelfOrNoSender() ?? throw new InvalidOperationException("an ActorClock must be created inside its actor");
 
-    public DateTimeOffset Now => time.Now;
+    public MonotonicTime Now => clock.Now;
 
-    public TimeSpan Monotonic => time.MonotonicClock;
+    public DateTimeOffset UtcNow => clock.UtcNow;
 
     public void Once(object key, TimeSpan delay, Action then) =>
         actor.Timers.StartSingleTimer(key, new Due(then), delay > TimeSpan.Zero ? delay : TimeSpan.Zero);

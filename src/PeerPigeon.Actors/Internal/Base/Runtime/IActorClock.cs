@@ -1,13 +1,8 @@
 namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>The clock and timers that an actor provides to its components. Callbacks run on the actor, never concurrently with a message.</summary>
-internal interface IActorClock
+internal interface IActorClock : IMeshClock
 {
-    DateTimeOffset Now { get; }
-
-    /// <summary>A time that does not follow when the machine's clock is set.</summary>
-    TimeSpan Monotonic => TimeSpan.FromTicks(Now.UtcTicks);
-
     /// <summary>
     /// Calls <paramref name="then"/> after <paramref name="delay"/>, at once if that is not positive. A key has one timer: a new one takes its place.
     /// </summary>

@@ -53,6 +53,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
     /// <inheritdoc />
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "This is the source of the date for MeshClock.")]
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
 
     /// <summary>Stops the scheduler and runs all pending work.</summary>

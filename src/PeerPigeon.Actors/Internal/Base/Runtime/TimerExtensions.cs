@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
@@ -7,6 +8,6 @@ internal static class TimerExtensions
 {
     /// <summary>Tells the actor <paramref name="message"/> at <paramref name="due"/>, or at once if that has passed.</summary>
     /// <remarks>Time passes between a decision and the start of its timer, so the due time may already be in the past.</remarks>
-    public static void StartTimerAt(this ITimerScheduler timers, object key, object message, DateTimeOffset due, DateTimeOffset now) =>
+    public static void StartTimerAt(this ITimerScheduler timers, object key, object message, MonotonicTime due, MonotonicTime now) =>
         timers.StartSingleTimer(key, message, due > now ? due - now : TimeSpan.Zero);
 }

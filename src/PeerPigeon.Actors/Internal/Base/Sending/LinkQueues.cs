@@ -78,7 +78,7 @@ internal sealed class LinkQueues
 
     private bool WasCongested => Now - _congestedAt < CongestionMemory;
 
-    private TimeSpan Now => _clock?.Monotonic ?? TimeSpan.Zero;
+    private TimeSpan Now => _clock?.Elapsed ?? TimeSpan.Zero;
 
     /// <summary>Adds a link that has opened.</summary>
     public void Add(ILink link, bool isOnDemand, IActorClock clock)

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 internal sealed class PreferenceWriter
 {
     private readonly PeerState _state;
-    private readonly TimeProvider _clock;
+    private readonly Func<DateTimeOffset> _clock;
     private readonly ImmutableArray<Uri> _hubs;
     private readonly HubUrlTokens _tokens;
     private readonly Lock _gate = new();
@@ -23,7 +23,7 @@ internal sealed class PreferenceWriter
     /// <param name="clock">Provides the time at which a network was used.</param>
     /// <param name="hubs">All hubs of the mesh, the preferred one first.</param>
     /// <param name="tokens">Has the tokens that the status leaves out of their URLs, and that the next start needs.</param>
-    public PreferenceWriter(PeerState state, TimeProvider clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
+    public PreferenceWriter(PeerState state, Func<DateTimeOffset> clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
     {
         _tokens = tokens ?? new();
         _hubs = hubs;
@@ -58,7 +58,7 @@ internal sealed class PreferenceWriter
         Uri? hub = change.Status.SignalingUrl is { } shown ? _tokens.Restore(shown) : null;
         if (change is { Change: MeshStatusChange.Connected } or { Change: MeshStatusChange.Connecting, Status.IsLanOnly: true })
             Change(before => before.WithUse(
-                change.Status.OriginalNetworkName, hub is not null && _hubs.Contains(hub) ? _hubs[0] : hub, _clock.GetUtcNow()));
+                change.Status.OriginalNetworkName, hub is not null && _hubs.Contains(hub) ? _hubs[0] : hub, _clock()));
     }
 
     /// <summary>Completes when all changes so far have been written, or have failed to be.</summary>

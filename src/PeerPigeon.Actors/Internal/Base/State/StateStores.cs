@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
@@ -8,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// <summary>The state directory of a running peer as a whole: reports its losses, and backs it up.</summary>
 internal sealed class StateStores(
     string directory, PeerState state, RosterFiles roster, ManagedNetwork? managed, SqliteRecordStorage records, SqliteDocumentStorage documents,
-    TimeProvider time)
+    IMeshClock clock)
 {
     // The key is written once, so a backup can have it although the file is damaged later.
     private readonly byte[] _key = StateFiles.Read(Path.Combine(directory, PeerState.KeyFileName));
@@ -30,7 +31,7 @@ internal sealed class StateStores(
 
     public async Task<MeshBackup> BackUpAsync(PeerId self, Stream destination, CancellationToken stop)
     {
-        DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(time.GetUtcNow().ToUnixTimeMilliseconds());
+        DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(clock.UnixTime);
         await using DatabaseSnapshot ofDocuments = await TakeAsync(documents.TakeSnapshotAsync());
         await using DatabaseSnapshot ofRecords = await TakeAsync(records.TakeSnapshotAsync());
         await ofDocuments.CheckAsync(documents.Losses).WaitAsync(stop);

@@ -88,11 +88,11 @@ internal sealed class HomeStorage
     // Durable messages come first, because those for older members become documents.
     private void AwaitCopies(AwaitCopies call, IActorRef replyTo)
     {
-        TimeSpan start = _clock.Monotonic;
+        TimeSpan start = _clock.Elapsed;
         Queues.AwaitCopies(call.Members, call.Within, refused =>
         {
             if (refused is null)
-                Documents.Default.Execute(call with { Within = call.Within - (_clock.Monotonic - start) }, replyTo);
+                Documents.Default.Execute(call with { Within = call.Within - (_clock.Elapsed - start) }, replyTo);
             else
                 replyTo.Tell(refused);
         });

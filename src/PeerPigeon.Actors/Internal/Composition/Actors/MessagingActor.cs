@@ -35,9 +35,9 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private MessagingActor(MeshContext mesh, MeshView view, SortedDictionary<NetworkName, NetworkStarted> started)
     {
         (_view, _started) = (view, started);
-        _context = new(mesh, Context.System.Scheduler, mesh.LogOf(Context));
+        _context = new(mesh, mesh.ClockOf(Context), Context.System.Scheduler, mesh.LogOf(Context));
         view.Endpoints.Start(_context);
-        _clock = new(this, Context.System.Scheduler);
+        _clock = new(this, mesh.ClockOf(Context));
         _random = new(mesh.Ports.NewRandom);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         _rights = mesh.Ports.Managed is { } managed ? new(managed, view.Endpoints) : null;
@@ -141,7 +141,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private SessionTable NewSessions(NetworkStarted started) => new(new(_context.Mesh, started.Network, started.Router, started.Owner, Self)
     {
         Clock = _clock,
-        Scheduler = new(_clock, () => _context.Now),
+        Scheduler = new(_clock),
         Random = _random,
         OwnName = started.IsFallback ? null : _view.Status.Name,
     });

@@ -76,7 +76,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _dht = Context.ActorOf(DhtActor.Props(mesh, network, _router, _members), "dht");
         _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application, _router), "streams");
 
-        var clock = new ActorClock(this, MonotonicTime.Of(Context.System.Scheduler));
+        var clock = new ActorClock(this, mesh.ClockOf(Context));
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
         _topology = new(mesh.Self, rules, mesh.Settings.NodeType, _random, clock)
         {
@@ -243,7 +243,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             remote.Actor.Tell(new RemotePeerProtocol.TellLinks(0));      // the hello has to precede a leaf's interest
         if (opened.Link.IsProven)
             _mesh.Ports.PeerKeys.AddProvenOnLink(opened.Peer);
-        _links.Open(remote, opened, role, Context.System.Scheduler.Now);
+        _links.Open(remote, opened, role, _mesh.ClockOf(Context).UtcNow);
         CloseImpostors();
         _graylist.OnLinked(opened.Peer);
         _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing) { Links = _links.Table });
@@ -519,7 +519,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         if (!_topology.IsLinked(peer))
             return;
         bool isEstablished = _topology.State.Links.TryGetValue(peer, out OpenLink? link)
-            && Context.System.Scheduler.Now - link.OpenedAt >= NewLinkPeriod;
+            && _mesh.ClockOf(Context).Now.ToCore() - link.OpenedAt >= NewLinkPeriod;
         _peers.Find(peer)?.Probe(allowsSlowLine: !isEstablished);
     }
 }

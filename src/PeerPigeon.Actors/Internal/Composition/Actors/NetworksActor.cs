@@ -24,7 +24,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     private readonly IActorRef _signaling;
     private readonly SortedDictionary<NetworkName, IActorRef> _networks = [];
     private readonly SortedDictionary<NetworkName, Leaving> _leaving = [];
-    private readonly SortedDictionary<NetworkName, DateTimeOffset> _faults = [];
+    private readonly SortedDictionary<NetworkName, MonotonicTime> _faults = [];
     private readonly RetainedCommands _commands = new();
     private readonly NetworkMemories _memories;
     private NetworkName? _home;
@@ -97,7 +97,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         else
         {
             // No new actor is created while the previous one is stopping, so the memory is never shared.
-            NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, MonotonicTime.Of(Context.System.Scheduler).Now));
+            NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, _mesh.ClockOf(Context).Now));
             MeshContext mesh = _mesh.In(join.Network, _home ?? join.Network);
             _networks[join.Network] = network = Context.Watch(Context.ActorOf(
                 NetworkActor.Props(mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
@@ -118,7 +118,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
 
     private void RejoinSoon(NetworkName network)
     {
-        DateTimeOffset now = Context.System.Scheduler.Now;
+        MonotonicTime now = _mesh.ClockOf(Context).Now;
         bool isFirst = now - _faults.GetValueOrDefault(network) >= RepeatedFaultWindow;
         _faults[network] = now;
         if (isFirst)

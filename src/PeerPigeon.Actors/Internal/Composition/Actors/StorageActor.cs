@@ -51,7 +51,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _view = view;
         _context = new(
-            mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self,
+            mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, mesh.ClockOf(Context)), mesh.Ports.NewRandom(), Self,
             mesh.LogOf(Context));
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);

@@ -27,7 +27,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
 
     private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router)
     {
-        var clock = new ActorClock(this, MonotonicTime.Of(Context.System.Scheduler));
+        var clock = new ActorClock(this, mesh.ClockOf(Context));
         (_mesh, _network, _router) = (mesh, network, router);
         _incoming = new(mesh, network, Self, application, clock);
         _links = new(mesh, network, Context, router, _incoming.Uses, clock);

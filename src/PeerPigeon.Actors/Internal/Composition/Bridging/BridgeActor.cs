@@ -36,13 +36,14 @@ public sealed class BridgeActor : UntypedActor
     private readonly BridgeSide _a, _b;
     private readonly Destination _toA, _toB;
     private readonly BridgePolicy _policy;
+    private readonly MeshClock _clock;
     private readonly BridgeCounters _counters;
     private readonly int _maxPending;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private Action<GossipFrame, RawJson, bool, BridgeTrail?>? _onDelivered;
     private int _queued;
     private long _busy;
-    private DateTimeOffset? _warnedOfDropsAt;
+    private MonotonicTime? _warnedOfDropsAt;
     private bool _hasWarnedOfGrant;
 
     /// <summary>Creates the actor. It subscribes to both meshes when it starts.</summary>
@@ -50,11 +51,12 @@ public sealed class BridgeActor : UntypedActor
     {
         _a = a;
         _b = b;
+        _clock = new(Context.System.Scheduler, a.View.WallClock);
         (_toA, _toB) = (new(a), new(b));
         _counters = counters;
         _maxPending = settings.Pending;
-        (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, Now);
-        _policy = new(rules, grants, Now);
+        (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, _clock.UtcNow);
+        _policy = new(rules, grants, _clock.Now.ToCore());
     }
 
     /// <inheritdoc />
@@ -68,8 +70,6 @@ public sealed class BridgeActor : UntypedActor
             default: Unhandled(message); break;
         }
     }
-
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(BridgeSide a, BridgeSide b, BridgeSettings settings, BridgeCounters counters) =>
@@ -117,7 +117,7 @@ public sealed class BridgeActor : UntypedActor
             return;
         }
 
-        BridgeVerdict verdict = _policy.Decide(message, Now, out (BridgeEnd To, BridgeTrail Trail) relay);
+        BridgeVerdict verdict = _policy.Decide(message, _clock.Now, _clock.UtcNow, out (BridgeEnd To, BridgeTrail Trail) relay);
         if (verdict != BridgeVerdict.Relay)
         {
             Drop(frame.Network, verdict);
@@ -175,9 +175,9 @@ public sealed class BridgeActor : UntypedActor
 
     private void WarnOfDrops(string reason)
     {
-        if (_warnedOfDropsAt is { } last && (Now - last).Duration() < WarningInterval)
+        if (_warnedOfDropsAt is { } last && _clock.Now - last < WarningInterval)
             return;
-        _warnedOfDropsAt = Now;
+        _warnedOfDropsAt = _clock.Now;
         MeshLog.BridgeDrops.To(_log, _a.End.Network, _b.End.Network, reason);
     }
 

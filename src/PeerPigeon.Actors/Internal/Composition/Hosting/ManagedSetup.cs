@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Protocol;
@@ -115,7 +116,7 @@ internal static class ManagedSetup
         string log = Path.Combine(directory, RosterFiles.LogName);
         if (File.Exists(log))
             PrivateFiles.Move(log, $"{log}.before-{recovery.Id}");
-        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        DateTimeOffset now = MeshClock.SystemUtcNow;
         Create(options, new RosterFiles(directory), (state.Key, recovery, new EcdsaSignatureVerifier()), new SecureRandom(), now);
         return keyFile;
     }

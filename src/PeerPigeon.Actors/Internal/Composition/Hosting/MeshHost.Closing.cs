@@ -149,7 +149,7 @@ internal sealed partial class MeshHost
         _traced.Dispose();
         if (_keeper is not null)
             await _keeper.CloseAsync();
-        _context?.Ports.Members.Save(_context.Stamp(TimeProvider.System.GetUtcNow()));
+        _context?.Ports.Members.Save(GetUtcNow().ToUnixTimeMilliseconds());
         await Task.WhenAll(new[] { _lanFile, _membersFile }.OfType<BackgroundFile>().Select(file => file.CloseAsync()));
         if (_records is not null)
             await _records.DisposeAsync();

@@ -39,6 +39,7 @@ internal sealed partial class MeshHost
     private MessageCipher? _cipher;
     private BackgroundFile? _lanFile, _membersFile;
     private MeshContext? _context;
+    private MeshClock? _clock;
     private ITimer? _keyExpiry;
     private readonly IDisposable _traced;
     private IDisposable? _metered;
@@ -77,13 +78,13 @@ internal sealed partial class MeshHost
             Serializer = MeshSerializer.Of(options.Serializer),
             Networks = options.NetworkKey is null
                 ? null
-                : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System) { Ring = managed },
+                : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), new WallClockProvider(GetUtcNow)) { Ring = managed },
             Managed = managed,
         };
         _traced = MeshTracer.Watch(_view);
         if (state is not null)
         {
-            _keeper = new(state, TimeProvider.System, options.Hubs, tokens);
+            _keeper = new(state, GetUtcNow, options.Hubs, tokens);
             _view.StatusNoted += _keeper.OnStatus;
         }
 
@@ -150,6 +151,8 @@ internal sealed partial class MeshHost
         }
     }
 
+    private DateTimeOffset GetUtcNow() => _clock?.UtcNow ?? MeshClock.SystemUtcNow;
+
     private MessageCipher OpenCipher(ILoggingAdapter log, Func<TimeSpan> monotonic)
     {
         if (_options.StatePath is not { } directory)
@@ -178,6 +181,9 @@ internal sealed partial class MeshHost
             // First, so that a stopping host waits for this start, and no two meshes get the sockets of one id.
             shutdown.Add(this);
             _shutdown = shutdown;
+            Func<DateTimeOffset>? wallClock = network is null ? null : network.GetUtcNow;
+            MeshClock clock = new(system.Scheduler, wallClock);
+            _clock = clock;
             UndeliveredMessages.Watch(system);
             ILoggingAdapter log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), Room);
             WarnOfLocation?.Invoke(log);
@@ -214,7 +220,7 @@ internal sealed partial class MeshHost
                         Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true, MayOpenLater = true,
                         HasExisted = _state!.HadRecords,
                     },
-                    TimeProvider.System.GetUtcNow());
+                    GetUtcNow());
                 if (_records.Fault is { } inUse)
                     MeshLog.RecordsInUse.To(log, inUse);
                 await _keeper!.SaveHasRecordsAsync();
@@ -222,7 +228,7 @@ internal sealed partial class MeshHost
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
                 _documents.RefuseIndex = _view.Heap is { } heap ? heap.RefuseIndex : null;
-                _view.Stores = new(directory, _state, RosterFiles!, _view.Managed, _records, _documents, TimeProvider.System);
+                _view.Stores = new(directory, _state, RosterFiles!, _view.Managed, _records, _documents, clock);
                 foreach (string loss in _view.Stores.Losses)
                     MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
                 _lanFile = settings.Lan is null ? null : new(
@@ -235,9 +241,9 @@ internal sealed partial class MeshHost
                 Mesh.DiskShortage = () => _documents.Shortage;
             }
 
-            _cipher = _key is null ? null : OpenCipher(log, () => system.Scheduler.HighResMonotonicClock);
+            _cipher = _key is null ? null : OpenCipher(log, () => clock.Elapsed);
             _keyExpiry = TimeProvider.System.CreateTimer(
-                _ => _cipher?.EraseExpired(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
+                _ => _cipher?.EraseExpired(GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,
@@ -256,7 +262,7 @@ internal sealed partial class MeshHost
                 Documents = _documents ?? (IDocumentStorage)new MemoryDocumentStorage(),
                 DocumentsClosing = _closing.Token,
                 NewRandom = static () => new SecureRandom(),
-                WallClock = network is null ? null : network.GetUtcNow,
+                WallClock = wallClock,
             };
             MeshContext context = _context = new(Mesh.PeerId, ports, settings, new())
             {

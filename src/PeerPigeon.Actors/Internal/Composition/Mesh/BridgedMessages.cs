@@ -1,24 +1,24 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/reference/bridges.md, "What a member accepts").</summary>
-internal sealed class BridgedMessages(MeshContext mesh, DateTimeOffset now)
+internal sealed class BridgedMessages(MeshContext mesh, IMeshClock clock)
 {
-    private readonly BridgeAdmission _admission = mesh.Settings.Bridge.Admission(mesh.Self, now);
+    private readonly BridgeAdmission _admission = mesh.Settings.Bridge.Admission(mesh.Self, clock.Now);
 
     /// <summary>Whether the bridge rules allow a message to be delivered. A rejected message is counted as a drop.</summary>
     /// <param name="frame">The frame that carries it.</param>
     /// <param name="isVerified">Whether its signature is valid.</param>
-    /// <param name="at">The time.</param>
     /// <param name="trail">The message's path over bridges; null if it was not bridged.</param>
-    public bool Admit(GossipFrame frame, bool isVerified, DateTimeOffset at, out BridgeTrail? trail)
+    public bool Admit(GossipFrame frame, bool isVerified, out BridgeTrail? trail)
     {
         trail = null;
         if (frame.Bridge.IsAbsent)
             return true;
-        BridgeAdmittance admittance = _admission.Judge(frame, isVerified, at, out trail);
+        BridgeAdmittance admittance = _admission.Judge(frame, isVerified, clock.Now, clock.UtcNow, out trail);
         if (admittance == BridgeAdmittance.Admitted)
             return true;
         mesh.Counters.Drop(admittance switch

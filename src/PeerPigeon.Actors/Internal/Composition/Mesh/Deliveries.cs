@@ -23,8 +23,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     /// <summary>Checks a message's signature and delivers it.</summary>
     /// <param name="deliver">The frame that carries it.</param>
     /// <param name="router">Learns the route to the origin, if the signature is valid.</param>
-    /// <param name="now">The time.</param>
-    public void Deliver(NetworkRouterProtocol.Deliver deliver, IActorRef router, DateTimeOffset now)
+    public void Deliver(NetworkRouterProtocol.Deliver deliver, IActorRef router)
     {
         GossipFrame frame = deliver.Frame;
         FrameStanding status = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
@@ -39,7 +38,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         else if (mesh.ManagedIn(frame.Network) is not null && !verified)
             mesh.Counters.Drop(DropReason.SignatureMissing);
         else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? PolicyFeatures.Direct : PolicyFeatures.Broadcast)
-            && bridged.Admit(frame, verified, now, out BridgeTrail? trail))
+            && bridged.Admit(frame, verified, out BridgeTrail? trail))
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.Overlay.NameOf(frame.Network) };
             message.Json.Bind(view.Serializer);

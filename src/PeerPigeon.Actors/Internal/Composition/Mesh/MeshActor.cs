@@ -29,6 +29,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private static readonly FallbackStatus NotWatched = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);
 
     private readonly MeshContext _mesh;
+    private readonly MeshClock _clock;
     private readonly MeshView _view;
     private readonly bool _unlisted;
     private readonly ILoggingAdapter _log;
@@ -70,18 +71,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
         _log = mesh.LogOf(Context);
+        _clock = mesh.ClockOf(Context);
         mesh = mesh.WithOwnFaultFlag();
         (_view, _unlisted, _subscriptions, _hubs) = (view, unlisted, retained.Subscriptions, mesh.Hubs);
         view.SetCounters(mesh.Counters);
         view.Documents.Settings = mesh.Settings.Documents;
         view.Serializer.LogTo(_log);
-        view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
+        view.Streams.TrySetResult(new(mesh, _clock, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
         _report = new(view, _handlers, _log);
-        _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, Now), _log);
-        IScheduler scheduler = Context.System.Scheduler;
-        view.MemberTable = new(mesh, view, () => scheduler.Now);
+        _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, _clock), _log);
+        view.MemberTable = new(mesh, view, _clock);
         mesh = mesh with { Monitor = _monitor = Context.ActorOf(MonitorActor.Props(mesh, view), "monitor") };
         _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
         NetworkName home = Status.OriginalNetworkName;
@@ -104,7 +105,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         switch (message)
         {
-            case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
+            case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender); break;
             case MessagingProtocol.ICommand: _messaging.Forward(message); break;
             case RosterProtocol.Administer or RosterProtocol.PollMembers: _mesh.Roster!.Forward(message); break;
             case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
@@ -139,7 +140,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
             case NetworkProtocol.RecordsBegun m: OnRecordsBegun(m.Network); break;
-            case NetworkProtocol.PeerJoined m: OnLinks(_view.Overlay.LinksOf(m.Network).Apply(m, Now)); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(_view.Overlay.LinksOf(m.Network).Apply(m, _clock.UtcNow)); break;
             case NetworkProtocol.PeerGone m: OnLinks(_view.Overlay.LinksOf(m.Network).Apply(m)); break;
             case NetworkProtocol.PeerAgent m: _report.On(_view.Overlay.LinksOf(m.Network).Apply(m)); break;
             case NetworkProtocol.KeyMissed: _report.ReportMissingKey(); break;
@@ -156,8 +157,6 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     /// <inheritdoc />
     public IStash Stash { get; set; } = null!;
-
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
     private MeshStatus Status => _report.Status;
 
@@ -277,7 +276,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         }
 
         string from = _mesh.Ports.Key is { } own ? Transport.BrowserCipher.SigningKeyOf(own) : "";
-        RawJson content = key.Seal(RawJson.FromString(command.Content), from, _mesh.Stamp(Now), _random);
+        RawJson content = key.Seal(RawJson.FromString(command.Content), from, _clock.UnixTime, _random);
         Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Encrypted, content, command.Options));
     }
 

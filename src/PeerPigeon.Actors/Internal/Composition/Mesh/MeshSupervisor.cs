@@ -25,7 +25,8 @@ public sealed class MeshSupervisor : UntypedActor
     private void OnStart(StartMesh start)
     {
         string name = start.Mesh.Self.ToString();
-        start.View.Readers ??= new(start.Mesh, Context.System.Scheduler);      // calls may arrive before the actor has started
+        start.View.WallClock = start.Mesh.Ports.WallClock;
+        start.View.Readers ??= new(start.Mesh, start.Mesh.ClockOf(Context));      // calls may arrive before the actor has started
         Sender.Tell(
             Context.Child(name).IsNobody()
                 ? new MeshStarted(Context.ActorOf(MeshActor.Props(start.Mesh, start.View, start.Unlisted), name))

@@ -69,6 +69,9 @@ public sealed class MeshView
     /// <summary>The latest status, including the application's pending changes.</summary>
     public MeshStatus Status => Overlay.Status;
 
+    /// <inheritdoc cref="MeshPorts.WallClock" />
+    internal Func<DateTimeOffset>? WallClock { get; set; }
+
     /// <summary>The open links.</summary>
     public ImmutableArray<MeshPeer> Peers =>
         [.. Overlay.Links.SelectMany(links => links.Entries.Values, (links, entry) => Describe(entry, entry.Link!, links.Network))];

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
 /// <summary>Combines the <see cref="MemberTable"/>, the roster and the open links into the table that operators see.</summary>
-internal sealed class MemberTableView(MeshContext mesh, MeshView view, Func<DateTimeOffset> now)
+internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshClock clock)
 {
     private const string NeverSeen = "this peer has never seen it";
 
@@ -21,7 +22,7 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, Func<Date
         foreach (MeshPeer link in view.OnDemandLinks.Concat(view.Peers).Where(link => link.NetworkName == home))
             paths[link.PeerId] = link.Path;
         HashSet<PeerIdentity> clones = [.. mesh.ManagedIn(home)?.Clones.Members ?? []];
-        DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(mesh.Stamp(now()));
+        DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(clock.UnixTime);
         IEnumerable<PeerId> others = roster?.Members.Select(member => member.Id) ?? records.Keys.Select(member => member.Id);
         MeshMembers.Entry self = new(mesh.Self)
         {

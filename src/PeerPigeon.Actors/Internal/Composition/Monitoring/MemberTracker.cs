@@ -27,7 +27,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
 
     private NetworkName Home => view.Status.OriginalNetworkName;
 
-    private long Now => mesh.Stamp(clock.Now);
+    private long Now => clock.UnixTime;
 
     public void OnMembers(MembersProtocol.MembersChanged changed) => Update(changed.Network, records =>
     {
@@ -38,7 +38,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         {
             listed.Add(fact.Id);
             MemberRecord? before = records.GetValueOrDefault(fact.Id);
-            if (Describe(fact, before, changed.Time, hasLostServers) is var after && after != before)
+            if (Describe(fact, before, hasLostServers) is var after && after != before)
                 records[fact.Id] = before is null ? WithPredecessorsHandlers(after, records) : after;
         }
 
@@ -50,7 +50,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
 
     public void OnRosterChanged() => Update(Home, static _ => { });
 
-    private MemberRecord Describe(MemberFact fact, MemberRecord? before, MonotonicTime? time, bool hasLostServers)
+    private MemberRecord Describe(MemberFact fact, MemberRecord? before, bool hasLostServers)
     {
         ImmutableArray<string> capabilities = fact.Capabilities;
         MemberRecord record = (before ?? new(fact.Id.ToLowerCase())) with
@@ -65,7 +65,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
             return record with { OfflineSince = null, OfflineReason = null };
         return before is { IsOnline: false } ? record : record with
         {
-            OfflineSince = Now - (long)((time?.Now ?? until) - until).TotalMilliseconds,
+            OfflineSince = clock.ToUtc(MonotonicTime.FromCore(until)).ToUnixTimeMilliseconds(),
             OfflineReason = view.Status is { Connected: false, ConnectedCount: 0, IsLanOnly: false } ? CutOff
                 : record.NodeType == NodeType.Leaf && hasLostServers ? NoServer
                 : Silent,

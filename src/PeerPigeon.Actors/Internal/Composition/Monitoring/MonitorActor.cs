@@ -32,8 +32,8 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private MonitorActor(MeshContext mesh, MeshView view)
     {
         _log = mesh.LogOf(Context);
-        (_mesh, _view, _hubs, _clock) = (mesh, view, mesh.Hubs, new(this, Context.System.Scheduler));
-        (_problems, _members) = (view.Problems = new(mesh, view, Context.System.Scheduler), new(mesh, view.Overlay, _clock));
+        (_mesh, _view, _hubs, _clock) = (mesh, view, mesh.Hubs, new(this, mesh.ClockOf(Context)));
+        (_problems, _members) = (view.Problems = new(mesh, view, _clock), new(mesh, view.Overlay, _clock));
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         IActorRef self = Self;
         mesh.Ports.Heap?.ShortageBegan = () => self.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);

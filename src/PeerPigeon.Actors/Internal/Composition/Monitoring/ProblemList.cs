@@ -12,7 +12,7 @@ using static PeerPigeon.Actors.MeshStatus;
 namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
 /// <summary>Computes the problems of a peer. The <see cref="MonitorActor"/> supplies those that depend on time, and any thread may read them.</summary>
-internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler scheduler)
+internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock clock)
 {
     /// <summary>Whether the hub or the servers have been gone for longer than a restart takes.</summary>
     public volatile bool LacksHub, LacksServer;
@@ -69,7 +69,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler sc
 
     private IEnumerable<Problem> OfClock()
     {
-        if (mesh.Clocks.FindOwnOffset(mesh.Stamp(scheduler.Now), scheduler.HighResMonotonicClock) is { } seconds)
+        if (mesh.Clocks.FindOwnOffset(clock) is { } seconds)
         {
             yield return ProblemCodes.Describe(Problem.WrongClock) with
             {

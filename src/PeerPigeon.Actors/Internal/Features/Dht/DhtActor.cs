@@ -59,7 +59,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         (_mesh, _network, _router, _membership) = (mesh, network, router, members);
         DhtSettings settings = mesh.Settings.Dht;
         Random random = mesh.Ports.NewRandom();
-        var clock = new ActorClock(this, Context.System.Scheduler);
+        var clock = new ActorClock(this, mesh.ClockOf(Context));
         var ticks = new DhtTicks(clock);
 
         _members = new(mesh.Self, () => _links);

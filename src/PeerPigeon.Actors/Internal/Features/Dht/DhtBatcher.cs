@@ -108,7 +108,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         });
     }
 
-    private bool IsAnyResponsePending(DateTimeOffset askedSince)
+    private bool IsAnyResponsePending(MonotonicTime askedSince)
     {
         foreach ((_, PeerBatch batch) in _batches)
         {
@@ -165,7 +165,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         public bool IsAwaited { get; set; }
 
         /// <summary>When the last request was sent.</summary>
-        public DateTimeOffset AskedAt { get; private set; }
+        public MonotonicTime AskedAt { get; private set; }
 
         public bool HasToWait => PendingResponses > 0 || IsAwaited;
 
@@ -183,7 +183,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         }
 
         /// <summary>Resets the batch after it was sent.</summary>
-        public void Clear(DateTimeOffset now)
+        public void Clear(MonotonicTime now)
         {
             if (_requests > 0)
                 (IsAwaited, AskedAt, _lastRequests, _requests) = (true, now, _requests, 0);

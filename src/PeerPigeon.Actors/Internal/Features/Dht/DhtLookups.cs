@@ -42,7 +42,7 @@ internal sealed class DhtLookups(
     public void StartInBackground(DhtKey key, Action<DhtSearch> done) =>
         Start(key, _settings.LookupTimeout, done, includeUnreachable: false, isInBackground: true);
 
-    public void Check(DateTimeOffset now)
+    public void Check(MonotonicTime now)
     {
         foreach (DhtSearch search in _searches.Where(search => search.Until <= now).ToArray())
         {
@@ -61,7 +61,7 @@ internal sealed class DhtLookups(
 
     private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable, bool isInBackground)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         var lookup = new Lookup(
             key.Position, mesh.Self, members.Holders.Others, _settings.Lookup, isLeftOut: peer => !includeUnreachable && !requests.IsReachable(peer));
         var search = new DhtSearch(key, lookup, now, now + within, isInBackground, done);

@@ -22,8 +22,8 @@ internal sealed class DhtRequests : IDhtWork
     private readonly RequestWindow _window;
     private readonly Dictionary<long, Request> _sent = [];
     private readonly List<Request> _waiting = [];
-    private readonly List<(DateTimeOffset Due, Request Request)> _deferred = [];      // requests that a member answered with Busy
-    private readonly Dictionary<PeerIdentity, DateTimeOffset> _unreachable = [];
+    private readonly List<(MonotonicTime Due, Request Request)> _deferred = [];      // requests that a member answered with Busy
+    private readonly Dictionary<PeerIdentity, MonotonicTime> _unreachable = [];
     private int _inTime;        // sent requests that have not timed out yet
 
     /// <summary>Creates an empty request table.</summary>
@@ -84,7 +84,7 @@ internal sealed class DhtRequests : IDhtWork
     }
 
     /// <summary>False if the peer recently left a request unanswered.</summary>
-    public bool IsReachable(PeerId peer) => !_unreachable.TryGetValue(peer, out DateTimeOffset until) || until <= _clock.Now;
+    public bool IsReachable(PeerId peer) => !_unreachable.TryGetValue(peer, out MonotonicTime until) || until <= _clock.Now;
 
     /// <summary>Resends pending requests to a member over another path, because they may have been lost with its link.</summary>
     public void OnLinkLost(PeerId peer)
@@ -93,14 +93,14 @@ internal sealed class DhtRequests : IDhtWork
             _batcher.SendUnbatched(peer, request.Content);
     }
 
-    public void Check(DateTimeOffset now)
+    public void Check(MonotonicTime now)
     {
         foreach ((long number, Request request) in Sent(request => request.Due <= now))
         {
             if (request.Tries == 1)
             {
                 _inTime--;
-                _window.Late(now);
+                _window.Late(now.ToCore());
             }
 
             if (request.Tries < _settings.Tries)
@@ -122,12 +122,12 @@ internal sealed class DhtRequests : IDhtWork
     // The member is busy but alive, so it is not suspected; the window shrinks instead.
     private void Defer(Request request, RecordMessage.Busy busy)
     {
-        DateTimeOffset now = _clock.Now;
-        _window.Late(now);
+        MonotonicTime now = _clock.Now;
+        _window.Late(now.ToCore());
         _deferred.Add((now + TimeSpan.FromMilliseconds(Math.Min(busy.After, _settings.LookupTimeout.TotalMilliseconds)), request));
     }
 
-    private void ResumeDeferred(DateTimeOffset now)
+    private void ResumeDeferred(MonotonicTime now)
     {
         Request[] due = [.. _deferred.Where(deferred => deferred.Due <= now).Select(deferred => deferred.Request)];
         _deferred.RemoveAll(deferred => deferred.Due <= now);
@@ -162,7 +162,7 @@ internal sealed class DhtRequests : IDhtWork
         _batcher.Ask(request.To, request.Content);
     }
 
-    private void Retry(Request request, DateTimeOffset now)
+    private void Retry(Request request, MonotonicTime now)
     {
         _batcher.SendUnbatched(request.To, request.Content, attempt: request.Tries);
         request.Due = now + _settings.RequestTimeout;
@@ -170,7 +170,7 @@ internal sealed class DhtRequests : IDhtWork
             request.Slowed?.Invoke();
     }
 
-    private void GiveUp(long number, Request request, DateTimeOffset now)
+    private void GiveUp(long number, Request request, MonotonicTime now)
     {
         PeerId unresponsive = request.To;
         _sent.Remove(number);
@@ -194,8 +194,8 @@ internal sealed class DhtRequests : IDhtWork
         public int Tries { get; set; }
 
         /// <summary>The overall deadline, however often the request is deferred.</summary>
-        public DateTimeOffset Until { get; init; }
+        public MonotonicTime Until { get; init; }
 
-        public DateTimeOffset Due { get; set; }
+        public MonotonicTime Due { get; set; }
     }
 }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// <param name="until">The deadline.</param>
 /// <param name="isInBackground">Whether no application call waits for it.</param>
 /// <param name="done">Called when it completes.</param>
-internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset started, DateTimeOffset until, bool isInBackground, Action<DhtSearch> done)
+internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started, MonotonicTime until, bool isInBackground, Action<DhtSearch> done)
 {
     private RawJson _lastRead;
     private ProvenRecord? _last;
@@ -19,9 +19,9 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
 
     public Lookup Lookup => lookup;
 
-    public DateTimeOffset Started => started;
+    public MonotonicTime Started => started;
 
-    public DateTimeOffset Until => until;
+    public MonotonicTime Until => until;
 
     public bool IsInBackground => isInBackground;
 

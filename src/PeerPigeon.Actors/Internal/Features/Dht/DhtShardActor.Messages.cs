@@ -44,7 +44,7 @@ internal static class DhtShardProtocol
     public sealed record PeerRestarted(PeerId Peer) : IDeadLetterSuppression;
 
     /// <summary>Notifies a member of a key's changes until the given time.</summary>
-    public sealed record Watch(PeerId Peer, DhtKey Key, DateTimeOffset Until) : IDeadLetterSuppression;
+    public sealed record Watch(PeerId Peer, DhtKey Key, MonotonicTime Until) : IDeadLetterSuppression;
 
     /// <summary>The record that was read; null if there is none.</summary>
     public sealed record ReadDone(long Number, ProvenRecord? Record) : Reply(Number);

@@ -23,6 +23,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     private static readonly TimeSpan ReopenDelay = TimeSpan.FromSeconds(5);
 
     private readonly MeshContext _mesh;
+    private readonly MeshClock _clock;
     private readonly DhtSettings _settings;
     private readonly NetworkName _network;
     private readonly int _slice;
@@ -31,7 +32,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     private readonly List<DhtKey> _recentlyChanged = [];
     private IRecordStore? _store;
     private ShardCommits? _commits;
-    private SweepClock? _sweepClock, _sweepClockOfRun;
+    private ErasureTime? _erasure, _erasureOfRun;
     private long _openedAt;
     private int _held;
     private bool _isShortOfMemory;
@@ -40,6 +41,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     public DhtShardActor(MeshContext mesh, NetworkName network, int slice)
     {
         _mesh = mesh;
+        _clock = mesh.ClockOf(Context);
         _settings = mesh.Settings.Dht;
         _network = network;
         _slice = slice;
@@ -51,9 +53,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
-
-    private static TimeSpan Monotonic => Context.System.Scheduler.HighResMonotonicClock;
+    private DateTimeOffset ErasableBefore => DateTimeOffset.FromUnixTimeMilliseconds(_erasure!.Now);
 
     private IRecordStore Store => _store!;
 
@@ -66,7 +66,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
     private void Open()
     {
-        // Opening erases the records that have expired by the given time. Pass 1970, so that only SweepClock decides what has expired.
+        // Opening erases the records that have expired by the given time. Pass 1970, so that only the erasure time decides what has expired.
         RecordRules rules = new(_network) { MaxValueBytes = (int)_settings.ValueBytes };
         StoreBounds bounds = _settings.Store with { ClockMayBeAhead = true };
         ValueTask<IRecordStore> opening = _mesh.Settings.Memory.LimitsRecords && _mesh.Ports.Records is SqliteRecordStorage disk
@@ -116,13 +116,13 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             _lastRequest = request.Number;
         switch (message)
         {
-            case Read m: Sender.Tell(new ReadDone(m.Number, Find(m.Key, Now))); break;
+            case Read m: Sender.Tell(new ReadDone(m.Number, Find(m.Key, _clock.UtcNow))); break;
             case Write m: OnWrite(m); break;
             case Compare m: OnCompare(m); break;
             case Scan m: OnScan(m); break;
             case HeldBy m: OnHeldBy(m); break;
             case PeerRestarted m: _replication.Forget(m.Peer); break;
-            case Watch m: _watchers.Watch(m.Key.Stored, m.Peer, m.Until, Now); break;
+            case Watch m: _watchers.Watch(m.Key.Stored, m.Peer, m.Until, _clock.Now); break;
             case ShardCommits.Committed m: Commits.OnCommitted(m); break;
             default: Unhandled(message); break;
         }
@@ -131,9 +131,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     private void OnOpened(Opened opened)
     {
         _store = opened.Store;
-        _sweepClock = new(Store.Records(), Now, Monotonic);
-        (_sweepClockOfRun, _openedAt) = (new([], Now, Monotonic), Now.ToUnixTimeMilliseconds());
-        Store.Sweep(_sweepClock.Confirm(Now, Monotonic));
+        _erasure = RecordErasure.TimeFor(Store.Records(), _clock);
+        _erasureOfRun = RecordErasure.TimeFor([], _clock);
+        _openedAt = _clock.UnixTime;
+        Store.Sweep(ErasableBefore);
         _commits = new(opened.Store, Self, Context.Parent);
         CountHeld();
         Become(Serving);
@@ -170,7 +171,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
     private void OnWrite(Write write)
     {
-        DateTimeOffset now = Now;
+        DateTimeOffset now = _clock.UtcNow;
         ProvenRecord? before = FindIntact(write.Record.Key, now);
         ProvenRecord incoming = write.Proof is { } proof ? new(write.Record, proof) : Prove(write.Record, before);
 
@@ -189,11 +190,11 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             CountHeld();
             if (_recentlyChanged.Count < MaxRecentlyChanged)
                 _recentlyChanged.Add(write.Record.Key);
-            Context.Parent.Tell(new Changed(incoming, _watchers.Of(write.Record.StoredKey, now)));
+            Context.Parent.Tell(new Changed(incoming, _watchers.Of(write.Record.StoredKey, _clock.Now)));
         }
 
         if (write.Holder is { } holder && held is not null && verdict.IsHeld() && IsLoaded(held))
-            _replication.Offered(holder, DhtShards.VersionOf(held), now);
+            _replication.Offered(holder, DhtShards.VersionOf(held), _clock.Now.ToCore());
         var written = new Written(write.Number, verdict, held);
         if (verdict.IsHeld())
         {
@@ -206,16 +207,16 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             Commits.Flush();      // the store may be full of changes that a failing disk rejected, and the disk may have recovered
     }
 
-    // A full shard cannot wait for the sweep clock, which lags for a day after a start, so the clocks of the members count as evidence too.
+    // A full shard cannot wait for the erasure time, which lags for a day after a start, so the clocks of the members count as evidence too.
     // Only comparisons of documents report those. Without one, the record has the clock of its publisher.
     private RecordVerdict Put(ProvenRecord incoming, DateTimeOffset now)
     {
         RecordVerdict verdict = Store.Put(incoming, now);
         if (verdict != RecordVerdict.Full)
             return verdict;
-        long ofMembers = _mesh.Clocks.FindReachedTime(Monotonic) ?? (incoming.Record.Publisher.SameBytes(_mesh.Self) ? 0 : incoming.Record.Timestamp);
-        long agreed = Math.Min(ofMembers, _sweepClockOfRun!.Confirm(now, Monotonic).ToUnixTimeMilliseconds());
-        long confirmed = Math.Max(agreed, _sweepClock!.Confirm(now, Monotonic).ToUnixTimeMilliseconds());
+        long ofMembers = _mesh.Clocks.FindReachedTime(_clock) ?? (incoming.Record.Publisher.SameBytes(_mesh.Self) ? 0 : incoming.Record.Timestamp);
+        long agreed = Math.Min(ofMembers, _erasureOfRun!.Now);
+        long confirmed = Math.Max(agreed, _erasure!.Now);
         return Store.Sweep(DateTimeOffset.FromUnixTimeMilliseconds(confirmed)) > 0 ? Store.Put(incoming, now) : verdict;
     }
 
@@ -227,14 +228,14 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
     private void OnCompare(Compare compare)
     {
-        DateTimeOffset now = Now;
+        DateTimeOffset now = _clock.UtcNow;
         ProvenRecord? held = Find(compare.Key, now);
         RecordEntry entry = compare.Entry;
         bool same = held is not null && held.Mark == entry.Mark;
         bool better = held is not null && !same && !held.Record.Key.IsFrozen
             && (held.Record.Timestamp, held.Record.Publisher).CompareTo((entry.Timestamp, entry.Publisher)) > 0;
         if (same && IsLoaded(held!))
-            _replication.Offered(compare.Holder, DhtShards.VersionOf(held!), now);
+            _replication.Offered(compare.Holder, DhtShards.VersionOf(held!), _clock.Now.ToCore());
 
         // The member may drop its copy on this answer. Without a confirmation it sends the record, and the reply to that waits for the commit.
         Sender.Tell(new Compared(compare.Number, (same || better) && Commits.IsDurable(compare.Key), better ? held : null));
@@ -243,38 +244,38 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     private void OnHeldBy(HeldBy held)
     {
         foreach (RecordVersion version in held.Versions)
-            _replication.Held(held.Peer, version, Now);
+            _replication.Held(held.Peer, version, _clock.Now.ToCore());
     }
 
     private void OnScan(Scan scan)
     {
-        DateTimeOffset now = Now;
+        DateTimeOffset now = _clock.UtcNow;
         ProvenRecord[] fresh = [.. _recentlyChanged.Select(key => Find(key, now)).OfType<ProvenRecord>().Where(IsLoaded)];
         _recentlyChanged.Clear();
         if (scan.ChangedOnly)
         {
-            Replicate(fresh, scan.Holders, now);
+            Replicate(fresh, scan.Holders);
             return;
         }
 
-        IEnumerable<ProvenRecord> unloaded = (Store as PartlyLoadedRecordStore)?.ScanNextPage(_sweepClock!.Confirm(now, Monotonic)) ?? [];
+        IEnumerable<ProvenRecord> unloaded = (Store as PartlyLoadedRecordStore)?.ScanNextPage(ErasableBefore) ?? [];
         IReadOnlyList<ProvenRecord> records = Store.Records();
         Sweep(records, now);
         records = [.. records.Where(IsLive)];
-        Replicate(records, scan.Holders, now);
+        Replicate(records, scan.Holders);
         foreach (ProvenRecord due in records.Concat(unloaded.Where(IsLive)).Where(record => IsDueForRenewal(record, now)))
             Context.Parent.Tell(new IsDue(due));
-        _watchers.Sweep(now);
+        _watchers.Sweep(_clock.Now);
         Commits.Flush();
 
         bool IsLive(ProvenRecord record) => record.Record.Expires > now.ToUnixTimeMilliseconds() && !IsHidden(record);
     }
 
-    // The sweep clock lags for a day after a start. Short-lived records must not pile up meanwhile, and the running time proves the expiry of
+    // The erasure time lags for a day after a start. Short-lived records must not pile up meanwhile, and the running time proves the expiry of
     // those that were written since.
     private void Sweep(IReadOnlyList<ProvenRecord> records, DateTimeOffset now)
     {
-        long timeOfRun = _sweepClockOfRun!.Confirm(now, Monotonic).ToUnixTimeMilliseconds();
+        long timeOfRun = _erasureOfRun!.Now;
         foreach (DhtRecord expired in records.Select(held => held.Record).Where(record => record.Expires <= now.ToUnixTimeMilliseconds()))
         {
             _replication.Remove(expired.StoredKey);
@@ -282,15 +283,15 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
                 Store.Remove(expired.Key);
         }
 
-        Store.Sweep(_sweepClock!.Confirm(now, Monotonic));
+        Store.Sweep(ErasableBefore);
     }
 
     // Tracking the holders of records that are not loaded would take the memory that leaving them on disk saves.
     private bool IsLoaded(ProvenRecord held) => Store is not PartlyLoadedRecordStore partly || partly.IsLoaded(held.Record.Key);
 
-    private void Replicate(IReadOnlyList<ProvenRecord> records, Holders holders, DateTimeOffset now)
+    private void Replicate(IReadOnlyList<ProvenRecord> records, Holders holders)
     {
-        ReplicationPlan plan = _replication.Plan(records.Select(DhtShards.VersionOf), holders, now);
+        ReplicationPlan plan = _replication.Plan(records.Select(DhtShards.VersionOf), holders, _clock.Now.ToCore());
         SortedSet<string> dropped = new(plan.Drop, StringComparer.Ordinal);
         foreach (ProvenRecord record in records.Where(record => dropped.Contains(record.Record.StoredKey)))
         {

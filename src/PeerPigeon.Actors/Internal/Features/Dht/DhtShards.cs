@@ -111,7 +111,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     }
 
     /// <summary>Registers a member for change notifications on a key until the given time.</summary>
-    public void Watch(PeerId peer, DhtKey key, DateTimeOffset until) => Of(SliceOf(key.Position)).Tell(new Watch(peer, key, until));
+    public void Watch(PeerId peer, DhtKey key, MonotonicTime until) => Of(SliceOf(key.Position)).Tell(new Watch(peer, key, until));
 
     /// <summary>Has each shard scan its records for missing replicas, records to hand over and expired records.</summary>
     public void Scan(Holders holders, bool changedOnly)

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Dht;
 
@@ -8,7 +9,7 @@ internal interface IDhtWork
     bool IsWaiting { get; }
 
     /// <summary>Handles the timeouts and other work that are due.</summary>
-    void Check(DateTimeOffset now);
+    void Check(MonotonicTime now);
 }
 
 /// <summary>A shared timer that polls the DHT components five times a second while any of them has pending work.</summary>
@@ -30,7 +31,7 @@ internal sealed class DhtTicks(IActorClock clock)
 
     private void OnTick()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         foreach (IDhtWork part in _parts)
             part.Check(now);
         if (!_parts.Any(static part => part.IsWaiting))

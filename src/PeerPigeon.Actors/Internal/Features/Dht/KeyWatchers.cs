@@ -6,12 +6,12 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// <summary>Tracks the members that watch keys of one shard, each until its lease expires.</summary>
 internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
 {
-    private readonly SortedDictionary<string, SortedDictionary<PeerIdentity, DateTimeOffset>> _byKey = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedDictionary<PeerIdentity, MonotonicTime>> _byKey = new(StringComparer.Ordinal);
 
     /// <summary>Adds or renews a member's watch on a key; an expiry time in the past removes it.</summary>
-    public void Watch(string key, PeerId peer, DateTimeOffset until, DateTimeOffset now)
+    public void Watch(string key, PeerId peer, MonotonicTime until, MonotonicTime now)
     {
-        bool known = _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers);
+        bool known = _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, MonotonicTime>? watchers);
         if (until <= now)
         {
             watchers?.Remove(peer);
@@ -36,15 +36,15 @@ internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
     }
 
     /// <summary>Returns the current watchers of a key.</summary>
-    public ImmutableArray<PeerId> Of(string key, DateTimeOffset now) =>
-        _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers)
+    public ImmutableArray<PeerId> Of(string key, MonotonicTime now) =>
+        _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, MonotonicTime>? watchers)
             ? [.. watchers.Where(watcher => watcher.Value > now).Select(watcher => watcher.Key.Id)]
             : [];
 
     /// <summary>Removes expired watches.</summary>
-    public void Sweep(DateTimeOffset now)
+    public void Sweep(MonotonicTime now)
     {
-        foreach ((string key, SortedDictionary<PeerIdentity, DateTimeOffset> watchers) in _byKey.ToArray())
+        foreach ((string key, SortedDictionary<PeerIdentity, MonotonicTime> watchers) in _byKey.ToArray())
         {
             foreach (PeerIdentity peer in watchers.Where(watcher => watcher.Value <= now).Select(watcher => watcher.Key).ToArray())
                 watchers.Remove(peer);

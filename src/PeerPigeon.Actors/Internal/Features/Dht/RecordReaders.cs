@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
@@ -12,8 +13,8 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// <summary>Encrypts records for selected readers: the value is encrypted once, and its key is wrapped for each reader with HPKE.</summary>
 /// <remarks><c>{"readers":{ID:{"sealed":…},…},"value":…}</c>. The value has a key of its own, so that its nonce is never used twice.</remarks>
 /// <param name="mesh">Has the keys that other peers have announced.</param>
-/// <param name="scheduler">The time.</param>
-internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
+/// <param name="clock">The time.</param>
+internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
 {
     private const int KeyBytes = 32, NonceBytes = 12, TagBytes = 16;
 
@@ -31,7 +32,7 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
         byte[] key = new byte[KeyBytes], encrypted = new byte[value.Utf8.Length + TagBytes];
         lock (_random)
             _random.NextBytes(key);
-        DateTimeOffset now = scheduler.Now;
+        DateTimeOffset now = clock.UtcNow;
         JObject keys = [];
         foreach (PeerId reader in readers.Append(mesh.Self).Select(id => id.ToLowerCase()).Distinct())
         {

@@ -20,7 +20,7 @@ internal sealed class RecordReads(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1.5);
 
-    private readonly List<(DateTimeOffset Due, PendingRead Read)> _retries = [];
+    private readonly List<(MonotonicTime Due, PendingRead Read)> _retries = [];
 
     public bool IsWaiting => _retries.Count > 0;
 
@@ -33,9 +33,9 @@ internal sealed class RecordReads(
             replyTo.Tell(refused);
     }
 
-    public void Check(DateTimeOffset now)
+    public void Check(MonotonicTime now)
     {
-        foreach ((DateTimeOffset Due, PendingRead Read) retry in _retries.Where(retry => retry.Due <= now).ToArray())
+        foreach ((MonotonicTime Due, PendingRead Read) retry in _retries.Where(retry => retry.Due <= now).ToArray())
         {
             _retries.Remove(retry);
             if (!TryLookUp(retry.Read, End))
@@ -83,5 +83,5 @@ internal sealed class RecordReads(
         : best is null && search.IsTimedOut ? calls.TimedOut
         : new Got(read.Key, best is { Record.IsTombstone: false } ? best : null));
 
-    private sealed record PendingRead(DhtKey Key, long Call, DateTimeOffset Until);
+    private sealed record PendingRead(DhtKey Key, long Call, MonotonicTime Until);
 }

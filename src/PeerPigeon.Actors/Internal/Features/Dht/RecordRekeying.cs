@@ -23,7 +23,7 @@ internal sealed class RecordRekeying(MeshContext mesh, NetworkName network, IAct
     /// <summary>Returns an unsigned renewal with its value encrypted for the current keys of its readers, if it has any.</summary>
     public DhtRecord Apply(DhtRecord renewal)
     {
-        if (RecordReaders.Rewrap(mesh, ContentOf(renewal), renewal.Key.Label, clock.Now) is not { } content)
+        if (RecordReaders.Rewrap(mesh, ContentOf(renewal), renewal.Key.Label, clock.UtcNow) is not { } content)
             return renewal;
         RawJson value = _hidden?.Seal(renewal.Key.Name, content) ?? content;
 

@@ -22,7 +22,7 @@ internal sealed class RecordTransfers(
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly TransferQueue _queue = new();
     private int _inFlight;
-    private DateTimeOffset _nextAt;
+    private MonotonicTime _nextAt;
 
     public bool IsWaiting => !_queue.IsEmpty;
 
@@ -35,7 +35,7 @@ internal sealed class RecordTransfers(
         Check(clock.Now);
     }
 
-    public void Check(DateTimeOffset now)
+    public void Check(MonotonicTime now)
     {
         while (_inFlight < _settings.Transfers && now >= _nextAt && !_queue.IsEmpty)
         {
@@ -119,7 +119,7 @@ internal sealed class RecordTransfers(
 
     private void Pace(long bytes)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         _nextAt = (_nextAt > now ? _nextAt : now) + TimeSpan.FromSeconds((double)bytes / _settings.TransferRate);
     }
 

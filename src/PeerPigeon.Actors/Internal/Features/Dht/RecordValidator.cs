@@ -61,7 +61,7 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
         if (!IsPermitted(record))
             return null;
         ProvenRecord proven = Prove(record);
-        RecordVerdict verdict = _rules.Judge(proven, held, clock.Now);
+        RecordVerdict verdict = _rules.Judge(proven, held, clock.UtcNow);
         if (verdict == RecordVerdict.Accept)
             return proven;
         mesh.Counters.Dht.Refuse(verdict);
@@ -70,15 +70,15 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     }
 
     /// <summary>Whether a record would be valid if this peer's clock were not minutes behind or ahead of the clock of its holder.</summary>
-    public bool IsOnlyUntimely(DhtRecord record) => _rules.Judge(Prove(record), held: null, clock.Now) switch
+    public bool IsOnlyUntimely(DhtRecord record) => _rules.Judge(Prove(record), held: null, clock.UtcNow) switch
     {
         RecordVerdict.TooFarAhead => true,
-        RecordVerdict.Expired => record.Expires < (clock.Now - _rules.MaxAhead).ToUnixTimeMilliseconds(),
+        RecordVerdict.Expired => record.Expires < (clock.UtcNow - _rules.MaxAhead).ToUnixTimeMilliseconds(),
         _ => false,
     };
 
     /// <summary>Returns the verdict for an incoming record against a stored one, without counting it.</summary>
-    public RecordVerdict Compare(DhtRecord incoming, DhtRecord held) => _rules.Judge(Prove(incoming), Prove(held), clock.Now);
+    public RecordVerdict Compare(DhtRecord incoming, DhtRecord held) => _rules.Judge(Prove(incoming), Prove(held), clock.UtcNow);
 
     /// <summary>Counts and reports a record that is malformed or has the wrong key.</summary>
     public void OnMalformed(PeerId? originator)

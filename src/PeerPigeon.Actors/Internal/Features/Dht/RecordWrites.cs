@@ -68,7 +68,7 @@ internal sealed class RecordWrites(
                 MeshErrors.BadContent, $"time to live {ttl} must be from 1 ms to 24 hours; omit it to have the record renewed while this peer runs");
         try
         {
-            Make(put, key, mesh.Stamp(clock.Now), version: 1, created: null);
+            Make(put, key, clock.UnixTime, version: 1, created: null);
             return null;
         }
         catch (ArgumentException error)
@@ -86,7 +86,7 @@ internal sealed class RecordWrites(
     // The timestamp is later than any the lookup found, so a write that follows a read wins despite clock skew.
     private void Publish(PendingWrite write, DhtRecord? best)
     {
-        long now = mesh.Stamp(clock.Now);
+        long now = clock.UnixTime;
         (long timestamp, long version) = best?.Next(now) ?? (now, 1);
         own.Write(write.Make(timestamp, version), (record, written) =>
         {

@@ -41,10 +41,10 @@ internal sealed class Renewals(
 
     // The margin covers two scans and one lookup.
     private bool IsAboutToExpire(DhtRecord record) =>
-        record.Expires - clock.Now.ToUnixTimeMilliseconds() <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;
+        record.Expires - clock.UnixTime <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;
 
     private void Renew(DhtRecord old, long after, Action<DhtRecord> renewed) =>
-        own.Write(rekeying.Apply(old.Renew(Math.Max(mesh.Stamp(clock.Now), after + 1))), (renewal, written) =>
+        own.Write(rekeying.Apply(old.Renew(Math.Max(clock.UnixTime, after + 1))), (renewal, written) =>
         {
             if (written.Verdict.IsHeld())
                 renewed(renewal);

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
@@ -24,12 +26,12 @@ internal sealed class ArrivingDocuments
     public IReadOnlyList<ulong> Places => [.. _documents.Keys];
 
     /// <summary>Whether a document has an incomplete version that recently made progress.</summary>
-    public bool IsProgressing(ulong place, DateTimeOffset now) =>
+    public bool IsProgressing(ulong place, MonotonicTime now) =>
         _documents.GetValueOrDefault(place) is { } versions && now - versions.LastProgressAt < StalledAfter;
 
     /// <summary>Starts tracking an incomplete version.</summary>
     /// <returns>False if the limit is reached and the other versions are more likely to complete.</returns>
-    public bool Add(EntryHead head, DateTimeOffset now)
+    public bool Add(EntryHead head, MonotonicTime now)
     {
         if (!_documents.TryGetValue(head.Place, out Versions? versions))
             _documents[head.Place] = versions = new();
@@ -49,7 +51,7 @@ internal sealed class ArrivingDocuments
     }
 
     /// <summary>Records the arrival of a part.</summary>
-    public void OnPart(ulong place, DateTimeOffset now)
+    public void OnPart(ulong place, MonotonicTime now)
     {
         if (_documents.TryGetValue(place, out Versions? versions))
             versions.LastProgressAt = now;
@@ -74,6 +76,6 @@ internal sealed class ArrivingDocuments
     {
         public List<EntryHead> Heads { get; } = [];
 
-        public DateTimeOffset LastProgressAt { get; set; }
+        public MonotonicTime LastProgressAt { get; set; }
     }
 }

@@ -49,7 +49,7 @@ internal sealed class BucketStore
         _commits = new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self, mesh.Settings.Memory);
         _loader = new(mesh, _table, index);
 
-        AgreedTime agreed = new(run, clock);
+        AgreedTime agreed = new(clock);
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, agreed, HasV020Members);

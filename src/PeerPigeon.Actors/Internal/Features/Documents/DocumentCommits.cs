@@ -36,7 +36,7 @@ internal sealed class DocumentCommits(
     private readonly LinkedList<LocalWrite> _writes = [];
     private Committed? _inFlight;
     private Committed? _completing;     // the commit whose callbacks are running; their changes share the next commit
-    private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
+    private MonotonicTime _reportedAt = MonotonicTime.MinValue;
     private int _recoveryBatch = MinRecoveryBatch;
     private bool _isFailing, _isPaused, _isStopped, _isBacklogNext;
 

@@ -80,7 +80,7 @@ internal sealed class DocumentTable
     /// The version that a new write must supersede: the latest one, unless its parts have stopped arriving, in which case its writer may have left.
     /// If there is none, a tombstone or null.
     /// </summary>
-    public EntryHead? Current(DhtKey key, DateTimeOffset now)
+    public EntryHead? Current(DhtKey key, MonotonicTime now)
     {
         ulong place = EntryHead.PlaceOf(key);
         EntryHead? shown = Shown(place);
@@ -133,7 +133,7 @@ internal sealed class DocumentTable
     }
 
     /// <summary>Stores another member's version if it is new and there is room. A large document waits for its parts.</summary>
-    public RecordVerdict Take(EntryHead head, DateTimeOffset now)
+    public RecordVerdict Take(EntryHead head, MonotonicTime now)
     {
         if (Replica.Replaces(head) is not { } replaced)
             return RecordVerdict.Older;
@@ -186,7 +186,7 @@ internal sealed class DocumentTable
         _ => arriving is [var last, ..] ? last : null,
     };
 
-    private bool Await(EntryHead head, DateTimeOffset now)
+    private bool Await(EntryHead head, MonotonicTime now)
     {
         EntryHead? before = Shown(head.Place);
         if (!_arriving.Add(head, now))
@@ -198,7 +198,7 @@ internal sealed class DocumentTable
         return true;
     }
 
-    private void OnPart(EntryHead part, DateTimeOffset now)
+    private void OnPart(EntryHead part, MonotonicTime now)
     {
         ulong place = part.DocumentPlaceIn(Network);
         _arriving.OnPart(place, now);

@@ -31,7 +31,7 @@ internal sealed class HomeDocuments
         LateWrites? lateWrites = context.Mesh.Ports.Managed is { } managed ? new(managed, context.Memory, _clock) : null;
         (_context, Network) = (context = context with { Transport = new(context, network), LateWrites = lateWrites }, network);
         DocumentSettings settings = context.Mesh.Settings.Documents;
-        _run = new(context.Mesh, context.Clock, context.Random);
+        _run = new(context.Clock, context.Random);
         context.Documents.Former = context.Documents.Former.MoveTo(network, context.Mesh.Ports.Documents);
         _capacity = new(settings.Store, context.Mesh.Self) { Former = context.Documents.Former };
         Buckets = new(context, network, new(_run, _capacity, new(settings.CacheBytes), PublishCounts));

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
@@ -13,9 +14,6 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>The shared state of the durable messaging components. They all run on the storage actor.</summary>
 internal sealed class QueueContext
 {
-    /// <summary>A larger change of <see cref="ClockStep"/>, in milliseconds, means that the clock was set.</summary>
-    public const long MaxClockStep = 60_000;
-
     private const int MinQueueWindow = 64;
 
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
@@ -31,8 +29,8 @@ internal sealed class QueueContext
         (_storage, Network, Self, Clock) = (storage, network, storage.Mesh.Self.ToLowerCase(), new(storage.Clock));
         Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, storage.Self);
         (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, storage.Transport.Network));
-        _startOffset = Now - (long)Clock.Monotonic.TotalMilliseconds;
-        Confirmed = new(Clock, () => Now);
+        _startOffset = Now - Clock.ElapsedMilliseconds;
+        Confirmed = new(Clock, ErasureTime.MinDelay);
         (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
         Ledger = new(Journal, HistoryDeadlines);
     }
@@ -70,7 +68,7 @@ internal sealed class QueueContext
     /// <summary>Erases outcomes and deduplication keys, in <see cref="Confirmed"/> time.</summary>
     public Deadlines HistoryDeadlines { get; }
 
-    public ConfirmedTime Confirmed { get; }
+    public ErasureTime Confirmed { get; }
 
     public ItemCipher Cipher { get; }
 
@@ -79,10 +77,10 @@ internal sealed class QueueContext
     public OutcomeLedger Ledger { get; }
 
     /// <summary>The wall clock, in milliseconds since 1970.</summary>
-    public long Now => Math.Max(Mesh.Stamp(Clock.Now), 0);
+    public long Now => Math.Max(Clock.UnixTime, 0);
 
     /// <summary>The wall clock without any adjustments made during this run. The deadlines that other members report use it.</summary>
-    public long Steady => _startOffset + (long)Clock.Monotonic.TotalMilliseconds;
+    public long Steady => _startOffset + Clock.ElapsedMilliseconds;
 
     /// <summary>How far the wall clock has been set forward in this run, or for how long the machine was suspended.</summary>
     public long ClockStep => Now - Steady;

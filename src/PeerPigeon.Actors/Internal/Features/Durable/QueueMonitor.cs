@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -39,11 +40,11 @@ internal sealed class QueueMonitor
 
     public void Publish()
     {
-        (QueueUsage usage, BucketClock clock, TimeSpan at) = (Measure(), _context.Clock, _context.Clock.Monotonic);
+        (QueueUsage usage, BucketClock clock, TimeSpan at) = (Measure(), _context.Clock, _context.Clock.Elapsed);
         _context.Queue.Usage = () => usage with
         {
             Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
-            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Monotonic - at) })],
+            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Elapsed - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
         string?[] warnings = [OutgoingWarning(), StrandedWarning(), held, BlockedTopics.WarningOf(usage.Blocked)];
@@ -55,7 +56,7 @@ internal sealed class QueueMonitor
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
-            [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Monotonic - at) })];
+            [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Elapsed - at) })];
     }
 
     public void PublishSoon()
@@ -72,9 +73,9 @@ internal sealed class QueueMonitor
 
     public void OnCommitFailed(string error)
     {
-        if (_context.Clock.Monotonic - _reportedAt < ReportEvery)
+        if (_context.Clock.Elapsed - _reportedAt < ReportEvery)
             return;
-        _reportedAt = _context.Clock.Monotonic;
+        _reportedAt = _context.Clock.Elapsed;
         MeshLog.DocumentsUnusable.To(_context.Log, error);
     }
 

@@ -8,11 +8,11 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// <param name="stream">What the application reads.</param>
 /// <param name="reader">The reader's side of it.</param>
 /// <param name="now">When it was opened.</param>
-internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader, DateTimeOffset now)
+internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader, MonotonicTime now)
 {
     private long _acknowledged;
     private long _activity;
-    private DateTimeOffset _activeAt = now;
+    private MonotonicTime _activeAt = now;
 
     public MeshStream Stream => stream;
 
@@ -20,7 +20,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     public IActorRef? Link { get; private set; }
 
     /// <summary>When it last lost its link, arrived whole, was read after that, or ended.</summary>
-    public DateTimeOffset ChangedAt { get; private set; } = now;
+    public MonotonicTime ChangedAt { get; private set; } = now;
 
     /// <summary>The start offset that the application requested; null until it has chosen one.</summary>
     public LinkControl.TransferAccept? Accept { get; private set; }
@@ -44,10 +44,10 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
             Send(state);
     }
 
-    public void Detach(DateTimeOffset at) => (Link, ChangedAt) = (null, at);
+    public void Detach(MonotonicTime at) => (Link, ChangedAt) = (null, at);
 
     /// <summary>Applies a frame from the application's reader and forwards it to the sender.</summary>
-    public void OnReader(LinkControl.Transfer frame, DateTimeOffset at)
+    public void OnReader(LinkControl.Transfer frame, MonotonicTime at)
     {
         if (Result is not null)
             return;
@@ -81,14 +81,14 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         return true;
     }
 
-    public void Complete(string? sha256, DateTimeOffset at)
+    public void Complete(string? sha256, MonotonicTime at)
     {
         (IsComplete, ChangedAt, reader.Sha256) = (true, at, sha256);
         stream.Complete();
     }
 
     /// <summary>Aborts the transfer, discards unread data and notifies the sender.</summary>
-    public void Fail(string reason, DateTimeOffset at)
+    public void Fail(string reason, MonotonicTime at)
     {
         if (Result is not null)
             return;
@@ -100,7 +100,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     /// <summary>Acknowledges the bytes that a slow reader has read since the last acknowledgement.</summary>
     /// <returns>How long the application has kept it waiting.</returns>
-    public TimeSpan Tick(DateTimeOffset at)
+    public TimeSpan Tick(MonotonicTime at)
     {
         long read = stream.BytesRead;
         if (read > 0 && reader.Start + read > _acknowledged)

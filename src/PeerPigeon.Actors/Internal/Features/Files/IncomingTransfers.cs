@@ -166,7 +166,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
 
     private void Tick()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         foreach (((PeerIdentity, string) key, IncomingTransfer transfer) in _transfers.ToArray())
         {
             bool isUnread = transfer.Result is null && transfer.Tick(now) >= _settings.Patience;

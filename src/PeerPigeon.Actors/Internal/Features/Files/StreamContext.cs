@@ -9,18 +9,17 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// The settings, clock and rate limit shared by the outgoing streams of one mesh. It is thread-safe, because streams run in their callers' tasks.
 /// </summary>
 /// <param name="mesh">The settings, and the source of ids.</param>
-/// <param name="scheduler">The clock of the actors, which is virtual in simulations.</param>
+/// <param name="clock">The clock of the mesh.</param>
+/// <param name="scheduler">Runs delays, in virtual time in simulations.</param>
 /// <param name="log">Logs failures that no caller awaits any more.</param>
-internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
+internal sealed class StreamContext(MeshContext mesh, IMeshClock clock, IScheduler scheduler, ILoggingAdapter log)
 {
     private readonly Lock _gate = new();
-    private readonly MonotonicTime _time = MonotonicTime.Of(scheduler);
     private Random? _random;
 
     public StreamSettings Settings => mesh.Settings.Stream;
 
-    /// <summary>Monotonic time, so that setting the machine's clock neither stalls nor aborts a stream.</summary>
-    public DateTimeOffset Now => _time.Now;
+    public MonotonicTime Now => clock.Now;
 
     public ILoggingAdapter Log => log;
 

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Paces reads to an average rate by scheduling each one after the previous one. Thread-safe.</summary>
@@ -8,12 +10,12 @@ internal sealed class Throttle(long bytesPerSecond)
     private static readonly TimeSpan MaxLag = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private DateTimeOffset _nextAt;
+    private MonotonicTime _nextAt;
 
     public long BytesPerSecond => bytesPerSecond;
 
     /// <returns>The time to wait before sending these bytes; zero or negative if there is no need to wait.</returns>
-    public TimeSpan Take(int bytes, DateTimeOffset now)
+    public TimeSpan Take(int bytes, MonotonicTime now)
     {
         lock (_gate)
         {

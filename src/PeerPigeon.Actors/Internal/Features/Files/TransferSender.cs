@@ -194,7 +194,7 @@ internal sealed class TransferSender(
         if (lost.LeftNetwork && !CanRestart)
             throw Failed(reason);
         TimeSpan longest = context.Settings.ResumeTimeout, timeout = _hasAnswered || longest < FirstContactTimeout ? longest : FirstContactTimeout;
-        for (DateTimeOffset deadline = context.Now + timeout; context.Now < deadline;)
+        for (MonotonicTime deadline = context.Now + timeout; context.Now < deadline;)
         {
             await context.DelayAsync(RetryInterval, stop);
             try

@@ -9,7 +9,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The settings, clock, log and counters of messaging. It is thread-safe, because endpoints use it outside the actor.</summary>
-internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
+internal sealed class MessagingContext(MeshContext mesh, IMeshClock clock, IScheduler scheduler, ILoggingAdapter log)
 {
     private readonly Lock _gate = new();
     private readonly RateLimit _warnings = new(perSecond: 0.1, burst: 4), _streamWarnings = new(perSecond: 1, burst: 20);
@@ -21,9 +21,9 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
     public ILoggingAdapter Log => log;
 
     /// <summary>Monotonic time, so that setting the machine's clock moves no deadline.</summary>
-    public TimeSpan Now => scheduler.HighResMonotonicClock;
+    public TimeSpan Now => clock.Elapsed;
 
-    public DateTimeOffset UtcNow => scheduler.Now;
+    public DateTimeOffset UtcNow => clock.UtcNow;
 
     public Task DelayAsync(TimeSpan delay, CancellationToken stop) => scheduler.DelayAsync(delay, stop);
 
@@ -57,7 +57,7 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
     {
         lock (_gate)
         {
-            if (!_streamWarnings.TryTake(UtcNow))
+            if (!_streamWarnings.TryTake(clock.Now))
                 return;
         }
 
@@ -67,6 +67,6 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
     private bool MayWarn()
     {
         lock (_gate)
-            return _warnings.TryTake(UtcNow);
+            return _warnings.TryTake(clock.Now);
     }
 }

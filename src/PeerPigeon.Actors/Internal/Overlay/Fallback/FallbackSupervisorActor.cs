@@ -20,8 +20,10 @@ namespace PeerPigeon.Actors;
 public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ClockNoise = TimeSpan.FromMilliseconds(100);
 
     private readonly MeshContext _mesh;
+    private readonly MeshClock _clock;
     private readonly IActorRef _signaling;
     private readonly IActorRef _networks;
     private readonly IActorRef _globalRouter;
@@ -31,7 +33,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private HomeFacts _facts;
     private FallbackState? _state;      // null while no network is monitored
     private Assessed? _reported;
-    private DateTimeOffset? _due;
+    private MonotonicTime? _due;
+    private DateTimeOffset _startDate;
 
     /// <summary>Creates the actor, which monitors no network yet.</summary>
     /// <param name="mesh">The identity and settings of the local peer.</param>
@@ -46,9 +49,10 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter, FallbackMemory memory)
     {
         _log = mesh.LogOf(Context);
+        _clock = mesh.ClockOf(Context);
         (_mesh, _networks, _signaling, _globalRouter, _memory) = (mesh, networks, signaling, globalRouter, memory);
         _random = mesh.Ports.NewRandom();
-        _facts = new(mesh, Home, memory, Now);
+        _facts = new(mesh, Home, memory, _clock.Now);
     }
 
     /// <inheritdoc />
@@ -59,12 +63,12 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             case Watch m: OnWatch(m); break;
             case Unwatch: OnUnwatch(); break;
             case Allow m: OnAllow(m); break;
-            case SignalingProtocol.HubJoined m: _facts.On(m, Now); Evaluate(); break;
-            case SignalingProtocol.HubMoved m: _facts.On(m, Now); Evaluate(); break;
-            case SignalingProtocol.HubLost: _facts.OnHubLost(Now); Evaluate(); break;
-            case SignalingProtocol.SignalHeard m when _facts.On(m.Message, Now): Evaluate(); break;
+            case SignalingProtocol.HubJoined m: _facts.On(m, _clock.Now); Evaluate(); break;
+            case SignalingProtocol.HubMoved m: _facts.On(m, _clock.Now); Evaluate(); break;
+            case SignalingProtocol.HubLost: _facts.OnHubLost(_clock.Now); Evaluate(); break;
+            case SignalingProtocol.SignalHeard m when _facts.On(m.Message, _clock.Now): Evaluate(); break;
             case SignalingProtocol.SignalHeard: break;
-            case NetworkProtocol.PeersCounted m: _facts.On(m, Now); Evaluate(); break;
+            case NetworkProtocol.PeersCounted m: _facts.On(m, _clock.Now); Evaluate(); break;
             case LinkTable m: OnLinks(m); break;
             case NetworkProtocol.NetworkReset m: OnLinks(LinkTable.Empty with { Network = m.Network }); break;
             case NetworkProtocol.PeerJoined m: OnLinks(_facts.LinksOf(m.Network).Apply(m)); break;
@@ -76,8 +80,6 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
-
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
     private FallbackRules Rules => _mesh.Settings.Fallback.Rules;
 
@@ -97,8 +99,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         base.PostRestart(reason);
         if (_memory.Watched is { } watched)
         {
-            _state = FallbackState.Start(Now);
-            Assessed assessed = Assess(_facts.Count(Now, out _), check: null);
+            _state = FallbackState.Start(_clock.Now.ToCore());
+            Assessed assessed = Assess(_facts.Count(_clock.Now, out _), check: null);
             if (_memory.IsInGlobal)
                 ReturnHome(LinkReasons.InternalFault, assessed);
             else if (!Home.IsGlobal)
@@ -123,8 +125,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private void Reset()
     {
         _memory.Reset();
-        _facts = new(_mesh, Home, _memory, Now);
-        _state = FallbackState.Start(Now);
+        _facts = new(_mesh, Home, _memory, _clock.Now);
+        _state = FallbackState.Start(_clock.Now.ToCore());
         _reported = null;
     }
 
@@ -150,7 +152,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private void OnLinks(LinkTable links)
     {
-        _facts.On(links, isAway: _state is not { IsSessionInGlobal: false }, Now);
+        _facts.On(links, isAway: _state is not { IsSessionInGlobal: false }, _clock.Now);
         Evaluate();
     }
 
@@ -164,10 +166,11 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     {
         if (_state is null || _memory.Watched is not { } watched)
             return;
-        DateTimeOffset now = Now;
-        HomeCensus.Numbers numbers = _facts.Count(now, out DateTimeOffset? nextChange);
+        MonotonicTime now = _clock.Now;
+        HomeCensus.Numbers numbers = _facts.Count(now, out MonotonicTime? nextChange);
         FallbackHealth health = _facts.Health(numbers, watched.Allowed);
-        (FallbackState next, var effects, DateTimeOffset? deadline) = FallbackPolicy.Evaluate(_state, health, Rules, _random, now);
+        (FallbackState next, var effects, DateTimeOffset? due) = FallbackPolicy.Evaluate(_state, health, Rules, _random, now.ToCore());
+        MonotonicTime? deadline = MonotonicTime.FromCore(due);
         bool wasInGlobal = _state.IsInGlobal;
         if (next.Phase != _state.Phase)
             MeshLog.FallbackChanged.To(_log, watched.Home, _state.Phase, next.Phase, numbers.Home, numbers.IsKnown ? "" : " or more");
@@ -176,15 +179,24 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         foreach (FallbackEffect effect in effects)
             Perform(effect, wasInGlobal, numbers, assessed);
         Report(assessed);
-        ScheduleCheck(Times.Earlier(deadline, nextChange), now);
+        ScheduleCheck(MonotonicTime.Earlier(deadline, nextChange), now);
     }
 
-    private Assessed Assess(HomeCensus.Numbers numbers, DateTimeOffset? check) => new(
-        new(_state!.Phase, numbers.IsKnown ? numbers.Home : null, _state.Since.ToUnixTimeMilliseconds(), check?.ToUnixTimeMilliseconds())
+    private Assessed Assess(HomeCensus.Numbers numbers, MonotonicTime? check) => new(
+        new(_state!.Phase, numbers.IsKnown ? numbers.Home : null, DateOf(MonotonicTime.FromCore(_state.Since)), DateOf(check))
         {
-            UnreachableHomePeers = _facts.CountUnreachable(Now),
+            UnreachableHomePeers = _facts.CountUnreachable(_clock.Now),
         },
         _facts.HubCount);
+
+    // The two clocks are not read at the same instant, and that noise must not look like a change of the status.
+    private long? DateOf(MonotonicTime? time)
+    {
+        DateTimeOffset startDate = _clock.ToUtc(MonotonicTime.Start);
+        if ((startDate - _startDate).Duration() > ClockNoise)
+            _startDate = startDate;
+        return (_startDate + (time - MonotonicTime.Start))?.ToUnixTimeMilliseconds();
+    }
 
     private void Perform(FallbackEffect effect, bool wasInGlobal, HomeCensus.Numbers numbers, Assessed assessed)
     {
@@ -254,7 +266,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         Context.Parent.Tell(assessed);
     }
 
-    private void ScheduleCheck(DateTimeOffset? due, DateTimeOffset now)
+    private void ScheduleCheck(MonotonicTime? due, MonotonicTime now)
     {
         if (due == _due)
             return;

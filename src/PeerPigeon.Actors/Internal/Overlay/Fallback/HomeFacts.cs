@@ -21,7 +21,7 @@ internal sealed class HomeFacts
     /// <param name="home">The network.</param>
     /// <param name="memory">Has the open links.</param>
     /// <param name="now">The time.</param>
-    public HomeFacts(MeshContext mesh, NetworkName home, FallbackMemory memory, DateTimeOffset now)
+    public HomeFacts(MeshContext mesh, NetworkName home, FallbackMemory memory, MonotonicTime now)
     {
         (_mesh, _home, _memory) = (mesh, home, memory);
         _rules = mesh.Settings.Fallback.Rules;
@@ -30,7 +30,7 @@ internal sealed class HomeFacts
         TimeSpan wait = mesh.Settings.NodeType == NodeType.Leaf ? Uplinks.MaxWait : TimeSpan.Zero;
         _census = new(mesh.Self, mesh.FormerIds, _rules with { ReachTimeout = _rules.ReachTimeout + wait });
         foreach (PeerId peer in memory.HomeLinks.Entries.Keys)
-            _census.Linked(peer, now);
+            _census.Linked(peer, now.ToCore());
     }
 
     /// <summary>The hub's count of peers in the home network; null if the hub does not count, or knows only newcomers.</summary>
@@ -38,14 +38,15 @@ internal sealed class HomeFacts
 
     /// <inheritdoc cref="HomeCensus.Count(DateTimeOffset, out DateTimeOffset?)" />
     /// <remarks>A member's hub knows only that member and newcomers. It can show that home has peers, but not that it is empty.</remarks>
-    public HomeCensus.Numbers Count(DateTimeOffset now, out DateTimeOffset? nextChange)
+    public HomeCensus.Numbers Count(MonotonicTime now, out MonotonicTime? nextChange)
     {
-        HomeCensus.Numbers numbers = _census.Count(now, out nextChange);
+        HomeCensus.Numbers numbers = _census.Count(now.ToCore(), out DateTimeOffset? changesAt);
+        nextChange = MonotonicTime.FromCore(changesAt);
         return _isAtMember && numbers.Home < _rules.Threshold ? numbers with { IsKnown = false } : numbers;
     }
 
     /// <inheritdoc cref="HomeCensus.CountUnreachable" />
-    public int CountUnreachable(DateTimeOffset now) => _census.CountUnreachable(now);
+    public int CountUnreachable(MonotonicTime now) => _census.CountUnreachable(now.ToCore());
 
     /// <summary>Builds the input of the fallback policy.</summary>
     /// <remarks>A peer in fallback that has enough links at home can return even while no hub reports a count.</remarks>
@@ -53,21 +54,21 @@ internal sealed class HomeFacts
         numbers.IsKnown || (_memory.IsInGlobal && _memory.HomeLinks.Count >= _rules.ReturnThreshold), numbers.Home, numbers.Return,
         isAllowed && !_home.IsGlobal, _memory.HomeLinks.Count > 0, _memory.GlobalLinks.Count > 0);
 
-    public void On(SignalingProtocol.HubJoined joined, DateTimeOffset now)
+    public void On(SignalingProtocol.HubJoined joined, MonotonicTime now)
     {
         _isAtMember = joined.IsMember;
-        _census.SignalingGained(joined.Description?.Capabilities.Contains(Capabilities.Counts) ?? false, joined.Network == _home, now);
+        _census.SignalingGained(joined.Description?.Capabilities.Contains(Capabilities.Counts) ?? false, joined.Network == _home, now.ToCore());
     }
 
-    public void On(SignalingProtocol.HubMoved moved, DateTimeOffset now) => _census.Moved(moved.Network == _home, now);
+    public void On(SignalingProtocol.HubMoved moved, MonotonicTime now) => _census.Moved(moved.Network == _home, now.ToCore());
 
-    public void On(NetworkProtocol.PeersCounted counted, DateTimeOffset now) => _census.SetWaitingForServer(counted.WaitsWithLeaves, now);
+    public void On(NetworkProtocol.PeersCounted counted, MonotonicTime now) => _census.SetWaitingForServer(counted.WaitsWithLeaves, now.ToCore());
 
-    public void OnHubLost(DateTimeOffset now) => _census.SignalingLost(now);
+    public void OnHubLost(MonotonicTime now) => _census.SignalingLost(now.ToCore());
 
     /// <summary>Handles a signal from the hub, or from a peer through the hub.</summary>
     /// <returns>Whether it concerns home.</returns>
-    public bool On(SignalMessage message, DateTimeOffset now)
+    public bool On(SignalMessage message, MonotonicTime now)
     {
         NetworkName network = message.Network ?? NetworkName.Global;
         if (network == _home)
@@ -86,16 +87,16 @@ internal sealed class HomeFacts
     /// <param name="links">The new snapshot.</param>
     /// <param name="isAway">Whether our hub session is in the global network. In that case this peer left home, not the neighbour.</param>
     /// <param name="now">The time.</param>
-    public void On(LinkTable links, bool isAway, DateTimeOffset now)
+    public void On(LinkTable links, bool isAway, MonotonicTime now)
     {
         if (links.Network == _home)
         {
             foreach (LinkChange change in links.ChangesSince(_memory.HomeLinks))
             {
                 if (change is LinkChange.Opened)
-                    _census.Linked(change.Entry.Peer, now);
+                    _census.Linked(change.Entry.Peer, now.ToCore());
                 if (change is LinkChange.Closed)
-                    _census.Unlinked(change.Entry.Peer, now);
+                    _census.Unlinked(change.Entry.Peer, now.ToCore());
                 if (change is LinkChange.Closed { Closure.Reason: LinkReasons.LeftNetwork } && !isAway)
                     _census.Gone(change.Entry.Peer);      // the peer announced that it left
             }
@@ -106,12 +107,12 @@ internal sealed class HomeFacts
             _memory.GlobalLinks = links;
     }
 
-    private void OnHomeSignal(SignalMessage message, DateTimeOffset now)
+    private void OnHomeSignal(SignalMessage message, MonotonicTime now)
     {
         switch (message.Kind)
         {
             case SignalKind.NetworkCounts when message.FromSystem && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _):
-                _census.Counted(_mesh.ManagedIn(_home)?.WithoutRemoved(counts) ?? counts, now);
+                _census.Counted(_mesh.ManagedIn(_home)?.WithoutRemoved(counts) ?? counts, now.ToCore());
                 break;
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
                 if (!found.IsHub)
@@ -129,17 +130,17 @@ internal sealed class HomeFacts
         }
     }
 
-    private void OnSeen(PeerId peer, DateTimeOffset now)
+    private void OnSeen(PeerId peer, MonotonicTime now)
     {
         if (_mesh.ManagedIn(_home)?.Roster.RemovalOf(peer) is null)
-            _census.Seen(peer, now);
+            _census.Seen(peer, now.ToCore());
     }
 
     // If the hub does not count, the sighting in an announcement identifies a peer of our home network that also fell back.
-    private void OnFoundInGlobal(SignalMessage message, DateTimeOffset now)
+    private void OnFoundInGlobal(SignalMessage message, MonotonicTime now)
     {
         if (PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _)
             && found.Sighting is { } sighting && sighting.IsOf(_home, _mesh.NetworkSecret, found.PeerId))
-            _census.Sighted(found.PeerId, now);
+            _census.Sighted(found.PeerId, now.ToCore());
     }
 }

@@ -52,7 +52,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
     {
         _log = mesh.LogOf(Context);
         (_mesh, _network, _meshActor) = (mesh, network, meshActor);
-        _clock = new(this, MonotonicTime.Of(Context.System.Scheduler));
+        _clock = new(this, mesh.ClockOf(Context));
         _credentials = new(LanKey.Of(network, mesh.Ports.Networks, mesh.NetworkSecret), mesh.Ports.Key!, mesh.Ports.Verifier);
         _callbacks = new(Self);
         _sockets = mesh.Ports.Lan!.Open(mesh.Ports.LanMemory.State.Port, _callbacks);
@@ -156,7 +156,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
     {
         LanListener[] wanted = [.. _listeners.Wanted(_discovery.Instance.Name, listener => AddressesOf(listener).Any()).Distinct()];
         LanListener[] missing = Array.FindAll(wanted, one => !one.IsDialing && (one.Peer is not { } peer || _sessions.With(peer).Count == 0));
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         foreach (LanListener listener in missing.Where(one => one.RetryAt <= now).OrderBy(one => one.Failures).Take(MaxDials - _dials.Count))
         {
             CancellationTokenSource dial = _dials[listener] = new();
@@ -166,7 +166,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
                 Self, useConfigureAwait: true, success: connection => new Dialed(listener, connection), failure: _ => new Dialed(listener, null));
         }
 
-        if (missing.Where(one => one.RetryAt > now).Min(one => (DateTimeOffset?)one.RetryAt) is { } next)
+        if (missing.Where(one => one.RetryAt > now).Min(one => (MonotonicTime?)one.RetryAt) is { } next)
             _clock.Once("dial", next - now, Dial);
 
         // The successors change as members come and go. Earlier sessions stay until there are too many.

@@ -19,7 +19,7 @@ internal sealed class LanDiscovery(ILanEndpoint sockets, Func<LanService> newSer
     private static readonly TimeSpan ContinuationTimeout = TimeSpan.FromMilliseconds(400);
 
     private readonly Dictionary<(string Interface, IPAddress From), KnownAnswers> _truncated = [];
-    private readonly Dictionary<string, DateTimeOffset> _announcedAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, MonotonicTime> _announcedAt = new(StringComparer.Ordinal);
     private LanService _service = newService();
     private TokenBucket _unicastReplies = new(perSecond: 10, burst: 20);
     private LanQuerier[] _queriers = [];

@@ -17,7 +17,7 @@ internal sealed class LanListener(LanInstance instance, ImmutableArray<IPAddress
     public PeerId? Peer { get; init; }
 
     /// <summary>When it last had a session: the greatest time while it has one, the least for an earlier run, and null for never.</summary>
-    public DateTimeOffset? MetAt { get; set; }
+    public MonotonicTime? MetAt { get; set; }
 
     /// <summary>Whether it has advertised or opened a session since this machine last started or moved.</summary>
     public bool IsInThisLan { get; set; }
@@ -28,9 +28,9 @@ internal sealed class LanListener(LanInstance instance, ImmutableArray<IPAddress
     public int Failures { get; set; }
 
     /// <summary>When it was found, or lost its last session.</summary>
-    public DateTimeOffset WaitingSince { get; set; }
+    public MonotonicTime WaitingSince { get; set; }
 
-    public DateTimeOffset RetryAt { get; set; }
+    public MonotonicTime RetryAt { get; set; }
 }
 
 /// <summary>The bounded table of the members' listeners in the LAN. It decides which of them to dial.</summary>
@@ -47,10 +47,10 @@ internal sealed class LanListeners
     private readonly List<LanListener> _all;
 
     /// <summary>Starts with the listeners of an earlier run.</summary>
-    public LanListeners(ImmutableArray<RememberedListener> remembered, DateTimeOffset now) =>
+    public LanListeners(ImmutableArray<RememberedListener> remembered, MonotonicTime now) =>
         _all = [.. remembered.Select(one => new LanListener(one.Instance, one.Addresses)
         {
-            MetAt = DateTimeOffset.MinValue,
+            MetAt = MonotonicTime.MinValue,
             WaitingSince = now,
         })];
 
@@ -62,7 +62,7 @@ internal sealed class LanListeners
             .OrderBy(one => one.Instance.Name).Select(one => new RememberedListener(one.Instance, one.Addresses)),
     ];
 
-    public void OnAdvertised(LanAdvertisement advertisement, ulong ownName, DateTimeOffset now)
+    public void OnAdvertised(LanAdvertisement advertisement, ulong ownName, MonotonicTime now)
     {
         if (_all.Find(one => one.Instance.Name == advertisement.Instance.Name) is not { } known)
         {
@@ -93,11 +93,11 @@ internal sealed class LanListeners
         ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];
         _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name
             || (one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote)));
-        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = DateTimeOffset.MaxValue, IsInThisLan = true }, ownName);
+        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = MonotonicTime.MaxValue, IsInThisLan = true }, ownName);
     }
 
     /// <summary>Records that the last session with a member has closed.</summary>
-    public void OnClosed(PeerId peer, DateTimeOffset now)
+    public void OnClosed(PeerId peer, MonotonicTime now)
     {
         if (_all.Find(one => one.Peer == peer) is not { } lost)
             return;
@@ -106,13 +106,13 @@ internal sealed class LanListeners
             lost.RetryAt = now + MinRetry;
 
         // A peer without a state directory never returns at its port. An address that has left many listeners behind gives one up first.
-        LanListener[] absent = [.. _all.Where(one => one.MetAt < DateTimeOffset.MaxValue)];
+        LanListener[] absent = [.. _all.Where(one => one.MetAt < MonotonicTime.MaxValue)];
         if (absent.Length > MaxRemembered)
             _all.Remove(absent.MinBy(one => (-absent.Count(other => other.Addresses.Intersect(one.Addresses).Any()), one.MetAt))!);
     }
 
     /// <summary>Records a failed dial. The pause grows with the outage, so that it ends within a fraction of the time that it has lasted.</summary>
-    public void OnFailed(LanListener listener, DateTimeOffset now)
+    public void OnFailed(LanListener listener, MonotonicTime now)
     {
         TimeSpan waited = now - listener.WaitingSince;
         listener.Failures++;
@@ -128,7 +128,7 @@ internal sealed class LanListeners
     public void OnMoved() => _all.ForEach(listener => listener.IsInThisLan = false);
 
     /// <summary>Ends all pauses, because this machine's addresses have changed.</summary>
-    public void RetryNow(DateTimeOffset now)
+    public void RetryNow(MonotonicTime now)
     {
         foreach (LanListener listener in _all)
             listener.RetryAt = now;

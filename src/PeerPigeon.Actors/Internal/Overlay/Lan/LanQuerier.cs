@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Lan;
@@ -12,10 +13,10 @@ internal sealed class LanQuerier(LanInterface nic, ILanEndpoint sockets, IActorC
     // member that had lost a different response would send its own. It is also within half the lifetime of the address records.
     private static readonly TimeSpan KnownFor = TimeSpan.FromSeconds(50);
 
-    private readonly SortedDictionary<ulong, DateTimeOffset> _knownUntil = [];
-    private DateTimeOffset _sentAt = DateTimeOffset.MinValue;
-    private DateTimeOffset? _duplicateAt;
-    private DateTimeOffset _searchingSince;
+    private readonly SortedDictionary<ulong, MonotonicTime> _knownUntil = [];
+    private MonotonicTime _sentAt = MonotonicTime.MinValue;
+    private MonotonicTime? _duplicateAt;
+    private MonotonicTime _searchingSince;
     private TimeSpan _interval;
 
     public LanInterface Interface => nic;

@@ -26,7 +26,7 @@ internal sealed class LanSessionEntry(int number, LanSession channel, IPAddress 
     public PeerId? Peer { get; set; }
 
     /// <summary>Counts a received message; false if the other end exceeds its rate.</summary>
-    public bool TryCount(DateTimeOffset now) => _signals.TryTake(now);
+    public bool TryCount(MonotonicTime now) => _signals.TryTake(now);
 }
 
 /// <summary>The bounded table of LAN sessions. Two members that dial each other at once keep both sessions, and send on the later one.</summary>

@@ -16,8 +16,8 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<(DateTimeOffset At, long Sent)> _samples = [];
-    private DateTimeOffset _reportedAt;
+    private readonly Queue<(MonotonicTime At, long Sent)> _samples = [];
+    private MonotonicTime _reportedAt;
     private bool _isFetching, _hasReportedSinceFetch;
 
     /// <summary>Whether the router keeps broadcasts back.</summary>
@@ -26,7 +26,7 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
     /// <summary>Reports the link as blocked, with its throughput, at most once per second while broadcasts are queued.</summary>
     /// <param name="sent">Bytes that the link has sent so far.</param>
     /// <param name="now">The time.</param>
-    public void OnWaiting(long sent, DateTimeOffset now)
+    public void OnWaiting(long sent, MonotonicTime now)
     {
         if (IsBlocked && now - _reportedAt < ReportInterval)
             return;
@@ -34,7 +34,7 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
             _samples.Clear();
         (IsBlocked, _hasReportedSinceFetch, _reportedAt) = (true, true, now);
         _samples.Enqueue((now, sent));
-        (DateTimeOffset since, long before) = _samples.Count > RateSeconds ? _samples.Dequeue() : _samples.Peek();
+        (MonotonicTime since, long before) = _samples.Count > RateSeconds ? _samples.Dequeue() : _samples.Peek();
         long? rate = _samples.Count >= RateSeconds ? (long)((sent - before) / (now - since).TotalSeconds) : null;
         router.Tell(new LinkBlocked(peer, rate));
     }

@@ -55,7 +55,7 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
 
     private void Drain()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         while (_waiting.Count > 0 && _rate.TryTake(now))
             router.Tell(_waiting.Dequeue());
         if (_waiting.Count > 0)

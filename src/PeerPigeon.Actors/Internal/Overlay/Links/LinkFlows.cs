@@ -80,7 +80,7 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
         for (int i = 0; i < _round.Count;)
         {
             FlowQueue flow = _round[i];
-            if (flow.IsSparse(clock.Monotonic) && writer.HasRoom(link, FlowWindow.Sparse) && Write(link, flow) is > 0 and int bytes)
+            if (flow.IsSparse(clock.Elapsed) && writer.HasRoom(link, FlowWindow.Sparse) && Write(link, flow) is > 0 and int bytes)
                 flow.OnSentAhead(bytes);
             else
                 i++;

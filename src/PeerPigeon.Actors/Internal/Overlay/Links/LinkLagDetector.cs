@@ -26,10 +26,10 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
     // A pong may be lost. A missing one marks the neighbour as behind for at most this long.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<(long Nonce, DateTimeOffset SentAt)> _pendingPings = [];
+    private readonly Queue<(long Nonce, MonotonicTime SentAt)> _pendingPings = [];
     private TimeSpan? _fastest;      // minimum round trip; null until the first pong, which may never come
     private TimeSpan _fastestOfPeriod = TimeSpan.MaxValue;
-    private DateTimeOffset _periodStart;
+    private MonotonicTime _periodStart;
     private long _nonce = FirstNonce;
     private int _bytes;
     private bool _isBehind;
@@ -50,7 +50,7 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
     {
         if (pong.Nonce <= FirstNonce)
             return;
-        while (_pendingPings.TryPeek(out (long Nonce, DateTimeOffset SentAt) first) && first.Nonce <= pong.Nonce)
+        while (_pendingPings.TryPeek(out (long Nonce, MonotonicTime SentAt) first) && first.Nonce <= pong.Nonce)
         {
             _pendingPings.Dequeue();
             Measure(clock.Now - first.SentAt);
@@ -82,7 +82,7 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
     private void Check()
     {
         clock.Cancel("pace");
-        if (_fastest is not { } fastest || !_pendingPings.TryPeek(out (long Nonce, DateTimeOffset SentAt) first))
+        if (_fastest is not { } fastest || !_pendingPings.TryPeek(out (long Nonce, MonotonicTime SentAt) first))
         {
             SetBehind(isBehind: false);
             return;

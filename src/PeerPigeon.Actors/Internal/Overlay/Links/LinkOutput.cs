@@ -369,7 +369,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (remote.Link is not { } link)
             return;
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         if (!HasFrames && !Flows.IsBlocked && Turn.IsHeld)
             Windows.Skip(link);
         else

@@ -24,7 +24,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     // A line that has delayed one pong is likely to delay the next.
     private static readonly TimeSpan SlowMemory = TimeSpan.FromMinutes(2);
 
-    private DateTimeOffset _sentAt, _slowUntil;
+    private MonotonicTime _sentAt, _slowUntil;
     private long _nonce;
     private int _timeoutsLeft;
     private bool _isProbing;

@@ -65,7 +65,7 @@ internal sealed class LinkTurn
     {
         if (_state != State.Idle)
             return _state == State.Sending;
-        TimeSpan now = _clock.Monotonic;
+        TimeSpan now = _clock.Elapsed;
         if (now - _startedAt > BaseLifetime)
             _measuredAt = _baseRoundTrip = null;
         (_state, _startedAt) = (_scheduler.Enter(_ticket, now) ? State.Sending : State.Waiting, now);
@@ -80,7 +80,7 @@ internal sealed class LinkTurn
 
     public void OnWritten(ILink link, int bytes)
     {
-        (_writtenUpTo, _writtenAt) = (link.BytesOut, _clock.Monotonic);
+        (_writtenUpTo, _writtenAt) = (link.BytesOut, _clock.Elapsed);
         _scheduler.OnSent(bytes, _writtenAt);
     }
 
@@ -89,7 +89,7 @@ internal sealed class LinkTurn
     {
         if (!IsHeld)
             return;
-        TimeSpan now = _clock.Monotonic;
+        TimeSpan now = _clock.Elapsed;
         if (_state == State.Sending && _scheduler.IsOver(_ticket, now - _startedAt, now))
             _state = State.Delivering;
         if ((_state == State.Delivering || !hasBulk) && (link.BytesOut - link.PendingBytes >= _writtenUpTo || now - _writtenAt >= MaxDeliveryTime))
@@ -98,7 +98,7 @@ internal sealed class LinkTurn
 
     public void OnPong(LinkControl.Pong pong, ILink? link)
     {
-        TimeSpan now = _clock.Monotonic;
+        TimeSpan now = _clock.Elapsed;
         if (pong.Nonce == FirstNonce + BaseNonces + _baseNonce && _measuredAt is { } measuredAt)
             _baseRoundTrip = TimeSpan.FromTicks(Math.Clamp((now - measuredAt - _scheduler.QueueDelay).Ticks, 0, MaxBaseRoundTrip.Ticks));
         if (pong.Nonce != _nonce || now - _probedAt is not { } roundTrip)
@@ -128,14 +128,14 @@ internal sealed class LinkTurn
         // A probe stays valid when the link's turn starts, because it is ahead of the data. A distant link could not complete one otherwise.
         if (mustProbe && _probedAt is null)
         {
-            _probedAt = _clock.Monotonic;
+            _probedAt = _clock.Elapsed;
             _clock.Once(this, ProbeLimit + ClearRoundTrip, () => Report(isClear: false));
             _ping(new(++_nonce));
         }
 
         if (hasTurn && _state == State.Waiting)
         {
-            (_state, _startedAt) = (State.Sending, _clock.Monotonic);
+            (_state, _startedAt) = (State.Sending, _clock.Elapsed);
             _onStarted();
         }
     }

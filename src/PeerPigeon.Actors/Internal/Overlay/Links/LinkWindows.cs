@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Links;
@@ -28,7 +29,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     public long Progress { get; private set; }
 
     /// <summary>When the link last sent something, or data began to wait.</summary>
-    public DateTimeOffset ProgressAt { get; private set; }
+    public MonotonicTime ProgressAt { get; private set; }
 
     /// <inheritdoc cref="SendWindow.Bytes" />
     public long Bytes => _window.Bytes;
@@ -62,7 +63,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
 
     public void OnFlowWritten(int bytes)
     {
-        _flowWrittenAt = clock.Monotonic;
+        _flowWrittenAt = clock.Elapsed;
         _window.OnAccepted(bytes, _flowWrittenAt);
     }
 
@@ -90,7 +91,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     /// <param name="isOnlyFlows">Whether only flows wait, which hand over one small frame at a time.</param>
     public void Update(ILink link, bool isOnlyFlows)
     {
-        bool ranDry = Observe(link) == 0 && (!isOnlyFlows || clock.Monotonic - _flowWrittenAt <= QuickDrain);
+        bool ranDry = Observe(link) == 0 && (!isOnlyFlows || clock.Elapsed - _flowWrittenAt <= QuickDrain);
         _window.Update(Progress, ranDry, link.RoundTrip, clock.Now);
     }
 

@@ -166,7 +166,7 @@ internal sealed class OutgoingTransfers(
     private void AbortStalled()
     {
         string reason = $"the receiver acknowledged nothing for {settings.ResumeTimeout.TotalSeconds} s (stream.resume-timeout)";
-        DateTimeOffset limit = clock.Now - settings.ResumeTimeout;
+        MonotonicTime limit = clock.Now - settings.ResumeTimeout;
         foreach (Outgoing transfer in _open.Values.Where(open => open.AwaitsReceiver && open.ChangedAt <= limit).ToArray())
         {
             output.SendControl(new LinkControl.TransferAbort(transfer.Id, reason));
@@ -198,7 +198,7 @@ internal sealed class OutgoingTransfers(
 
         public bool IsScheduled { get; set; }
 
-        public DateTimeOffset ChangedAt { get; set; }
+        public MonotonicTime ChangedAt { get; set; }
 
         public long UnreadBytes => Math.Max(0, Status.Taken - Math.Max(Status.Read, FirstOffset ?? Status.Taken));
 

@@ -54,7 +54,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         _log = mesh.LogOf(Context);
         IActorRef parent = Context.Parent, self = Self;
-        ActorClock clock = new(this, MonotonicTime.Of(Context.System.Scheduler)), wallClock = new(this, Context.System.Scheduler);
+        ActorClock clock = new(this, mesh.ClockOf(Context));
         _mesh = mesh;
         _isOnDemand = router.Equals(parent) && streams.Equals(parent);      // such a link has no router, so its owner takes all frames
         _remote = new(peer, network);
@@ -64,12 +64,12 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _lag = new(_output.SendControl, clock, _output.OnBehind);
         _roundTrip = new(_output, clock);
         _output.Sent += OnSent;
-        _receipts = new(mesh, _remote, _output, router, wallClock);
+        _receipts = new(mesh, _remote, _output, router, clock);
         _gossip = new(mesh, peer, router, clock);
         _controls = new(mesh.Ports.Key is not null, _remote, _output, OnPong, router, parent, EndLink);
         _records = new(mesh, _remote, _receipts, parent, _log);
-        _media = new(mesh, _remote, _output, Self, wallClock, _log);
-        _outgoing = new(mesh, _remote, _output, Self, wallClock);
+        _media = new(mesh, _remote, _output, Self, clock, _log);
+        _outgoing = new(mesh, _remote, _output, Self, clock);
         _incoming = new(mesh, _remote, _output, Self, parent, clock);
         _transfers = new(mesh.Settings.Stream, _remote, _output, self, clock, () => streams.Tell(new TransferProtocol.Released(), self));
         _transferFrames = new(_remote, _transfers, streams, self);
@@ -179,7 +179,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
         _roundTrip.Start(opened.Link is DirectLink direct ? direct.OnRoundTrip : null);
         if (_isOnDemand)
-            _mesh.Counters.OnDemandLinks.Add(_listed = new(_remote.Id, Self, opened.Link, isOutgoing, Context.System.Scheduler.Now));
+            _mesh.Counters.OnDemandLinks.Add(_listed = new(_remote.Id, Self, opened.Link, isOutgoing, _mesh.ClockOf(Context).UtcNow));
     }
 
     private void OnClosed(LinkCallbacks.Closed closed)

@@ -15,7 +15,7 @@ internal sealed class RoundTripMeter(LinkOutput output, IActorClock clock)
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private long _nonce = FirstNonce;
-    private DateTimeOffset _sentAt;
+    private MonotonicTime _sentAt;
     private Action<TimeSpan>? _measured;
 
     /// <summary>Takes the first measurement when a link opens.</summary>
@@ -30,7 +30,7 @@ internal sealed class RoundTripMeter(LinkOutput output, IActorClock clock)
     /// <summary>Measures again if that is due. Pings and pongs must not count as traffic, or two peers would keep each other measuring.</summary>
     public void OnTraffic()
     {
-        if (_measured is not null && (clock.Now - _sentAt).Duration() >= Interval)
+        if (_measured is not null && clock.Now - _sentAt >= Interval)
             Ping();
     }
 

@@ -13,7 +13,7 @@ internal sealed class SendWindow
 
     private static readonly TimeSpan MinQueue = TimeSpan.FromMilliseconds(25), MaxQueue = TimeSpan.FromMilliseconds(100);
 
-    private DateTimeOffset _measuredAt;
+    private MonotonicTime _measuredAt;
     private TimeSpan _burstStart;
     private long _sentBefore, _burstBytes;
     private bool _hasCarriedBulk;
@@ -43,14 +43,14 @@ internal sealed class SendWindow
     }
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
-    public void Begin(long sent, DateTimeOffset now) => (_sentBefore, _measuredAt) = (sent, now);
+    public void Begin(long sent, MonotonicTime now) => (_sentBefore, _measuredAt) = (sent, now);
 
     /// <summary>Adjusts the window to the measured throughput, before queued data is written.</summary>
     /// <param name="sent">Bytes that it has sent so far.</param>
     /// <param name="ranDry">Whether it has nothing left to send.</param>
     /// <param name="roundTrip">Its round-trip time, if known.</param>
     /// <param name="now">The time.</param>
-    public void Update(long sent, bool ranDry, TimeSpan? roundTrip, DateTimeOffset now)
+    public void Update(long sent, bool ranDry, TimeSpan? roundTrip, MonotonicTime now)
     {
         TimeSpan elapsed = now - _measuredAt;
         if (ranDry)

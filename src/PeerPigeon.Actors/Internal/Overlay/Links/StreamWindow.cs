@@ -16,7 +16,7 @@ internal sealed class StreamWindow
     private const long FastBytesPerSecond = 8_000_000;
     private static readonly TimeSpan FastQueue = TimeSpan.FromMilliseconds(25);
 
-    private DateTimeOffset _measuredAt;
+    private MonotonicTime _measuredAt;
     private long _sentBefore;
 
     public long Bytes { get; private set; } = InitialBytes;
@@ -28,7 +28,7 @@ internal sealed class StreamWindow
     public int ChunkBytes => 1 << (int)long.Log2(Math.Clamp(Bytes, StreamFrame.MinChunkBytes, StreamFrame.MaxChunkBytes));
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
-    public void Begin(long sent, DateTimeOffset now) => (_sentBefore, _measuredAt) = (sent, now);
+    public void Begin(long sent, MonotonicTime now) => (_sentBefore, _measuredAt) = (sent, now);
 
     /// <inheritdoc cref="SendWindow.Restart" />
     public void Restart() => Bytes = MinBytes;
@@ -37,7 +37,7 @@ internal sealed class StreamWindow
     public void OnUnderrun() => Bytes = Math.Min(Bytes * 3 / 2, MaxBytes);
 
     /// <summary>Adjusts the window to the throughput, given the bytes that the link has <paramref name="sent"/> so far.</summary>
-    public void Update(long sent, DateTimeOffset now)
+    public void Update(long sent, MonotonicTime now)
     {
         TimeSpan elapsed = now - _measuredAt;
         if (elapsed < Interval)

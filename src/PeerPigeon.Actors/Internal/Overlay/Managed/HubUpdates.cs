@@ -61,7 +61,7 @@ internal sealed class HubUpdates(
         if (isNewEpoch || view.AwaitsServer)
         {
             _confirmed.Clear();
-            (_revision, _changedAt) = (roster.Revision, clock.Monotonic);
+            (_revision, _changedAt) = (roster.Revision, clock.Elapsed);
         }
         else if (before!.IsAdmin(network.Self) && roster.Members.All(member => before.IsMember(member.Id) || IsNewcomer(member)))
         {
@@ -168,7 +168,7 @@ internal sealed class HubUpdates(
     private void BeginRound()
     {
         HashSet<PeerIdentity> neighbours = [.. Neighbours];
-        if (clock.Monotonic - _changedAt >= LinkConfirmation)
+        if (clock.Elapsed - _changedAt >= LinkConfirmation)
             _confirmed.UnionWith(neighbours);
         PeerId[] awaited = [.. network.Roster.Members.Select(member => member.Id).Where(IsAwaited)];
         _unasked.Clear();

@@ -7,14 +7,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>A member's side of a redemption: decides on the invitations that it has issued, and passes other requests to their issuers.</summary>
-/// <param name="mesh">Has the wall clock.</param>
 /// <param name="network">The roster.</param>
 /// <param name="administration">Signs admissions.</param>
 /// <param name="send">Sends a signal.</param>
 /// <param name="isCurrent">Whether the roster is unlikely to be an old backup's.</param>
 /// <param name="clock">The time.</param>
 internal sealed class InvitationAnswers(
-    MeshContext mesh, ManagedNetwork network, RosterAdministration administration, Action<RosterProtocol.Signal> send, Func<bool> isCurrent,
+    ManagedNetwork network, RosterAdministration administration, Action<RosterProtocol.Signal> send, Func<bool> isCurrent,
     IActorClock clock)
 {
     private readonly int _loaded = network.Roster.Revision;
@@ -71,7 +70,7 @@ internal sealed class InvitationAnswers(
             : !roster.UsersOf(invitation.Id).IsEmpty ? RedemptionOutcome.Used
             : roster.IsWithdrawn(invitation.Id) ? RedemptionOutcome.Withdrawn
             : !roster.IsAdmin(network.Self) || network.Admission.Error is not null || !roster.IsValid(invite) ? RedemptionOutcome.IssuerNotAdmin
-            : mesh.Stamp(clock.Now) > invitation.Expires ? RedemptionOutcome.Expired
+            : clock.UnixTime > invitation.Expires ? RedemptionOutcome.Expired
             : roster.Named(invitation.Name).Any() ? RedemptionOutcome.NameTaken
             : RedemptionOutcome.Accepted;
         if (outcome != RedemptionOutcome.Accepted)

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 /// It also asks the peers that it is introduced to. They pass the request on, because the issuer may be at another hub or in no LAN.
 /// </remarks>
 internal sealed class InvitationRequests(
-    MeshContext mesh, ManagedNetwork network, Action<RosterProtocol.Signal> send, IActorClock clock, ILoggingAdapter log)
+    ManagedNetwork network, Action<RosterProtocol.Signal> send, IActorClock clock, ILoggingAdapter log)
 {
     private const int MaxHelpers = 3;
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromMinutes(5);
@@ -29,7 +29,7 @@ internal sealed class InvitationRequests(
 
     private Invitation? Invitation => network.Admission.Invitation;
 
-    private TimeSpan Waited => clock.Monotonic - _startedAt;
+    private TimeSpan Waited => clock.Elapsed - _startedAt;
 
     public void Start()
     {
@@ -39,7 +39,7 @@ internal sealed class InvitationRequests(
         byte[] proof = Invitation.Prove(invitation.Secret.Span, network.Profile.Root, network.Self);
         byte[] signature = network.Key.Sign(RosterMessage.Redeem.SignedBytes(network.Profile.Root, proof));
         _request = new(invitation.Statement, network.Key.PublicKey, proof, signature);
-        _startedAt = _issuerSeenAt = clock.Monotonic;
+        _startedAt = _issuerSeenAt = clock.Elapsed;
         clock.Once(this, MinPause, Repeat);
     }
 
@@ -64,7 +64,7 @@ internal sealed class InvitationRequests(
         // An issuer that has just started may answer only after it has compared its roster.
         if (peer != invitation.Issuer)
             return;
-        _issuerSeenAt = clock.Monotonic;
+        _issuerSeenAt = clock.Elapsed;
         clock.Once(this, MinPause, Repeat);
     }
 
@@ -111,7 +111,7 @@ internal sealed class InvitationRequests(
     {
         if (_request is null || Invitation is not { } invitation)
             return;
-        if (network.Admission.IsWaiting && Waited >= ExpiryGrace && mesh.Stamp(clock.Now) > invitation.Expires)
+        if (network.Admission.IsWaiting && Waited >= ExpiryGrace && clock.UnixTime > invitation.Expires)
         {
             Fail("the invitation has expired by this machine's clock, and its issuer does not answer");
             return;
@@ -125,7 +125,7 @@ internal sealed class InvitationRequests(
 
         foreach (PeerId peer in _helpers.Prepend(invitation.Issuer))
             send(new(peer, _request, ThroughMesh: false));
-        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Monotonic - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
+        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Elapsed - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
     }
 
     // A member was given a further invitation, for example by a deployment, and keeps its membership unchanged.

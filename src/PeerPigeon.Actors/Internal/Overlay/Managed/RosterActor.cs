@@ -37,10 +37,10 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
     private RosterActor(MeshContext mesh, ManagedNetwork network, OverlayView view, Memory memory)
     {
         ILoggingAdapter log = mesh.LogOf(Context);
-        (_network, _memory, _clock) = (network, memory, new(this, Context.System.Scheduler));
-        _administration = new(network, () => mesh.Stamp(_clock.Now));
-        _requests = new(mesh, network, Send, _clock, log);
-        _answers = new(mesh, network, _administration, Send, () => IsCurrent, _clock);
+        (_network, _memory, _clock) = (network, memory, new(this, mesh.ClockOf(Context)));
+        _administration = new(network, () => _clock.UnixTime);
+        _requests = new(network, Send, _clock, log);
+        _answers = new(network, _administration, Send, () => IsCurrent, _clock);
         _polls = new(network, view, Send, _clock);
         _comparisons = new(network, view, Send, _clock);
         _updates = new(mesh, network, view, Send, uplinks => memory.Network?.Tell(uplinks), _clock);

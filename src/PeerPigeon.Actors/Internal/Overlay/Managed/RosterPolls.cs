@@ -35,7 +35,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
     public void Start(IActorRef caller)
     {
         _callers.Add(caller);
-        _progressAt = clock.Monotonic;
+        _progressAt = clock.Elapsed;
         ScheduleReply(caller, _progressAt + MaxWait);
         if (_callers.Count > 1)
             return;
@@ -55,7 +55,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         _silentSince.Remove(from);
         if (_poll is null || seen.Revision > _poll.Revision || seen.Revision <= _seen.GetValueOrDefault(from))
             return;
-        (_seen[from], _progressAt) = (seen.Revision, clock.Monotonic);
+        (_seen[from], _progressAt) = (seen.Revision, clock.Elapsed);
         if (_awaited.Remove(from, out TimeSpan sentAt) && _progressAt - sentAt < Retry / 2)
             _window = Math.Min(_window + 1, MaxWindow);
         if (_callers.Count > 0)
@@ -85,7 +85,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
 
     private void SendPolls()
     {
-        TimeSpan now = clock.Monotonic;
+        TimeSpan now = clock.Elapsed;
         foreach ((PeerIdentity member, _) in _awaited.Where(poll => now - poll.Value >= Retry).ToArray())
         {
             _awaited.Remove(member);
@@ -114,10 +114,10 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
     private void ScheduleReply(IActorRef caller, TimeSpan deadline)
     {
         TimeSpan due = _progressAt + QuietTimeout < deadline ? _progressAt + QuietTimeout : deadline;
-        if (due <= clock.Monotonic)
+        if (due <= clock.Elapsed)
             Reply(caller);
         else
-            clock.Once(caller, due - clock.Monotonic, () => ScheduleReply(caller, deadline));
+            clock.Once(caller, due - clock.Elapsed, () => ScheduleReply(caller, deadline));
     }
 
     private void Reply(IActorRef caller)

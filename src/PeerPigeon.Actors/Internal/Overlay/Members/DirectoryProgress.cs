@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
@@ -25,8 +26,8 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
     // Peers that are started together do not connect at the same instant.
     private static readonly TimeSpan FirstLinkTimeout = TimeSpan.FromSeconds(10), StartSpread = TimeSpan.FromSeconds(2);
 
-    private DateTimeOffset _notBefore = clock.Now + FirstLinkTimeout;
-    private DateTimeOffset _arrivedAt;
+    private MonotonicTime _notBefore = clock.Now + FirstLinkTimeout;
+    private MonotonicTime _arrivedAt;
     private bool _isReceived;
 
     /// <summary>Raised when the directory has become complete.</summary>
@@ -82,7 +83,7 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
 
     public void Review()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         if (!_isReceived && links.Count > 0 && !IsFetching && !IsServed && now >= _notBefore)
             _isReceived = now >= _arrivedAt + ArrivalGap || members.View.Entries.Count(member => member.IsConfirmed) + 1 >= Expected;
 
@@ -90,7 +91,7 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
         members.Directory = now < _notBefore ? DirectoryState.Pending
             : links.Count == 0 ? (Expected <= 1 ? DirectoryState.Complete : DirectoryState.Disconnected)
             : _isReceived && !IsFetching ? DirectoryState.Complete : DirectoryState.Pending;
-        DateTimeOffset next = now < _notBefore ? _notBefore : _arrivedAt + ArrivalGap;
+        MonotonicTime next = now < _notBefore ? _notBefore : _arrivedAt + ArrivalGap;
         if (members.Directory == DirectoryState.Pending && next > now)
             clock.Once(this, next - now, Review);
         if (members.Directory == DirectoryState.Complete && before != DirectoryState.Complete)

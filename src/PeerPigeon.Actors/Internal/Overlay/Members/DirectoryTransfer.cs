@@ -62,14 +62,14 @@ internal sealed class DirectoryTransfer(IActorRef link, MemberList members, IAct
 
     private void SendQueued()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         List<HandedAnnouncement> due = [];
         while (_queue.Count > 0 && _pace.TryTake(now))
         {
             PeerId id = _queue.Dequeue();
             _queued.Remove(id);
-            if (members.View.Find(id) is { } member && member.IsSound(now))
-                due.Add(MemberExchange.HandOn(member, now));
+            if (members.View.Find(id) is { } member && member.IsSound(now.ToCore()))
+                due.Add(MemberExchange.HandOn(member, now.ToCore()));
         }
 
         Send(due);

@@ -116,7 +116,7 @@ internal sealed class LeafDirectory(
         _unconfirmed = _interests;
         _source!.Transfer.Send(new LinkControl.Interest(_version, _interests.Selectors));
         _source.HasInterest = true;
-        DateTimeOffset sentAt = clock.Now;
+        MonotonicTime sentAt = clock.Now;
         clock.Once(this, FailoverAfter, () =>
         {
             // Calls are waiting, and a source that has lost power keeps its link for longer. Congestion looks the same, so each link is tried once.

@@ -26,7 +26,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     private readonly SortedDictionary<PeerId, int> _unreported = [];      // lost while there was no link to flood on
 
     /// <summary>When the next suspicion is due; null if none is pending.</summary>
-    public DateTimeOffset? NextDeadline => _pending.Count == 0 ? null : _pending.Values.Min(pending => pending.Due);
+    public MonotonicTime? NextDeadline => _pending.Count == 0 ? null : _pending.Values.Min(pending => pending.Due);
 
     /// <summary>Schedules a suspicion after a grace period, in which the lost link may reopen.</summary>
     /// <param name="peer">The former neighbour.</param>
@@ -91,7 +91,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     /// <param name="isServed">Whether this peer is a leaf, whose lost links indicate a fault of its own line rather than of the member.</param>
     public void Check(bool hasNeighbours, bool isServed)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         foreach ((PeerId peer, Pending pending) in _pending.Where(pending => pending.Value.Due <= now).ToArray())
         {
             _pending.Remove(peer);
@@ -102,7 +102,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
                 continue;
             }
 
-            members.View.Suspect(notice, mesh.Self, now);
+            members.View.Suspect(notice, mesh.Self, now.ToCore());
             if (!hasNeighbours)
             {
                 if (!isServed && _unreported.Count < MaxUnreported)
@@ -131,5 +131,5 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     /// <param name="Due">When to suspect the member.</param>
     /// <param name="Witnesses">How many members should suspect it.</param>
     /// <param name="Unchanged">If set, the suspicion is needed only while this is the member's version and no other peer suspects it.</param>
-    private sealed record Pending(DateTimeOffset Due, int Witnesses, KnownMember? Unchanged);
+    private sealed record Pending(MonotonicTime Due, int Witnesses, KnownMember? Unchanged);
 }

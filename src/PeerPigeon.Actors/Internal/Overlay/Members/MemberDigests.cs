@@ -45,19 +45,19 @@ internal sealed class MemberDigests(
 
     private void Answer(MemberLink link, LinkControl.KnownMembers digest)
     {
-        (MemberView view, DateTimeOffset now) = (members.View, clock.Now);
+        (MemberView view, MonotonicTime now) = (members.View, clock.Now);
         link.AnsweredAt = now;
         if (link.IsQuiet && view.HasManyDeparted(digest.Known))
             rollCalls.Schedule();
         else
             contradictions.Send(digest.Known);
 
-        ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now);
+        ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now.ToCore());
         link.Transfer.Stop();
         link.Transfer.Send(own.LackedBy(digest) is { } announcement ? missing.Insert(0, announcement) : missing);
-        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, link.IsQuiet, now) : [];
+        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, link.IsQuiet, now.ToCore()) : [];
         link.Transfer.Enqueue(
-            directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now))).Select(member => member.Announcement.Id),
+            directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now.ToCore()))).Select(member => member.Announcement.Id),
             link.IsQuiet ? new LinkControl.MembersEnd(members.Directory == DirectoryState.Complete, members.Estimate) : null);
     }
 }

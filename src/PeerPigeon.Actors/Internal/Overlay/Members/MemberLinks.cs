@@ -53,7 +53,7 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
     public bool IsServer { get; } = entry.Capabilities?.Contains(Capabilities.Server) == true;
 
     /// <summary>When its digest was last answered.</summary>
-    public DateTimeOffset AnsweredAt { get; set; } = DateTimeOffset.MinValue;
+    public MonotonicTime AnsweredAt { get; set; } = MonotonicTime.MinValue;
 
     /// <summary>The parts of its digest that have arrived so far.</summary>
     public List<KnownMember> Digest { get; } = [];
@@ -62,7 +62,7 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
     public bool IsSynchronized { get; set; }
 
     /// <summary>When its last membership frame arrived.</summary>
-    public DateTimeOffset ReceivedAt { get; set; }
+    public MonotonicTime ReceivedAt { get; set; }
 
     /// <summary>Whether this peer, as a leaf, has sent it an interest.</summary>
     public bool HasInterest { get; set; }

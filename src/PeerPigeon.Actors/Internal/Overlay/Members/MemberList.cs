@@ -8,7 +8,7 @@ using static PeerPigeon.Actors.MembersProtocol;
 namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Holds the <see cref="MemberView"/> of one network, and notifies listeners when it changes.</summary>
-internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock, MonotonicTime time)
+internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock)
 {
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly List<IActorRef> _listeners = [];
@@ -20,7 +20,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     public MemberView View { get; private set; } = new(mesh.Self, mesh.Settings.Members.Rules, random);
 
     /// <summary>How many members the network has.</summary>
-    public int Estimate => Math.Max(View.Estimate(clock.Now), _reportedEstimate);
+    public int Estimate => Math.Max(View.Estimate(clock.Now.ToCore()), _reportedEstimate);
 
     /// <summary>Whether the members that are reachable now have been received.</summary>
     public DirectoryState Directory
@@ -66,11 +66,11 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     /// <summary>Records that departures may be missed from now on. Members that no neighbour confirms expire within minutes.</summary>
     public void Unconfirm()
     {
-        DateTimeOffset end = clock.Now + _settings.Rules.Frequent.LeaseFor(Estimate);
+        MonotonicTime end = clock.Now + _settings.Rules.Frequent.LeaseFor(Estimate);
         foreach (MemberEntry member in View.Entries.Where(member => !member.IsLinked))
         {
-            member.Unconfirm(clock.Now);
-            member.LimitLease(end);
+            member.Unconfirm(clock.Now.ToCore());
+            member.LimitLease(end.ToCore());
         }
 
         Invalidate();
@@ -86,7 +86,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
             if (isPartial && !member.IsInDirectory)
                 View.Evict(member);
             else
-                View.Suspect(member, clock.Now);
+                View.Suspect(member, clock.Now.ToCore());
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 
     private MembersChanged Describe() => new(ProveServers(View.Members()), Estimate)
     {
-        Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Time = time,
+        Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Clock = clock,
         HasUnlisted = HasUnlisted,
     };
 }

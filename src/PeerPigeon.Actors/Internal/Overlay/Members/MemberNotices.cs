@@ -22,7 +22,7 @@ internal sealed class MemberNotices(
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
 
     private readonly MembersSettings _settings = mesh.Settings.Members;
-    private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now);
+    private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now.ToCore());
     private readonly SuspicionLimits _suspicions = new(mesh.Settings.Members.SuspicionsPerMinute);
     // The verification budget shared by all senders that are not membership neighbours.
     private readonly RateLimit _others = new(mesh.Settings.Members.VerificationsPerSecond, mesh.Settings.Members.VerificationBurst);
@@ -91,7 +91,7 @@ internal sealed class MemberNotices(
         TimeSpan lease = TimeSpan.FromMilliseconds(alive.Lease);
         TimeSpan left = received.Left < lease ? received.Left.Value : lease;
         TimeSpan maxAge = lease - left + TimeSpan.FromTicks(Math.Min(left.Ticks, MaxTransitTime.Ticks)) + _settings.ClockTolerance;
-        if (mesh.Stamp(clock.Now) - frame.Timestamp > maxAge.TotalMilliseconds)
+        if (clock.UnixTime - frame.Timestamp > maxAge.TotalMilliseconds)
         {
             if (alive.Profile.IsAbsent)
             {
@@ -136,15 +136,15 @@ internal sealed class MemberNotices(
 
     private void Accept(MemberAnnouncement announcement, Notice received, TimeSpan left)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         int estimate = members.Estimate;
         if (managed is not null && !announcement.IsProven)
             return;
         if (announcement.IsProven && profiles.Read(announcement.Notice.Profile, announcement.Id) is { } profile)
             announcement = announcement with { Profile = managed?.Access.Prove(announcement.Id, profile) ?? profile };
-        bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now);
+        bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now.ToCore());
         bool wasConfirmed = members.View.Find(announcement.Id) is { IsConfirmed: true };
-        MemberVerdict verdict = members.View.Alive(announcement, left, now);
+        MemberVerdict verdict = members.View.Alive(announcement, left, now.ToCore());
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(announcement.Id);
         if (announcement.IsProven && announcement.Notice.EncryptionKey is { } key)
@@ -205,7 +205,7 @@ internal sealed class MemberNotices(
 
     private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
         if (!suspect.Superseding.IsAbsent && !members.View.Knows(suspect.Peer) && !isOwn && Verify(received) == true)
             contradictions.Cancel(suspect.Peer);
@@ -223,9 +223,9 @@ internal sealed class MemberNotices(
             Suspect(suspect, received.Frame, now);
     }
 
-    private void Suspect(MemberNotice.Suspect suspect, GossipFrame frame, DateTimeOffset now)
+    private void Suspect(MemberNotice.Suspect suspect, GossipFrame frame, MonotonicTime now)
     {
-        SuspicionVerdict verdict = members.View.Suspect(suspect, frame.From, now);
+        SuspicionVerdict verdict = members.View.Suspect(suspect, frame.From, now.ToCore());
         if (verdict == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
         if (verdict is SuspicionVerdict.Linked or SuspicionVerdict.Noted)

@@ -24,7 +24,7 @@ internal sealed class MemberSync(
     private readonly List<MemberLink> _new = [];
     private readonly List<(MemberLink Link, LinkControl.MembersHash Hash)> _differing = [];
     private TimeSpan _interval = settings.SyncInterval;
-    private DateTimeOffset _comparedAt = DateTimeOffset.MinValue, _dueAt = DateTimeOffset.MaxValue;
+    private MonotonicTime _comparedAt = MonotonicTime.MinValue, _dueAt = MonotonicTime.MaxValue;
     private MemberLink? _source;
     private long _versionBeforeFetch;
     private int _attempts;
@@ -49,7 +49,7 @@ internal sealed class MemberSync(
     public void OnChanged()
     {
         _interval = settings.SyncInterval;
-        Schedule(Times.Later(clock.Now + SettleTime, _comparedAt + _interval));
+        Schedule(MonotonicTime.Later(clock.Now + SettleTime, _comparedAt + _interval));
     }
 
     public void Receive(MemberLink link, LinkControl.MembersHash theirs)
@@ -145,7 +145,7 @@ internal sealed class MemberSync(
         _new.Clear();
     }
 
-    private void Schedule(DateTimeOffset due)
+    private void Schedule(MonotonicTime due)
     {
         if (due >= _dueAt)
             return;
@@ -155,7 +155,7 @@ internal sealed class MemberSync(
 
     private void Compare()
     {
-        (_comparedAt, _dueAt) = (clock.Now, DateTimeOffset.MaxValue);
+        (_comparedAt, _dueAt) = (clock.Now, MonotonicTime.MaxValue);
         MemberLink[] peers = [.. links.With(LinkRole.Peer)];
         if (peers.Length == 0 || own.IsAway)
             return;
@@ -183,9 +183,10 @@ internal sealed class MemberSync(
 
     private LinkControl.MembersHash Hash(bool isReply)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         List<(RingPosition Position, KnownMember Version, bool IsInDirectory)> all =
-            [.. members.View.Entries.Where(member => member.IsSound(now)).Select(member => (member.Position, member.Known, member.IsInDirectory))];
+            [.. members.View.Entries.Where(member => member.IsSound(now.ToCore()))
+                .Select(member => (member.Position, member.Known, member.IsInDirectory))];
         if (own.Known is { } self && own.IsProven)
             all.Add((RingPosition.OfPeer(self.Id), self, own.HasProfile));
         return new(

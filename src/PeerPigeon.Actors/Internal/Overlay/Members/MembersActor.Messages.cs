@@ -74,6 +74,6 @@ public static partial class MembersProtocol
         internal bool HasUnlisted { get; init; }
 
         /// <summary>The clock of the times in <see cref="Members"/>.</summary>
-        internal MonotonicTime? Time { get; init; }
+        internal IMeshClock? Clock { get; init; }
     }
 }

@@ -58,12 +58,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     public MembersActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        IScheduler scheduler = Context.System.Scheduler;
-        (_mesh, _network, _router) = (mesh = mesh.WithWallClock(scheduler), network, router);
-        _clock = new ActorClock(this, MonotonicTime.Of(scheduler));
+        _mesh = mesh;
+        _network = network;
+        _router = router;
+        _clock = new ActorClock(this, mesh.ClockOf(Context));
         Random random = mesh.Ports.NewRandom();
         MembersSettings settings = mesh.Settings.Members;
-        _members = new(mesh, network, random, _clock, MonotonicTime.Of(scheduler));
+        _members = new(mesh, network, random, _clock);
         _members.Add(application);
         _neighbours = new(settings, _members, _clock);
         _queues = mesh.Sending.Queues;
@@ -73,7 +74,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         ManagedNetwork? managed = mesh.ManagedIn(network);
         ProfileEncryption profiles = new(mesh.Ports.Networks?.Find(network));
         AnnouncedBuckets? buckets = mesh.IsFallbackNetwork ? null : mesh.Settings.Documents.Buckets.Announce(mesh.Ports.Networks?.Find(network));
-        _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler, buckets);
+        _own = new(mesh, own, random, _members, _health, profiles, router, _clock, buckets);
         _rollCalls = new(mesh, _members, _own, _queues, random, router, _clock);
         _lost = new(mesh, _members, _rollCalls, random, router, _clock);
         _progress = new(_members, _neighbours, _clock);
@@ -127,7 +128,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private IActorRef? Sessions => _mesh.ReceiverOf(UnicastKind.Session);
 
-    private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now);
+    private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now.ToCore());
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application) =>
@@ -274,7 +275,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
         // Among hundreds of leaves some link is always lost, which does not indicate a fault of this peer's line.
         if (down.IsLost && link.Role != LinkRole.Leaf)
-            _health.Worsen(_clock.Now);
+            _health.Worsen(_clock.Now.ToCore());
 
         // A leaf gets no floods, so the goodbye is its uplink's leave notice. A server's leaves are not among its witnesses.
         if (link.Role == LinkRole.Uplink && down.Reason == LinkReasons.LeftNetwork && !_own.IsAway)
@@ -339,7 +340,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     {
         _own.AnnounceIfDue();
         _lost.Check(hasNeighbours: _neighbours.Count > 0, isServed: !_own.HoldsRecords);
-        ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now);
+        ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now.ToCore());
         _members.AddGone(gone);
         _lost.OnEnded(gone);
         _leaves.OnGone(gone);

@@ -1,6 +1,7 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
@@ -10,22 +11,23 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 internal sealed class MembersTimer(
     MemberList members, OwnPresence own, LostMembers lost, LinkQueues queues, Func<int> timeoutFactor, Action onDue, IActorClock clock)
 {
-    private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
     /// <summary>Reschedules the timer if a deadline moved earlier. Leases only grow, so most notices leave the timer unchanged.</summary>
     public void Arm()
     {
-        DateTimeOffset? earliest = Times.Earlier(own.NextDeadline, Times.Earlier(lost.NextDeadline, members.View.NextEnd(timeoutFactor())));
+        MonotonicTime? nextEnd = MonotonicTime.FromCore(members.View.NextEnd(timeoutFactor()));
+        MonotonicTime? earliest = MonotonicTime.Earlier(own.NextDeadline, MonotonicTime.Earlier(lost.NextDeadline, nextEnd));
 
         // The timeouts shrink again when the congestion ends.
         if (queues.IsCongested)
-            earliest = Times.Earlier(earliest, clock.Now + LinkQueues.MaxWait);
+            earliest = MonotonicTime.Earlier(earliest, clock.Now + LinkQueues.MaxWait);
         if (earliest is not { } next || next >= _armedFor)
             return;
         _armedFor = next;
         clock.Once("due", next - clock.Now, () =>
         {
-            _armedFor = DateTimeOffset.MaxValue;
+            _armedFor = MonotonicTime.MaxValue;
             onDue();
         });
     }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// <summary>Sends this peer's own membership notices (alive and gone), and tracks its incarnation and sequence numbers.</summary>
 internal sealed class OwnPresence(
     MeshContext mesh, MemberRules rules, Random random, MemberList members, OwnHealth health, ProfileEncryption profiles, IActorRef router,
-    IActorClock clock, ITimeProvider wallClock, AnnouncedBuckets? buckets)
+    IActorClock clock, AnnouncedBuckets? buckets)
 {
     private const int InitialAnnouncements = 2;
 
@@ -27,13 +27,13 @@ internal sealed class OwnPresence(
     private long _incarnation;
     private long _sequence;
     private RawJson _frame;
-    private DateTimeOffset _until, _changedAt;
+    private MonotonicTime _until, _changedAt;
 
     /// <summary>Whether this peer has not joined yet, or has left.</summary>
     public bool IsAway { get; private set; } = true;
 
     /// <summary>When the next announcement is due; null if none is scheduled.</summary>
-    public DateTimeOffset? NextDeadline => _plan.Due;
+    public MonotonicTime? NextDeadline => MonotonicTime.FromCore(_plan.Due);
 
     /// <summary>This peer's own entry in a digest; null if it has no announcement.</summary>
     public KnownMember? Known => _frame.IsAbsent ? null : _framed;
@@ -61,9 +61,9 @@ internal sealed class OwnPresence(
 
     private KnownMember Version => new(mesh.Self, _incarnation, _sequence);
 
-    private string? EncryptionKey => mesh.Ports.Key is null ? null : mesh.Ports.Cipher?.KeyAt(wallClock.Now).PublicKey;
+    private string? EncryptionKey => mesh.Ports.Key is null ? null : mesh.Ports.Cipher?.KeyAt(clock.UtcNow).PublicKey;
 
-    private TimeSpan ClockOffset => DateTimeOffset.FromUnixTimeMilliseconds(mesh.Stamp(clock.Now)) - clock.Now;
+    private TimeSpan ClockOffset => TimeSpan.FromMilliseconds(clock.WallClockOffset);
 
     /// <summary>Starts announcing, because a link opened.</summary>
     public void Arrive()
@@ -72,9 +72,9 @@ internal sealed class OwnPresence(
             return;
         // The incarnation is the current time, but always greater than any earlier incarnation that we know of.
         if (IsAway)
-            StartIncarnation(mesh.Stamp(clock.Now));
+            StartIncarnation(clock.UnixTime);
         IsAway = false;
-        _plan.Start(clock.Now);
+        _plan.Start(clock.Now.ToCore());
         _changedAt = clock.Now;
         clock.Once("outdated", CheckInterval, AnnounceIfOutdated);
     }
@@ -82,14 +82,14 @@ internal sealed class OwnPresence(
     /// <summary>Floods an announcement if one is due.</summary>
     public void AnnounceIfDue()
     {
-        DateTimeOffset now = clock.Now;
-        if (!(_plan.Due <= now))
+        MonotonicTime now = clock.Now;
+        if (!(NextDeadline <= now))
             return;
-        Announce(_plan.Announce(members.Estimate, now), now);
+        Announce(_plan.Announce(members.Estimate, now.ToCore()), now);
     }
 
     /// <inheritdoc cref="AnnouncePlan.AnnounceWithin" />
-    public void AnnounceWithin(TimeSpan period) => _plan.AnnounceWithin(period, clock.Now);
+    public void AnnounceWithin(TimeSpan period) => _plan.AnnounceWithin(period, clock.Now.ToCore());
 
     /// <summary>
     /// Handles a member that has joined or left. A partial view cannot be repaired from a neighbour's, so the members near it on the ring announce
@@ -131,11 +131,11 @@ internal sealed class OwnPresence(
         }
 
         bool isUnsettled = clock.Now - _changedAt < IdleCheckInterval
-            || mesh.Clocks.FindOwnOffset(mesh.Stamp(clock.Now), clock.Monotonic) is not null;
+            || mesh.Clocks.FindOwnOffset(clock) is not null;
         clock.Once("outdated", isUnsettled ? CheckInterval : IdleCheckInterval, AnnounceIfOutdated);
     }
 
-    private void Announce(TimeSpan lease, DateTimeOffset now)
+    private void Announce(TimeSpan lease, MonotonicTime now)
     {
         (_until, _announcedProfile) = (now + lease, _profile);
         _announced = (EncryptionKey, ClockOffset);
@@ -171,7 +171,7 @@ internal sealed class OwnPresence(
     public void Pause() => _plan.Stop();
 
     /// <summary>Our component may have merged with another one, whose members do not know this peer.</summary>
-    public void MayHaveMerged() => _plan.MayHaveMerged(members.Estimate, clock.Now);
+    public void MayHaveMerged() => _plan.MayHaveMerged(members.Estimate, clock.Now.ToCore());
 
     /// <summary>
     /// Handles the first announcement received from a member. If it has announced itself before, it comes from another component and may not know
@@ -182,7 +182,7 @@ internal sealed class OwnPresence(
     public void OnNewMember(long announcements, int estimate)
     {
         if (announcements > InitialAnnouncements && _sequence >= InitialAnnouncements)
-            _plan.HeardStranger(estimate, clock.Now);
+            _plan.HeardStranger(estimate, clock.Now.ToCore());
     }
 
     /// <summary>Whether a notice with our id has an earlier incarnation.</summary>
@@ -197,7 +197,7 @@ internal sealed class OwnPresence(
         if (IsAway || (notice.Incarnation == _incarnation && notice.Sequence <= _sequence))
             return false;
         StartIncarnation(notice.Incarnation + 1);
-        _plan.Refute(isOld: false, clock.Now);
+        _plan.Refute(isOld: false, clock.Now.ToCore());
         return true;
     }
 
@@ -206,11 +206,11 @@ internal sealed class OwnPresence(
     /// </summary>
     public void Refute(MemberNotice.Suspect suspicion)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         bool isOld = Version.IsNewerThan(new(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
         if (!isOld)
-            health.Worsen(now);
-        _plan.Refute(isOld, now);
+            health.Worsen(now.ToCore());
+        _plan.Refute(isOld, now.ToCore());
     }
 
     private void StartIncarnation(long incarnation)

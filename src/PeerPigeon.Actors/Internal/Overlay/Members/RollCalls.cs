@@ -19,7 +19,7 @@ internal sealed class RollCalls(
     // An answer can overtake the roll call, or be delayed on a slow line.
     private static readonly TimeSpan Overtaking = TimeSpan.FromSeconds(10), Delay = TimeSpan.FromSeconds(30);
 
-    private DateTimeOffset _nextAt;
+    private MonotonicTime _nextAt;
 
     /// <summary>Raised with the frame of each roll call that this peer takes part in.</summary>
     public event Action<GossipFrame>? Started;
@@ -31,7 +31,7 @@ internal sealed class RollCalls(
     public void Schedule()
     {
         if (!clock.IsRunning(this))
-            clock.Once(this, Times.Later(_nextAt, clock.Now) - clock.Now + (Jitter * random.NextDouble()), Flood);
+            clock.Once(this, MonotonicTime.Later(_nextAt, clock.Now) - clock.Now + (Jitter * random.NextDouble()), Flood);
     }
 
     /// <summary>Handles a verified roll call, including this peer's own.</summary>
@@ -41,7 +41,7 @@ internal sealed class RollCalls(
     public void Receive(MemberNotice.RollCall call, GossipFrame frame, bool isServed)
     {
         // The lower limit keeps a hostile member from making all others announce themselves continuously.
-        (DateTimeOffset now, TimeSpan period) = (clock.Now, Period);
+        (MonotonicTime now, TimeSpan period) = (clock.Now, Period);
         var within = TimeSpan.FromTicks(Math.Max(call.Within * TimeSpan.TicksPerMillisecond, period.Ticks / 2));
         clock.Cancel(this);
         _nextAt = now + period;
@@ -50,8 +50,8 @@ internal sealed class RollCalls(
             return;
         foreach (MemberEntry member in members.View.Entries)
         {
-            if (member.AnnouncedAt < now - Overtaking && member.Announcement.Notice.Capabilities.Contains(Capabilities.Quiet))
-                member.LimitLease(now + (within > period ? within : period) + Delay);
+            if (member.AnnouncedAt < now.ToCore() - Overtaking && member.Announcement.Notice.Capabilities.Contains(Capabilities.Quiet))
+                member.LimitLease((now + (within > period ? within : period) + Delay).ToCore());
         }
 
         Started?.Invoke(frame);

@@ -11,7 +11,7 @@ internal sealed class SuspicionLimits(int perMinute)
     private readonly SortedDictionary<PeerIdentity, RateLimit> _limits = [];
     private readonly Queue<PeerId> _order = [];
 
-    public bool TryTake(PeerId suspecter, DateTimeOffset now)
+    public bool TryTake(PeerId suspecter, MonotonicTime now)
     {
         if (!_limits.TryGetValue(suspecter, out RateLimit? limit))
         {

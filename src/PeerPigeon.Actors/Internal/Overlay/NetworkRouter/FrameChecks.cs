@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -7,14 +8,14 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// Validates incoming gossip frames: rejects duplicates, exhausted TTLs, loops, replays and forgeries. Signatures are verified only within a budget
 /// (<c>scoring.checks-per-second</c>).
 /// </summary>
-internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownRoutes routes)
+internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownRoutes routes, IMeshClock clock)
 {
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(10);
 
     private readonly CheckBudget _budget = new(mesh.Settings.Scoring.ChecksPerSecond, mesh.Settings.Scoring.ChecksInTotal);
 
     /// <summary>Returns the reason to drop the frame, or null if it is accepted. The caller must then record it as seen.</summary>
-    public DropReason? Validate(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
+    public DropReason? Validate(GossipFrame frame, SignatureCheck signature, PeerId via, MonotonicTime now)
     {
         if (memory.Frames.Contains(frame.Id))
             return DropReason.Duplicate;
@@ -32,11 +33,11 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     }
 
     /// <summary>Whether a frame that is dropped anyway also has a forged signature.</summary>
-    public bool IsForged(GossipFrame frame, PeerId via, DateTimeOffset now) =>
+    public bool IsForged(GossipFrame frame, PeerId via, MonotonicTime now) =>
         !memory.Frames.Contains(frame.Id) && IsForged(new SignatureCheck(frame, mesh.Ports.Verifier), via, now);
 
     /// <summary>Records an accepted frame as seen.</summary>
-    public void Remember(GossipFrame frame, FrameStanding status, DateTimeOffset now)
+    public void Remember(GossipFrame frame, FrameStanding status, MonotonicTime now)
     {
         memory.Remember(frame.Id, mesh.Counters.Gossip, now);
         if (status == FrameStanding.Verified)
@@ -46,20 +47,20 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     public void Forget(PeerId neighbour) => _budget.Forget(neighbour);
 
     // Beyond the budget, the signature stays unchecked until a consumer needs the result.
-    private bool IsForged(SignatureCheck signature, PeerId via, DateTimeOffset now)
+    private bool IsForged(SignatureCheck signature, PeerId via, MonotonicTime now)
     {
         if (signature.Status != FrameStanding.Unchecked)
             return false;
-        bool within = _budget.TryTake(via, now);
+        bool within = _budget.TryTake(via, now.ToCore());
         mesh.Counters.CountCheck(within);
         return within && signature.Verify() == FrameStanding.Forged;
     }
 
     // A replay is a frame so old that its origin's ids from that time have been evicted. A frame that is recent by the local clock is not one: the
     // origin's clock was ahead and has since been corrected. In a burst, the ids of recent frames are evicted too.
-    private bool IsReplay(GossipFrame frame, DateTimeOffset now) =>
+    private bool IsReplay(GossipFrame frame, MonotonicTime now) =>
         memory.Frames.IsForgotten(frame.From, frame.Timestamp)
-        && mesh.Stamp(now) - frame.Timestamp > Math.Min(Fresh.TotalMilliseconds, (now - memory.Frames.CompleteSince).TotalMilliseconds)
+        && clock.UnixTime - frame.Timestamp > Math.Min(Fresh.TotalMilliseconds, (now.ToCore() - memory.Frames.CompleteSince).TotalMilliseconds)
         && !IsAnnouncement(frame);
 
     // Its incarnation shows whether it is new. It must get through, because it reveals that the origin has restarted with an earlier clock.

@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// The ciphertext is bound to sender, recipient, network and message id, so it cannot be replayed under another name or in another network.
 /// </remarks>
 internal sealed class MessageEncryption(
-    MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock, ITimeProvider wallClock)
+    MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock)
 {
     private readonly NetworkCipher? _members = mesh.Ports.Networks?.Find(network);
 
@@ -33,7 +33,7 @@ internal sealed class MessageEncryption(
     /// <summary>Encrypts content for one recipient.</summary>
     /// <returns>Null if the peer has not announced a valid key.</returns>
     public RawJson? Seal(PeerId to, FrameId message, RawJson content) => mesh.Ports.PeerKeys.Encryption.Use(to) is { } key
-        ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, AssociatedData(message), wallClock.Now)?.Encode()
+        ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, AssociatedData(message), clock.UtcNow)?.Encode()
         : null;
 
     /// <summary>Whether the peer is a legacy neighbour whose encryption key is known.</summary>

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The router's state for one open link: the neighbour's capabilities, gossip slot, pending ids, backlog and rate limits.</summary>
-internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset openedAt)
+internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime openedAt)
 {
     // At these rates per second, the neighbour may evict an advertised frame within seconds, or refuse it because of gossip.serve-bytes.
     private const int BusyFrames = 256;
@@ -20,9 +20,9 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     private ImmutableArray<string> _capabilities = [];
     private string? _cachedCapability;
     private bool _cachedSupport;
-    private DateTimeOffset _servedSince;
+    private MonotonicTime _servedSince;
     private long _served;
-    private DateTimeOffset _receivedSince;
+    private MonotonicTime _receivedSince;
     private int _receivedFrames;
     private int _receivedBytes;
 
@@ -73,7 +73,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>
     /// Since when the neighbour has been in the network without interruption. Until it reports that, the time at which the link opened.
     /// </summary>
-    public DateTimeOffset Since { get; set; } = openedAt;
+    public MonotonicTime Since { get; set; } = openedAt;
 
     /// <summary>Whether the neighbour has been notified that its unsigned frames are dropped.</summary>
     public bool IsNotifiedOfMissingKey { get; set; }
@@ -88,22 +88,22 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public int Pending => _pending.Count + _deferred.Count;
 
     /// <summary>When the link was last full or delivered a burst.</summary>
-    public DateTimeOffset BusyAt { get; set; } = DateTimeOffset.MinValue;
+    public MonotonicTime BusyAt { get; set; } = MonotonicTime.MinValue;
 
     /// <summary>When the neighbour last reported a backlog for this peer.</summary>
-    public DateTimeOffset BehindAt { get; set; } = DateTimeOffset.MinValue;
+    public MonotonicTime BehindAt { get; set; } = MonotonicTime.MinValue;
 
     /// <summary>Broadcasts that wait here for the neighbour.</summary>
     public NeighbourBacklog Backlog { get; } = new();
 
     /// <summary>When the neighbour was last sent the latest sequence number of each origin.</summary>
-    public DateTimeOffset LatestSentAt { get; set; } = DateTimeOffset.MinValue;
+    public MonotonicTime LatestSentAt { get; set; } = MonotonicTime.MinValue;
 
     /// <summary>Whether the neighbour currently has a backlog for this peer.</summary>
-    public bool IsSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromSeconds(3);
+    public bool IsSlow(MonotonicTime now) => now - BehindAt < TimeSpan.FromSeconds(3);
 
     /// <summary>Whether the neighbour had a backlog for this peer in the last minute.</summary>
-    public bool WasSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromMinutes(1);
+    public bool WasSlow(MonotonicTime now) => now - BehindAt < TimeSpan.FromMinutes(1);
 
     /// <summary>Stores the neighbour's capabilities. It is sent only frames that they cover.</summary>
     public void SetCapabilities(ImmutableArray<string> capabilities)
@@ -117,10 +117,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     }
 
     /// <summary>Whether the neighbour has identified itself as native, or has had time to do so.</summary>
-    public bool IsKindKnown(DateTimeOffset now) => IsNative || now - Since >= Neighbours.HelloTimeout;
+    public bool IsKindKnown(MonotonicTime now) => IsNative || now - Since >= Neighbours.HelloTimeout;
 
     /// <summary>Counts a received frame to detect bursts.</summary>
-    public void CountReceived(int bytes, DateTimeOffset now)
+    public void CountReceived(int bytes, MonotonicTime now)
     {
         if (now - _receivedSince >= TimeSpan.FromSeconds(1))
             (_receivedSince, _receivedFrames, _receivedBytes) = (now, 0, 0);
@@ -147,7 +147,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
 
     /// <summary>Whether the neighbour was a member when the frame was published. A leaf offers its uplinks only its own frames.</summary>
     public bool Needs(KeptFrame frame) =>
-        Since <= frame.AcceptedAt && peer != frame.Origin && Receives(frame.Subtype) && (Role != LinkRole.Uplink || frame.Hops == 0);
+        Since.ToCore() <= frame.AcceptedAt && peer != frame.Origin && Receives(frame.Subtype) && (Role != LinkRole.Uplink || frame.Hops == 0);
 
     /// <summary>Whether the neighbour needs the frame, and has sent neither the frame nor its id.</summary>
     public bool Lacks(KeptFrame frame) => Slot != LinkSet.None && !frame.Known.Contains(Slot) && Needs(frame);
@@ -170,7 +170,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Sends all queued ids, and returns their number.</summary>
     /// <param name="advertisesAll">Whether to include deferred ids of frames that the neighbour is now known to have.</param>
     /// <param name="now">The current time.</param>
-    public int Flush(bool advertisesAll, DateTimeOffset now)
+    public int Flush(bool advertisesAll, MonotonicTime now)
     {
         foreach (KeptFrame frame in _deferred)
         {
@@ -183,7 +183,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     }
 
     /// <summary>Sends the ids that cannot wait for the next round, and returns their number.</summary>
-    public int FlushUrgent(DateTimeOffset now)
+    public int FlushUrgent(MonotonicTime now)
     {
         int count = _pending.Count;
         if (count == 0)
@@ -194,7 +194,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         var old = false;
         foreach (KeptFrame frame in _pending)
         {
-            double age = (now - frame.AcceptedAt).TotalMilliseconds;
+            double age = (now.ToCore() - frame.AcceptedAt).TotalMilliseconds;
             old |= age >= 1000;
             ids.Add(frame.Id);
             hops.Add(frame.Hops);
@@ -207,10 +207,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     }
 
     /// <summary>Rate-limits the neighbour's sync requests, because each one scans the whole history.</summary>
-    public bool MaySync(DateTimeOffset now) => _syncs.TryTake(now);
+    public bool MaySync(MonotonicTime now) => _syncs.TryTake(now);
 
     /// <summary>Whether the neighbour may pull this many more bytes in the current second.</summary>
-    public bool MayPull(int bytes, long max, DateTimeOffset now)
+    public bool MayPull(int bytes, long max, MonotonicTime now)
     {
         if (now - _servedSince >= TimeSpan.FromSeconds(1))
             (_servedSince, _served) = (now, 0);

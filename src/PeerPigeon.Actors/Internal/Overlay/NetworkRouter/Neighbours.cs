@@ -27,7 +27,7 @@ internal sealed class Neighbours
     public LinkSet Slots { get; private set; }
 
     /// <summary>Whether every native neighbour supports shared signatures. Legacy neighbours do not verify signatures.</summary>
-    public bool AllShareSignatures(DateTimeOffset now) =>
+    public bool AllShareSignatures(MonotonicTime now) =>
         !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < HelloTimeout));
 
     public Neighbour? Find(PeerId peer) => _byPeer.GetValueOrDefault(peer);

@@ -9,13 +9,27 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>One router at a time uses it.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
+public sealed class NetworkMemory
 {
+    /// <summary>Creates an empty memory.</summary>
+    /// <param name="settings">Its limits.</param>
+    /// <param name="now">Ignored, because the router measures ages in monotonic time.</param>
+    public NetworkMemory(RouterSettings settings, DateTimeOffset now) : this(settings, MonotonicTime.Start)
+    {
+    }
+
+    internal NetworkMemory(RouterSettings settings, MonotonicTime now)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        Frames = new(settings.SeenCapacity, settings.SeenWindow, now.ToCore(), settings.ForgottenOrigins);
+        Direct = new(settings.SeenCapacity / 16, settings.SeenWindow, now.ToCore());
+    }
+
     /// <summary>The ids of frames already seen.</summary>
-    public SeenFrames Frames { get; } = new(settings.SeenCapacity, settings.SeenWindow, now, settings.ForgottenOrigins);
+    public SeenFrames Frames { get; }
 
     /// <summary>The ids of direct messages already delivered.</summary>
-    public SeenFrames Direct { get; } = new(settings.SeenCapacity / 16, settings.SeenWindow, now);
+    public SeenFrames Direct { get; }
 
     /// <summary>The timestamp of the last frame sent, in milliseconds. Keeps timestamps from going backwards when the clock is set back.</summary>
     public long LastSaid { get; set; }
@@ -24,16 +38,16 @@ public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
     internal long? Sequence { get; set; }
 
     /// <summary>Until this time, the network may have a member that does not support shared signatures.</summary>
-    internal DateTimeOffset SignsSeparatelyUntil { get; set; }
+    internal MonotonicTime SignsSeparatelyUntil { get; set; }
 
     /// <summary>The encryption keys of legacy neighbours.</summary>
     internal RecipientKeys LegacyKeys { get; } = new();
 
     /// <summary>Records a frame as seen.</summary>
-    internal void Remember(FrameId frame, GossipCounters counts, DateTimeOffset at)
+    internal void Remember(FrameId frame, GossipCounters counts, MonotonicTime at)
     {
         long forgotten = Frames.ForgottenEarly;
-        Frames.Add(frame, at);
+        Frames.Add(frame, at.ToCore());
         counts.CountSeenForgotten(Frames.ForgottenEarly - forgotten);
     }
 }

@@ -41,7 +41,7 @@ public sealed partial class NetworkRouterActor
     private void OnRoute(RouteFrame route)
     {
         GossipFrame frame = route.Frame;
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         Neighbour? link = _neighbours.Find(route.Via);
         link?.CountReceived(frame.Utf8.Length, now);
         var signature = new SignatureCheck(frame, _mesh.Ports.Verifier);

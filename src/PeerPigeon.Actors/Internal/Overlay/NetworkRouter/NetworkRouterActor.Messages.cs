@@ -124,7 +124,7 @@ public static partial class NetworkRouterProtocol
     public sealed record Escalate(IActorRef GlobalRouter) : ICommand;
 
     /// <summary>A member does not support shared signatures, so each broadcast is signed separately until the given time.</summary>
-    internal sealed record SignSeparately(DateTimeOffset Until) : ICommand;
+    internal sealed record SignSeparately(MonotonicTime Until) : ICommand;
 
     /// <summary>Home is the active network again. Only the fallback supervisor decides this.</summary>
     public sealed record ReturnHome : ICommand;

@@ -71,18 +71,19 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     {
         ArgumentNullException.ThrowIfNull(mesh);
         _log = mesh.LogOf(Context);
-        IScheduler scheduler = Context.System.Scheduler;
-        (_mesh, _network, _meshActor) = (mesh = mesh.WithWallClock(scheduler), network, application);
+        _mesh = mesh;
+        _network = network;
+        _meshActor = application;
         Random random = mesh.Ports.NewRandom();
-        _clock = new(this, MonotonicTime.Of(scheduler));
+        _clock = new(this, mesh.ClockOf(Context));
         _memory = memory ?? new(mesh.Settings.Router, _clock.Now);
         _frames = new(mesh, network, _memory, _neighbours, random, _clock);
         _credit = new(mesh.Settings.Topology, _neighbours, Context.Parent);
         LinkQueues queues = mesh.Sending.Queues;
         _zone = new(mesh.Self, queues, _clock);
         _routes = new(mesh, _neighbours, _zone, _clock);
-        _checks = new(mesh, _memory, _routes);
-        _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(scheduler), Context.Parent);
+        _checks = new(mesh, _memory, _routes, _clock);
+        _beacons = new(mesh, _neighbours, _frames, _clock, Context.Parent);
         _backpressure = new(mesh.Settings, _neighbours, _clock, peer => MeshLog.PublisherThrottled.To(_log, network, LabelOf(peer)));
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
@@ -95,8 +96,8 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
         PairEncryption? pairs = _managed is null ? null : new(mesh, _managed, network);
         _unicast = new(mesh, _neighbours, _nextHops, _frames, _routed, _searches, pairs);
         _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock, pairs);
-        _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock, scheduler);
-        _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock, scheduler);
+        _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
+        _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock);
         _direct = new(mesh, _neighbours, _routes, _frames, _routed, _searches, queues, _members, _backpressure, _encryption, _clock);
         _received = new(mesh.Counters.Routing, _memory, _encryption, _routed, application, _clock);
         _tracked = new(mesh.Settings.Gossip, network, _clock);

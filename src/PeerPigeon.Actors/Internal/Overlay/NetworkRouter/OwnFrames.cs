@@ -36,7 +36,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         FrameId salt = given ?? NewId(), id = NumberCommitment.IdOf(content, salt);
         if (subtype == Subtypes.DirectMessage || isTracked)
             message ??= id;
-        long timestamp = NextTimestamp(mesh.Stamp(clock.Now));
+        long timestamp = NextTimestamp(clock.UnixTime);
         memory.Remember(id, mesh.Counters.Gossip, clock.Now);
         long? sequence = to is null && subtype is (Subtypes.Chat or Subtypes.Encrypted) ? NextSequence(salt) : null;
         return GossipFrame.CreateSalted(

@@ -26,7 +26,7 @@ internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours ne
     private readonly int _maxHeld = settings.Link.PacesPublishers ? settings.Router.InFlight / 2 : 0;
     private readonly SortedSet<PeerId> _congested = [];
     private readonly Queue<(IActorRef Asker, object Answer, long Bytes)> _held = [];
-    private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
+    private MonotonicTime _reportedAt = MonotonicTime.MinValue;
     private long _allowance;
     private int _ticks;
     private bool _hasHeld;

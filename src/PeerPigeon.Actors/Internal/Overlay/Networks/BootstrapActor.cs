@@ -30,7 +30,7 @@ internal sealed class BootstrapActor(MeshContext mesh, NetworkName network, ISig
     protected override void PostStop()
     {
         if (!_isClosed)
-            _session.Leave(Context.System.Scheduler.Now);
+            _session.Leave(mesh.ClockOf(Context).UtcNow);
     }
 
     /// <inheritdoc />

@@ -80,5 +80,5 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
     /// <param name="ExplainedKind">The kind of link that the diagnosis is about; null if it is about none.</param>
     /// <param name="Kind">The kind that failed last.</param>
     /// <param name="At">The time of the last failure.</param>
-    private sealed record Failure(LinkDiagnosis Diagnosis, string? ExplainedKind, string? Kind, DateTimeOffset At);
+    private sealed record Failure(LinkDiagnosis Diagnosis, string? ExplainedKind, string? Kind, MonotonicTime At);
 }

@@ -11,10 +11,10 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, TimeSpan interval, IActorClock clock)
 {
     private int _sent = -1;
-    private DateTimeOffset _sentAt;
+    private MonotonicTime _sentAt;
 
     /// <summary>When the changed count is due to be sent; null if it has been sent.</summary>
-    public DateTimeOffset? NextDeadline => topology.AdvertisedLinks is var links && links != _sent ? DueFor(links) : null;
+    public MonotonicTime? NextDeadline => topology.AdvertisedLinks is var links && links != _sent ? DueFor(links) : null;
 
     /// <summary>Sends the count to all native neighbours, if it has changed and is due.</summary>
     public void SendToAll()
@@ -41,5 +41,5 @@ internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, Ti
     }
 
     // A change is more urgent if the old or new count is below two.
-    private DateTimeOffset DueFor(int links) => _sentAt + (interval * (Math.Min(links, _sent) < 2 ? 1 : 4));
+    private MonotonicTime DueFor(int links) => _sentAt + (interval * (Math.Min(links, _sent) < 2 ? 1 : 4));
 }

@@ -14,7 +14,7 @@ internal sealed class LinkDecisions(
 {
     private readonly TopologyTimes _times = mesh.Settings.TopologyTimes;
     private NetworkProtocol.PeersCounted? _counted;
-    private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
     /// <summary>
     /// Schedules the first decision at a random point of the first interval, so that peers that start together do not stay in step.
@@ -45,8 +45,8 @@ internal sealed class LinkDecisions(
     /// <remarks>An idle network needs no decision until the leader's next probe.</remarks>
     public void Arm()
     {
-        DateTimeOffset soonest = clock.Now + _times.Tick;
-        DateTimeOffset deadline = graylist.IsEmpty ? topology.NextDeadline : soonest;
+        MonotonicTime soonest = clock.Now + _times.Tick;
+        MonotonicTime deadline = graylist.IsEmpty ? topology.NextDeadline : soonest;
         deadline = counts.NextDeadline is { } due && due < deadline ? due : deadline;
         Arm(deadline > soonest ? deadline : soonest);
     }
@@ -102,7 +102,7 @@ internal sealed class LinkDecisions(
         application.Tell(counted);
     }
 
-    private void Arm(DateTimeOffset due)
+    private void Arm(MonotonicTime due)
     {
         if (due >= _armedFor)
             return;
@@ -112,7 +112,7 @@ internal sealed class LinkDecisions(
 
     private void OnDue()
     {
-        _armedFor = DateTimeOffset.MaxValue;
+        _armedFor = MonotonicTime.MaxValue;
         Decide();
     }
 }

@@ -40,8 +40,8 @@ internal sealed class NetworkTopology
         (_passiveRules, _isServer) = (rules with { AutoDiscovery = false }, type == NodeType.Server);
         _waitingRules = _passiveRules with { MaxPeers = Math.Max(rules.MaxPeers, MaxWantedLinks) };
         _leaves = new(type == NodeType.Server ? rules.ServerLeaves : rules.MemberLeaves, rules.AttemptTimeout);
-        _uplinks = type == NodeType.Leaf ? new(rules, clock.Now) : null;
-        State = TopologyState.Start(self, clock.Now);
+        _uplinks = type == NodeType.Leaf ? new(rules, clock.Now.ToCore()) : null;
+        State = TopologyState.Start(self, clock.Now.ToCore());
     }
 
     /// <summary>The overlay.</summary>
@@ -90,19 +90,22 @@ internal sealed class NetworkTopology
     public bool IsEmpty => !Links.Any() && !Attempts.Any();
 
     /// <summary>The link count that is advertised to neighbours.</summary>
-    public int AdvertisedLinks => Topology.LinksToTell(State, Rules, _clock.Now);
+    public int AdvertisedLinks => Topology.LinksToTell(State, Rules, CoreNow);
 
     /// <summary>When the next decision is due if no event arrives.</summary>
-    public DateTimeOffset NextDeadline => new[]
+    public MonotonicTime NextDeadline => MonotonicTime.FromCore(new[]
     {
-        Topology.NextDeadline(State, Rules, _clock.Now), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
+        Topology.NextDeadline(State, Rules, CoreNow), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
         Wanted().Min(want => (DateTimeOffset?)want.Due),
-    }.Min()!.Value;
+    }.Min()!.Value);
+
+    // All other times in this class belong to the topology types of PeerPigeon.Core.
+    private DateTimeOffset CoreNow => _clock.Now.ToCore();
 
     // An offer that cannot be delivered would only delay the next one, and report its peer as unreachable.
     // Without a hub, a server that answers at its address is also the only way back from a fallback.
     private bool MayOffer =>
-        !IsWaiting && (SignalsOnlyOverLinks ? _clock.Now < _directPathUntil || (!IsPassive && Links.Any()) : !IsPassive);
+        !IsWaiting && (SignalsOnlyOverLinks ? CoreNow < _directPathUntil || (!IsPassive && Links.Any()) : !IsPassive);
 
     private bool SeeksUplinks => MayOffer && _rules.AutoDiscovery;
 
@@ -126,14 +129,14 @@ internal sealed class NetworkTopology
     /// <summary>Forgets all peers.</summary>
     public void Reset()
     {
-        State = TopologyState.Start(_self, _clock.Now);
-        _uplinks = _uplinks is null ? null : new(_rules, _clock.Now) { HasV030Hub = _uplinks.HasV030Hub };
+        State = TopologyState.Start(_self, CoreNow);
+        _uplinks = _uplinks is null ? null : new(_rules, CoreNow) { HasV030Hub = _uplinks.HasV030Hub };
     }
 
     /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
     public ImmutableArray<TopologyEffect> Decide(Func<PeerId, bool> isRelayed)
     {
-        DateTimeOffset now = _clock.Now;
+        DateTimeOffset now = CoreNow;
         if (_uplinks is null)
             return [.. _leaves.Expire(now), .. Apply(Topology.Decide(State, Rules, _random, now)), .. OfferWanted(now)];
 
@@ -164,7 +167,7 @@ internal sealed class NetworkTopology
     public void Want(IEnumerable<PeerId> members)
     {
         foreach (PeerId member in members.Where(member => !_members.Contains(member)).Take(MaxWantedLinks))
-            _wanted.Add(member, _clock.Now);
+            _wanted.Add(member, CoreNow);
     }
 
     /// <summary>Two of the leaves that the hub has introduced to this leaf.</summary>
@@ -172,7 +175,7 @@ internal sealed class NetworkTopology
         _uplinks is null || _members.Count >= 2 ? [] : OtherLeaves.OrderBy(leaf => leaf.GetHashCode() ^ _self.GetHashCode()).Take(2);
 
     /// <inheritdoc cref="WantedLinks.OnLan" />
-    public void OnLan(PeerId peer, bool isPresent) => _wanted.OnLan(peer, isPresent, _clock.Now);
+    public void OnLan(PeerId peer, bool isPresent) => _wanted.OnLan(peer, isPresent, CoreNow);
 
     /// <summary>A new session at the regular hub has begun.</summary>
     public void OnHubJoined(bool isV030)
@@ -184,11 +187,11 @@ internal sealed class NetworkTopology
     /// <summary>Records a server that can be reached without a hub.</summary>
     public void OnServerAnswered(PeerId server)
     {
-        _directPathUntil = _clock.Now + DirectPathLifetime;
+        _directPathUntil = CoreNow + DirectPathLifetime;
         _uplinks?.Add(server, isServer: true);
-        _uplinks?.OnPresent(server, _clock.Now);
+        _uplinks?.OnPresent(server, CoreNow);
         if (_uplinks is null)
-            State = Topology.Discovered(State, server, PeerTraits.Ours, Rules, _clock.Now);
+            State = Topology.Discovered(State, server, PeerTraits.Ours, Rules, CoreNow);
     }
 
     /// <summary>Records whether a peer counts as a server, after a change of the roster.</summary>
@@ -204,26 +207,26 @@ internal sealed class NetworkTopology
     /// <summary>Returns whether a wake notice is due, and records it as sent.</summary>
     public bool TryTakeWake()
     {
-        if (!(Beacons.WakeDue(State, _rules) <= _clock.Now))
+        if (!(Beacons.WakeDue(State, _rules) <= CoreNow))
             return false;
         OnWake();
         return true;
     }
 
-    public void OnWake() => State = Beacons.OnWake(State, _rules, _clock.Now);
+    public void OnWake() => State = Beacons.OnWake(State, _rules, CoreNow);
 
     /// <summary>Offers a link to a peer that may belong to another component.</summary>
-    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, _clock.Now)) : [];
+    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, CoreNow)) : [];
 
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
     {
         bool isNative = capabilities.Contains(Capabilities.Topology), isQuiet = capabilities.Contains(Capabilities.Quiet);
         if (canLink && isQuiet && !capabilities.Contains(Capabilities.Leaf))
             _uplinks?.Add(peer, capabilities.Contains(Capabilities.Server));
-        _uplinks?.OnPresent(peer, _clock.Now);
-        _wanted.OnPresent(peer, _clock.Now);
+        _uplinks?.OnPresent(peer, CoreNow);
+        _wanted.OnPresent(peer, CoreNow);
         var traits = new PeerTraits(isNative, canLink) { IsPartial = isNative && RemotePeer.IsPartial(capabilities), IsQuiet = isQuiet };
-        State = Topology.Discovered(State, peer, traits, Rules, _clock.Now);
+        State = Topology.Discovered(State, peer, traits, Rules, CoreNow);
         ForgetIfLeaf(peer);
     }
 
@@ -243,12 +246,12 @@ internal sealed class NetworkTopology
         _members = [.. present.Select(member => member.Id)];
         _listsServer = present.Any(member => member.Capabilities.Contains(Capabilities.Server));
         if (_listsServer && !listedServer)
-            _wanted.OnServed(_clock.Now);
+            _wanted.OnServed(CoreNow);
         State = KnownPeers.OnMembers(State, peer => reachable.GetValueOrDefault(peer, changed.IsPartial ? null : false), changed.IsPartial);
     }
 
     /// <summary>Records a server of the member list as a candidate for an uplink.</summary>
-    public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, _clock.Now);
+    public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, CoreNow);
 
     public void SuggestUplink(PeerId peer)
     {
@@ -256,13 +259,13 @@ internal sealed class NetworkTopology
         if (_uplinks?.IsServer(peer) != false)
             return;
         _uplinks.Add(peer, isServer: null);
-        _uplinks.OnPresent(peer, _clock.Now);
+        _uplinks.OnPresent(peer, CoreNow);
     }
 
     /// <returns>The effects. The first one is the decision on the offer.</returns>
     public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints)
     {
-        DateTimeOffset now = _clock.Now;
+        DateTimeOffset now = CoreNow;
         if (_uplinks?.IsAttempt(peer) == true)
             return [new TopologyEffect.Ignore(peer, LinkReasons.Glare)];
         bool acceptsPeers = _uplinks is not { IsStandalone: false } || (_uplinks.Links.Count == 0 && hints.Need == LinkNeed.Handover && HasServers);
@@ -296,8 +299,8 @@ internal sealed class NetworkTopology
     public LinkRole Opened(PeerId peer)
     {
         // The hub may never have introduced a wanted member, and only a peer that is known to be native is sent a hello.
-        if (_wanted.OnOpened(peer, _clock.Now))
-            State = Topology.Discovered(State, peer, PeerTraits.Ours, Rules, _clock.Now, isIntroduced: false);
+        if (_wanted.OnOpened(peer, CoreNow))
+            State = Topology.Discovered(State, peer, PeerTraits.Ours, Rules, CoreNow, isIntroduced: false);
         if (_leaves.OnOpened(peer))
         {
             ForgetIfLeaf(peer);
@@ -306,14 +309,14 @@ internal sealed class NetworkTopology
 
         if (_uplinks?.IsAttempt(peer) == true)
         {
-            _uplinks.OnOpened(peer, _clock.Now);
+            _uplinks.OnOpened(peer, CoreNow);
             return LinkRole.Uplink;
         }
 
         // A spare link within the component leaves its leader and its spanning tree as they are.
         bool isSpare = State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Links.Count < _rules.MaxPeers && !State.Links.IsEmpty
-            && State.Component.IsQuiet(_rules, _clock.Now);
-        State = Topology.Opened(State, peer, _clock.Now);
+            && State.Component.IsQuiet(_rules, CoreNow);
+        State = Topology.Opened(State, peer, CoreNow);
         if (State.Links[peer].IsOurs && !isSpare)
             OnNativeLink();
         return LinkRole.Peer;
@@ -322,8 +325,8 @@ internal sealed class NetworkTopology
     public void Lost(PeerId peer, bool onPurpose)
     {
         _leaves.OnClosed(peer);
-        _uplinks?.OnClosed(peer, isLost: !onPurpose, _clock.Now);
-        State = Topology.Lost(State, peer, onPurpose, Rules, _clock.Now);
+        _uplinks?.OnClosed(peer, isLost: !onPurpose, CoreNow);
+        State = Topology.Lost(State, peer, onPurpose, Rules, CoreNow);
         ForgetIfLeaf(peer);
     }
 
@@ -346,9 +349,9 @@ internal sealed class NetworkTopology
         foreach (PeerId uplink in tryInstead.Where(other => reason == LinkReasons.Leaf && !other.SameBytes(_self)))
             _uplinks?.Add(uplink, isServer: null);
         if (_uplinks?.IsAttempt(peer) == true)
-            _uplinks.OnFailed(peer, reason, _random, _clock.Now);
+            _uplinks.OnFailed(peer, reason, _random, CoreNow);
         else
-            State = Topology.Failed(State, peer, reason, tryInstead, Rules, _clock.Now);
+            State = Topology.Failed(State, peer, reason, tryInstead, Rules, CoreNow);
         foreach (PeerId other in tryInstead)
             ForgetIfLeaf(other);
     }
@@ -364,27 +367,27 @@ internal sealed class NetworkTopology
 
     public void HandedOver(PeerId peer, ImmutableArray<PeerId> peers)
     {
-        State = Topology.HandedOver(State, peer, peers, Rules, _clock.Now);
+        State = Topology.HandedOver(State, peer, peers, Rules, CoreNow);
         foreach (PeerId other in peers)
             ForgetIfLeaf(other);
     }
 
-    public void Ban(PeerId peer, DateTimeOffset until) => State = Topology.Shun(State, peer, until, Rules, _clock.Now);
+    public void Ban(PeerId peer, DateTimeOffset until) => State = Topology.Shun(State, peer, until, Rules, CoreNow);
 
     /// <returns>Whether the component has another leader now.</returns>
     public bool OnBeacon(NetworkRouterProtocol.BeaconHeard received)
     {
         PeerId before = State.Component.Leader;
-        State = Topology.HeardBeacon(State, received.Leader, received.Id, received.Via, Rules, _clock.Now);
+        State = Topology.HeardBeacon(State, received.Leader, received.Id, received.Via, Rules, CoreNow);
         return State.Component.Leader != before;
     }
 
     public void OnDuplicateBeacon(NetworkRouterProtocol.BeaconRepeated repeated) =>
         State = Topology.HeardBeaconAgain(State, repeated.Id, repeated.Via);
 
-    public void SentBeacon(FrameId beacon) => State = Topology.SentBeacon(State, beacon, Rules, _clock.Now);
+    public void SentBeacon(FrameId beacon) => State = Topology.SentBeacon(State, beacon, Rules, CoreNow);
 
-    public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, _clock.Now);
+    public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, CoreNow);
 
     // A leaf with an uplink leaves this to that member. Its LAN can wait until a restart of the server has been ruled out.
     private IEnumerable<(PeerId Peer, DateTimeOffset Due)> Wanted() => _wanted.IsEmpty || _uplinks?.Links.Count > 0 || !MayOffer || !AwaitsServer
@@ -411,7 +414,7 @@ internal sealed class NetworkTopology
         .Where(link => now - link.Value.OpenedAt >= MinWantedLinkAge && !_wanted.IsInLan(link.Key))
         .OrderBy(link => link.Value.OpenedAt).Select(link => (PeerId?)link.Key).FirstOrDefault();
 
-    private void OnNativeLink() => State = State with { Component = Beacons.OnChange(State.Component, _rules, _clock.Now) };
+    private void OnNativeLink() => State = State with { Component = Beacons.OnChange(State.Component, _rules, CoreNow) };
 
     // An offer for the overlay would replace the link to a leaf that this peer serves.
     private void ForgetIfLeaf(PeerId peer)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -79,7 +80,7 @@ internal sealed class OverlayView(MeshStatus initial)
         };
 
     public MeshMember[] FindMembers(To filter) => MembersOf(Status.NetworkName) is { } known
-        ? [.. known.Members.Select(member => Describe(member, known.Network) with { LastSeen = known.Time?.ToWallClock(member.SeenUntil) })
+        ? [.. known.Members.Select(member => Describe(member, known.Network) with { LastSeen = LastSeenOf(member, known.Clock) })
             .Where(filter.Matches)]
         : [];
 
@@ -111,4 +112,7 @@ internal sealed class OverlayView(MeshStatus initial)
         public MeshMembers Members =>
             field ??= new(changed.Network, [.. changed.Members.Select(member => Describe(member, changed.Network))], changed.Estimate);
     }
+
+    private static DateTimeOffset? LastSeenOf(MemberFact member, IMeshClock? clock) =>
+        member.SeenUntil is { } until ? clock?.ToUtc(MonotonicTime.FromCore(until)) : clock?.UtcNow;
 }

@@ -44,7 +44,7 @@ internal sealed class OnDemandLinks(
     public IEnumerable<OnDemandLink> All => _links.Values;
 
     /// <summary>Monotonic time.</summary>
-    public TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
+    public TimeSpan Now => clock.Elapsed;
 
     public OnDemandLink? Find(PeerId peer, LinkUse use) => _links.GetValueOrDefault((peer, use));
 
@@ -123,7 +123,7 @@ internal sealed class OnDemandLinks(
                 Close(link, MeshErrors.KeyMissing);
                 break;
             case LinkOpened m:
-                link.Entry = new(link.Member.Id, link.Actor, m.Link, link.IsOutgoing, clock.Now) { Capabilities = link.Member.Capabilities };
+                link.Entry = new(link.Member.Id, link.Actor, m.Link, link.IsOutgoing, clock.UtcNow) { Capabilities = link.Member.Capabilities };
                 link.OpenedAt = link.UsedAt = Now;
                 Publish(link.Member.Id);
                 Opened?.Invoke(link);

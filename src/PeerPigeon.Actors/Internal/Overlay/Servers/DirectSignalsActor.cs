@@ -44,7 +44,7 @@ internal sealed class DirectSignalsActor : GuardedActor, IWithTimers
     private DirectSignalsActor(MeshContext mesh, NetworkName network, NetworkCipher cipher, IDatagramTransport transport)
     {
         (_mesh, _network, _codec, _random) = (mesh, network, new(mesh.Self, cipher), new(mesh.Ports.NewRandom));
-        _clock = new(this, MonotonicTime.Of(Context.System.Scheduler));
+        _clock = new(this, mesh.ClockOf(Context));
         IActorRef self = Self;
         _port = transport.Open(mesh.Self, (from, datagram) =>
         {
@@ -154,7 +154,7 @@ internal sealed class DirectSignalsActor : GuardedActor, IWithTimers
                 if (records.TryGetValue(server, out MemberRecord? record))
                     records[server] = record with { Address = address };
             });
-            _mesh.Ports.Members.Save(_mesh.Stamp(Context.System.Scheduler.Now));
+            _mesh.Ports.Members.Save(_clock.UnixTime);
         }
         else if (_links.IsEmpty && Servers.Any(known => known.Id.SameBytes(server) && address.Equals(known.Address)))
         {

@@ -32,7 +32,7 @@ internal sealed class SpareHubActor(MeshContext mesh, SignalingProtocol.Connect 
 
     protected override void PreStart()
     {
-        (_backoff, _clock) = (new(mesh.Settings.Signaling.Reconnect, _random), new(this, MonotonicTime.Of(Context.System.Scheduler)));
+        (_backoff, _clock) = (new(mesh.Settings.Signaling.Reconnect, _random), new(this, mesh.ClockOf(Context)));
         Connect();
     }
 

@@ -1,4 +1,5 @@
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
@@ -7,7 +8,7 @@ internal sealed class HubBackoff(ReconnectPolicy policy, Random random)
 {
     private int _failures;
     private int _idConflicts;
-    private DateTimeOffset? _joinedAt;
+    private MonotonicTime? _joinedAt;
 
     /// <summary>
     /// The number of consecutive id conflicts that this peer lost. The first may be with our own previous connection, which the hub still considered
@@ -26,7 +27,7 @@ internal sealed class HubBackoff(ReconnectPolicy policy, Random random)
     }
 
     /// <summary>The hub accepted us.</summary>
-    public void Joined(DateTimeOffset now) => _joinedAt = now;
+    public void Joined(MonotonicTime now) => _joinedAt = now;
 
     /// <summary>Records a move to another hub, whose connection does not count as stable yet.</summary>
     public void Left() => _joinedAt = null;
@@ -34,20 +35,20 @@ internal sealed class HubBackoff(ReconnectPolicy policy, Random random)
     /// <summary>
     /// Returns the delay after a connection was lost or could not be opened. A hub that accepts and soon closes counts as a failure too.
     /// </summary>
-    public TimeSpan AfterLoss(DateTimeOffset now)
+    public TimeSpan AfterLoss(MonotonicTime now)
     {
         ResetIfStable(policy.Steady(rivals: false), ref _failures, now);
         return policy.Pause(++_failures, random);
     }
 
     /// <summary>Returns the delay after the hub gave our id to another process.</summary>
-    public TimeSpan AfterIdConflict(DateTimeOffset now)
+    public TimeSpan AfterIdConflict(MonotonicTime now)
     {
         ResetIfStable(policy.Steady(rivals: true), ref _idConflicts, now);
         return policy.PauseForRival(++_idConflicts, random);
     }
 
-    private void ResetIfStable(TimeSpan steady, ref int failures, DateTimeOffset now)
+    private void ResetIfStable(TimeSpan steady, ref int failures, MonotonicTime now)
     {
         if (_joinedAt is { } joined && now - joined >= steady)
             failures = 0;

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>The state of the hub connection that survives a restart of the <see cref="SignalingActor"/> or of its parent.</summary>
@@ -6,7 +8,7 @@ internal sealed class HubMemory
     private int _connections;
 
     /// <summary>Until this time, a legacy hub may still be cleaning up after the previous connection.</summary>
-    public DateTimeOffset SettledAt { get; set; }
+    public MonotonicTime SettledAt { get; set; }
 
     /// <summary>The hubs that have replaced <see cref="MeshContext.Hubs"/>; null if none have.</summary>
     public System.Collections.Immutable.ImmutableArray<Uri>? Hubs { get; set; }

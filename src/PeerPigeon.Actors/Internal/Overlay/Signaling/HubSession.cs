@@ -87,7 +87,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     {
         if (_announced is { } network)
         {
-            var goodbye = new GoodbyeData(mesh.Self, mesh.Stamp(now), Reason: null);
+            var goodbye = new GoodbyeData(mesh.Self, now.ToUnixTimeMilliseconds(), Reason: null);
             Send(SignalMessage.Create(SignalKind.Goodbye, goodbye.ToJson()) with { Network = network });
         }
 

@@ -26,6 +26,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly MeshContext _mesh;
+    private readonly MeshClock _clock;
     private readonly ILoggingAdapter _log;
     private readonly Random _random;
     private readonly HubBackoff _backoff;
@@ -47,6 +48,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private SignalingActor(MeshContext mesh, HubMemory memory, StrongBox<Connect?> wanted)
     {
         _log = mesh.LogOf(Context);
+        _clock = mesh.ClockOf(Context);
         (_mesh, _memory, _wanted) = (mesh, memory, wanted);
         _random = mesh.Ports.NewRandom();
         _backoff = new(mesh.Settings.Signaling.Reconnect, _random);
@@ -54,8 +56,6 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
-
-    private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh) => Props(mesh, new());
@@ -183,14 +183,14 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _hubs = new(connect.Hub, _memory.Hubs ?? _mesh.Hubs);
         _backoff.Reset();
         _isLossLogged = false;
-        if (_memory.SettledAt <= Now)
+        if (_memory.SettledAt <= _clock.Now)
         {
             Open(connect);
             return;
         }
 
         Become(Backoff);
-        Timers.StartTimerAt("again", TryAgain.Instance, _memory.SettledAt, Now);
+        Timers.StartTimerAt("again", TryAgain.Instance, _memory.SettledAt, _clock.Now);
     }
 
     private void Open(Connect wanted)
@@ -270,7 +270,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         if (session.IsAnnounced)
             return;
         Connect wanted = _wanted.Value!;
-        _backoff.Joined(Now);
+        _backoff.Joined(_clock.Now);
         Timers.Cancel("announce");
         session.Announce(wanted);
         UseHub(wanted.Hub, session);
@@ -309,7 +309,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             return;
         }
 
-        session.Leave(Now);
+        session.Leave(_clock.UtcNow);
         EndSession();
         _isMoving = true;
         Become(Moving);
@@ -319,7 +319,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void AwaitSettled()
     {
         Timers.Cancel("close");
-        _memory.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
+        _memory.SettledAt = _clock.Now + _mesh.Settings.Signaling.SettleAfterClose;
         Timers.StartSingleTimer("settle", Settled.Instance, _mesh.Settings.Signaling.SettleAfterClose);
     }
 
@@ -338,7 +338,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private void OnIdConflict(string reason)
     {
-        TimeSpan pause = _backoff.AfterIdConflict(Now);
+        TimeSpan pause = _backoff.AfterIdConflict(_clock.Now);
         if (_backoff.IdConflicts == 2)
             MeshLog.IdInUse.To(_log, _mesh.Self, WebSocketSignalingConnector.Describe(_wanted.Value!.Hub));
         Retry(reason, pause, isIdConflict: _backoff.IdConflicts > 1);
@@ -347,7 +347,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void OnConnectionLost(string reason)
     {
         Uri lost = _wanted.Value!.Hub;
-        TimeSpan pause = _backoff.AfterLoss(Now);
+        TimeSpan pause = _backoff.AfterLoss(_clock.Now);
         bool isNextTried = _hubs!.TryNext(_backoff.WasSteady);
         _wanted.Value = _wanted.Value with { Hub = _hubs.Current };
         Retry(reason, isNextTried ? TimeSpan.Zero : pause, isIdConflict: false, lost);
@@ -357,7 +357,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void EndSession()
     {
         if (_session is { Hub: null })
-            _memory.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
+            _memory.SettledAt = _clock.Now + _mesh.Settings.Signaling.SettleAfterClose;
         _session = null;
     }
 
@@ -367,7 +367,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _isMoving = false;
         Timers.Cancel("announce");
         Timers.Cancel("better");
-        TimeSpan settling = _memory.SettledAt - Now;
+        TimeSpan settling = _memory.SettledAt - _clock.Now;
         pause = pause < settling ? settling : pause;
         Become(Backoff);
         Timers.StartSingleTimer("again", TryAgain.Instance, pause);
@@ -410,7 +410,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _connecting = _probing = null;
         if (_session is null)
             return;
-        _session.Leave(Now);
+        _session.Leave(_clock.UtcNow);
         EndSession();
     }
 

@@ -126,7 +126,7 @@ internal sealed class ClientSession : Session
     private void SendHello()
     {
         MeshPorts ports = Transport.Mesh.Ports;
-        DateTimeOffset now = Transport.Clock.Now;
+        DateTimeOffset now = Transport.Clock.UtcNow;
         string? key = Peer == Transport.Mesh.Self ? ports.Cipher?.KeyAt(now).PublicKey : ports.PeerKeys.Encryption.Use(Peer);
         byte[] body = [.. _secret, .. Encoding.UTF8.GetBytes(Transport.OwnName ?? "")];
         string info = SessionCipher.Info(Transport.Mesh.Self, Peer, Transport.Network);

@@ -3,7 +3,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Runs the sessions of one network when they have output or a deadline. It never visits the others.</summary>
-internal sealed class SessionScheduler(IActorClock clock, Func<TimeSpan> monotonicClock)
+internal sealed class SessionScheduler(IActorClock clock)
 {
     // Deadlines that are close together share a timer.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
@@ -14,7 +14,7 @@ internal sealed class SessionScheduler(IActorClock clock, Func<TimeSpan> monoton
     private long _order;
 
     /// <summary>Monotonic time, so that setting the machine's clock moves no deadline.</summary>
-    public TimeSpan Now => monotonicClock();
+    public TimeSpan Now => clock.Elapsed;
 
     /// <summary>Lets a session transmit after the messages that are already in the mailbox, so that their output shares packets.</summary>
     public void TransmitSoon(Session session)

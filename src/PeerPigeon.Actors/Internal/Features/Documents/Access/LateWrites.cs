@@ -20,7 +20,7 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
             IsUnsettled(journal, writer) && FormerRights.CouldWrite(journal.Graph, writer, bucket, journal.SettledAt(writer))))
             return false;
         Period period = PeriodOf(writer);
-        _periods[writer] = period with { QuietSince = clock.Monotonic, FirstWrite = period.FirstWrite ?? clock.Monotonic };
+        _periods[writer] = period with { QuietSince = clock.Elapsed, FirstWrite = period.FirstWrite ?? clock.Elapsed };
         ReviewSoon();
         return true;
     }
@@ -39,7 +39,7 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
     private Period PeriodOf(PeerId member) => network.Read(journal => FormerRights.LastChange(journal.Graph, member)) is var revision
         && _periods.GetValueOrDefault(member) is { } known && known.Revision == revision
             ? known
-            : _periods[member] = new(revision, clock.Monotonic, FirstWrite: null);
+            : _periods[member] = new(revision, clock.Elapsed, FirstWrite: null);
 
     private void Review()
     {
@@ -50,7 +50,7 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
         foreach ((PeerIdentity absent, _) in _periods.Where(one => !isPresent.Contains(one.Key) && one.Value.FirstWrite is null).ToArray())
             _periods.Remove(absent);
         Array.ForEach(present, member => PeriodOf(member));
-        TimeSpan now = clock.Monotonic;
+        TimeSpan now = clock.Elapsed;
         foreach (IGrouping<int, PeerId> ended in _periods.Where(one => now - one.Value.FirstWrite >= Longest
             || (isPresent.Contains(one.Key) && now - one.Value.QuietSince >= Quiet)).GroupBy(one => one.Value.Revision, one => one.Key.Id).ToArray())
         {

@@ -33,7 +33,7 @@ internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
     public bool IsKept { get; init; }
 
     /// <summary>When it was opened, or last used by the application.</summary>
-    public DateTimeOffset UsedAt { get; set; }
+    public MonotonicTime UsedAt { get; set; }
 
     /// <summary>Whether this is the default bucket of a member that does not keep it, and so holds only durable messages.</summary>
     public bool KeepsOnlyQueues { get; set; }

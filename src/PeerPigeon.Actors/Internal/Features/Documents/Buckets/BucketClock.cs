@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
@@ -7,9 +8,9 @@ internal sealed class BucketClock(IActorClock clock) : IActorClock
 {
     private bool _isStopped;
 
-    public DateTimeOffset Now => clock.Now;
+    public MonotonicTime Now => clock.Now;
 
-    public TimeSpan Monotonic => clock.Monotonic;
+    public DateTimeOffset UtcNow => clock.UtcNow;
 
     public void Once(object key, TimeSpan delay, Action then) => clock.Once((this, key), delay, UnlessStopped(then));
 

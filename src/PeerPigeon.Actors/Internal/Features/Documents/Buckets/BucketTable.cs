@@ -17,7 +17,7 @@ internal sealed class BucketTable
     private readonly SharedByBuckets _shared;
     private readonly Dictionary<ulong, long> _quotas;
     private readonly SortedList<ulong, BucketStore> _stores = [];
-    private DateTimeOffset _warnedAt = DateTimeOffset.MinValue;
+    private MonotonicTime _warnedAt = MonotonicTime.MinValue;
 
     public BucketTable(StorageContext context, NetworkName home, SharedByBuckets shared)
     {
@@ -92,7 +92,7 @@ internal sealed class BucketTable
 
     private bool TryCloseIdle(int limit)
     {
-        DateTimeOffset idleSince = _context.Clock.Now - IdleAfter;
+        MonotonicTime idleSince = _context.Clock.Now - IdleAfter;
         foreach (BucketStore idle in All.Skip(1).Where(store => store.IsIdle && store.Bucket.UsedAt <= idleSince)
             .Where(store => store.Bucket.Name is not { } name || !_settings.Names.Contains(name)).Take(_stores.Count - limit).ToArray())
         {

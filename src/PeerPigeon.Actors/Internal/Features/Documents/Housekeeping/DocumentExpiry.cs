@@ -36,8 +36,6 @@ internal sealed class DocumentExpiry
         agreed.Known += OnTimeKnown;
     }
 
-    private long Monotonic => (long)_clock.Monotonic.TotalMilliseconds;
-
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
         ? !isOutlived && _agreed.Confirmed >= expires + KeptMilliseconds
@@ -70,7 +68,7 @@ internal sealed class DocumentExpiry
         if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 and var expires })
             return;
         head.IsExpired = _writers.Run.Now >= expires;
-        _progress[head] = new(Monotonic);
+        _progress[head] = new(_clock.ElapsedMilliseconds);
         _valid.Add(KeyOf(head));
         if (_valid.Min.Id == head.Id)
             Schedule();
@@ -98,7 +96,7 @@ internal sealed class DocumentExpiry
     {
         Progress progress = _progress[head];
         _due.Remove((progress.Due, head.Place, head.Id));
-        _due.Add((progress.Due = Monotonic + Math.Min(delay, RetryMilliseconds), head.Place, head.Id));
+        _due.Add((progress.Due = _clock.ElapsedMilliseconds + Math.Min(delay, RetryMilliseconds), head.Place, head.Id));
     }
 
     // The delay is capped, because the wall clock may be adjusted meanwhile.
@@ -107,7 +105,8 @@ internal sealed class DocumentExpiry
         if (_isStopped || _progress.Count == 0)
             return;
         long delay = Math.Min(
-            _valid.Count > 0 ? _valid.Min.Expires - _writers.Run.Now : MaxDelay, _due.Count > 0 ? _due.Min.Due - Monotonic : MaxDelay);
+            _valid.Count > 0 ? _valid.Min.Expires - _writers.Run.Now : MaxDelay,
+            _due.Count > 0 ? _due.Min.Due - _clock.ElapsedMilliseconds : MaxDelay);
         _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(delay, 0, MaxDelay)), ExpireAll);
     }
 
@@ -143,7 +142,7 @@ internal sealed class DocumentExpiry
     {
         if (!_isStopped)
             UpdateVisibility();
-        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= Monotonic)
+        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= _clock.ElapsedMilliseconds)
         {
             _due.Remove(next);
             EntryHead head = HeadOf(next);
@@ -188,7 +187,7 @@ internal sealed class DocumentExpiry
     // have held the version for the whole span from its write to the deadline, in monotonic time.
     private long TimeUntil(long time, EntryHead head)
     {
-        long now = _writers.Run.Now, byAge = time - head.Time - (Monotonic - _progress[head].AddedAt);
+        long now = _writers.Run.Now, byAge = time - head.Time - (_clock.ElapsedMilliseconds - _progress[head].AddedAt);
         long? confirmed = _agreed.Confirmed ?? (_table.Replica.IsHalfFull && _agreed.IsSteadyFor(SteadyWhenShort) ? now : null);
         return Math.Max(time - now, Math.Min(byAge, time - confirmed ?? byAge));
     }

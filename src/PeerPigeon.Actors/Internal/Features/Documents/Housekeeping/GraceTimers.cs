@@ -22,7 +22,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
     private SortedDictionary<long, TimeSpan>? _elapsed;      // by day since 1970
-    private TimeSpan _updatedAt = clock.Monotonic, _savedAt = clock.Monotonic;
+    private TimeSpan _updatedAt = clock.Elapsed, _savedAt = clock.Elapsed;
 
     private EntryHead? Note => table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note : null;
 
@@ -32,7 +32,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
     /// <summary>Advances the timers, starts those of new entries, and drops those that no entry needs.</summary>
     public void Update()
     {
-        (SortedDictionary<long, TimeSpan> before, TimeSpan now) = (_elapsed ?? Load(), clock.Monotonic);
+        (SortedDictionary<long, TimeSpan> before, TimeSpan now) = (_elapsed ?? Load(), clock.Elapsed);
         _elapsed = [];
         foreach (long day in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared).Select(DayOf))
             _elapsed[day] = before.TryGetValue(day, out TimeSpan elapsed) ? elapsed + (now - _updatedAt) : TimeSpan.Zero;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
@@ -21,7 +22,7 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     public bool HasCompared { get; private set; }
 
     /// <summary>When entries last arrived, or catching up began.</summary>
-    public DateTimeOffset ProgressAt { get; private set; } = clock.Now;
+    public MonotonicTime ProgressAt { get; private set; } = clock.Now;
 
     /// <summary>Starts the timeout, after the documents are loaded or the peer has joined its network.</summary>
     public void Begin()

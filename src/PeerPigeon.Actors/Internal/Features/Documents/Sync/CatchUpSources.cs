@@ -24,7 +24,7 @@ internal sealed class CatchUpSources(
 
     private readonly Dictionary<PeerIdentity, Source> _sources = [];
     private PeerId[]? _referred;
-    private DateTimeOffset? _awaitedSince;
+    private MonotonicTime? _awaitedSince;
     private bool _isEstablished;
 
     private enum Source
@@ -126,8 +126,8 @@ internal sealed class CatchUpSources(
         if (!Array.Exists(candidates, candidate => _sources[candidate] == Source.Unreachable) && !partners.IsBehind
             && context.Transport.Network.Directory is not { HasUnlisted: true })
             return false;
-        DateTimeOffset now = context.Clock.Now;
-        _awaitedSince = _awaitedSince is not { } since ? now : partners.IsBehind ? Times.Later(since, catchUp.ProgressAt) : since;
+        MonotonicTime now = context.Clock.Now;
+        _awaitedSince = _awaitedSince is not { } since ? now : partners.IsBehind ? MonotonicTime.Later(since, catchUp.ProgressAt) : since;
         if (now - _awaitedSince >= MaxSilence)
             return false;
         if (!context.Clock.IsRunning(this))

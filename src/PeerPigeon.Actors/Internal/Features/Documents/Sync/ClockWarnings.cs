@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Logs members whose clocks are far from this peer's, each once an hour.</summary>
-/// <param name="mesh">Has this peer's clock.</param>
+/// <param name="mesh">Has the clocks of the members.</param>
 /// <param name="log">The log.</param>
 /// <param name="clock">The time.</param>
 internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActorClock clock)
@@ -19,14 +19,14 @@ internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActo
     private static readonly TimeSpan Every = TimeSpan.FromHours(1);
 
     private readonly HashSet<PeerIdentity> _warned = [];
-    private DateTimeOffset _since = DateTimeOffset.MinValue;
+    private MonotonicTime _since = MonotonicTime.MinValue;
 
     /// <param name="member">The member.</param>
     /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
     public void Compare(PeerId member, long time)
     {
-        double seconds = (time - (double)mesh.Stamp(clock.Now)) / 1000;
-        mesh.Clocks.Add(member, time, clock.Monotonic);
+        double seconds = (time - (double)clock.UnixTime) / 1000;
+        mesh.Clocks.Add(member, time, clock);
         if (Math.Abs(seconds) < MemberClocks.Tolerance.TotalSeconds)
             return;
         mesh.Monitor?.Tell(new MonitorProtocol.Review(), Akka.Actor.ActorRefs.NoSender);

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -40,7 +41,7 @@ internal sealed class CopyQueries
     /// <summary>Whether the other members' clocks are ahead by more than the time to live of a version, so that they have never shown it.</summary>
     public bool IsExpiredOnArrival(EntryHead head) =>
         head is { Kind: DocumentKind.Document, IsExpired: false, Causality.Expires: > 0 and var expires }
-        && _agreed.OfOthers is { } others && others >= expires && others - _context.Mesh.Stamp(_context.Clock.Now) >= expires - head.Time;
+        && _agreed.OfOthers is { } others && others >= expires && others - _context.Clock.UnixTime >= expires - head.Time;
 
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
     /// <param name="member">The member.</param>

@@ -22,8 +22,8 @@ internal sealed class DocumentIntake(
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10), FullWarningInterval = TimeSpan.FromHours(1);
 
     private readonly SortedSet<ulong> _incomplete = [];
-    private DateTimeOffset _lastFullWarning = DateTimeOffset.MinValue;
-    private DateTimeOffset? _behindSince;
+    private MonotonicTime _lastFullWarning = MonotonicTime.MinValue;
+    private MonotonicTime? _behindSince;
 
     /// <summary>Raised for a private version that replaces a public one, which some member still holds.</summary>
     public event Action<EntryHead>? PublicVersionLost;
@@ -127,7 +127,7 @@ internal sealed class DocumentIntake(
         if (!table.Wants(head) || (source != EntrySource.Partner && Custody.Covers(head) && !Accepts(head)))
             return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
         head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
-        RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.Now);
+        RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.UtcNow);
         if (verdict == RecordVerdict.Accept && context.Access is { } access && (head.IsQueued || !access.Accepts(from, head.Entry, HasKeyFor(head))))
             verdict = RecordVerdict.NotOwner;
         if (verdict == RecordVerdict.Accept)

@@ -23,7 +23,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     private readonly HashSet<ulong> _outranked = [];      // places where a refused version may be needed again
     private long? _bytesNeeded, _queueBytes;
     private TimeSpan _pause;
-    private DateTimeOffset _retriedAt;
+    private MonotonicTime _retriedAt;
 
     /// <summary>Raised when <see cref="IsPartial"/> has become true.</summary>
     public event Action? BecamePartial;

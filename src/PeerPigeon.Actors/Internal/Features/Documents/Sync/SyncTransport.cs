@@ -114,7 +114,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
     private void Demand(PeerId member, int bytes, bool isUrgent)
     {
-        if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Now - DateTimeOffset.UnixEpoch))
+        if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Elapsed))
             Tell(new OnDemandProtocol.LinkWanted(member, HasTunnel: false));
     }
 
@@ -146,6 +146,6 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
         public object? Link { get; set; }
 
-        public DateTimeOffset AskedAt { get; set; }
+        public MonotonicTime AskedAt { get; set; }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class WriteConfirmations(
 
     private readonly List<Wait> _waits = [];
     private readonly TwoGenerationDictionary<PeerIdentity, (long Epoch, long LastWrite)> _confirmed = new(1024);
-    private DateTimeOffset _fetchedAt;
+    private MonotonicTime _fetchedAt;
 
     private StorageMemory Memory => context.Memory;
 
@@ -76,7 +76,7 @@ internal sealed class WriteConfirmations(
 
     // A member whose store is half full purges old deletions.
     private bool IsKeptByOthers(EntryHead head) => head.Kind != DocumentKind.Note && queries.NeedsCopy(head)
-        && !DeletionHorizon.IsOlderThan(head, context.Mesh.Stamp(Clock.Now) - (long)context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
+        && !DeletionHorizon.IsOlderThan(head, Clock.UnixTime - (long)context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     private bool IsPresent(PeerIdentity member) =>
         Memory.Keepers.GetValueOrDefault(member) is { } keeper ? !keeper.IsSuspected : Memory.Holders.ContainsKey(member.Id);
@@ -150,7 +150,8 @@ internal sealed class WriteConfirmations(
         report = report with { Places = usable };
 
         // An older member that restarts has a new incarnation, and may have a new disk. If that is unknown, its answer holds only for this wait.
-        long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.HalfTime.UtcTicks;
+        long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation
+            ?? (MonotonicTime.MinValue - wait.HalfTime).Ticks;
         bool hasLost = copy.Epoch is not null && copy.Epoch != epoch;
         if (hasLost)
             copy.Remaining.UnionWith(PlacesOf(wait, since: null));
@@ -192,9 +193,9 @@ internal sealed class WriteConfirmations(
 
         public int Round { get; set; }
 
-        public DateTimeOffset ProgressAt { get; set; }
+        public MonotonicTime ProgressAt { get; set; }
 
-        public DateTimeOffset HalfTime { get; init; }
+        public MonotonicTime HalfTime { get; init; }
 
         public Dictionary<PeerIdentity, Copy> Copies { get; } = [];
 
@@ -211,7 +212,7 @@ internal sealed class WriteConfirmations(
 
         public long? Epoch { get; set; }
 
-        public DateTimeOffset? ConfirmedAt { get; set; }
+        public MonotonicTime? ConfirmedAt { get; set; }
 
         public bool IsAsked { get; set; }
 

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
@@ -29,7 +30,7 @@ internal sealed class ExpiryClock
     /// <param name="rewrite">Writes a version again with another expiry, and then calls back.</param>
     public ExpiryClock(PeerId self, DocumentReplica replica, RunClock run, AgreedTime agreed, Action<EntryHead, long, Action> rewrite)
     {
-        (_self, _run, _agreed, _rewrite, _latestOffset) = (self, run, agreed, rewrite, run.WallClockOffset);
+        (_self, _run, _agreed, _rewrite, _latestOffset) = (self, run, agreed, rewrite, run.Clock.WallClockOffset);
         replica.Added += OnAdded;
         replica.Dropped += head => _doubtful.Remove(head);
     }
@@ -37,7 +38,7 @@ internal sealed class ExpiryClock
     /// <summary>Milliseconds since 1970.</summary>
     public long Now => _run.Now + Lag;
 
-    private bool IsSetBack => _latestOffset - _run.WallClockOffset > Tolerance;
+    private bool IsSetBack => _latestOffset - _run.Clock.WallClockOffset > Tolerance;
 
     private long Lag => _agreed.Witnesses >= (IsSetBack ? 1 : 2) && _agreed.OfOthers - _run.Now is > Tolerance and { } lag ? lag : 0;
 
@@ -49,7 +50,7 @@ internal sealed class ExpiryClock
     {
         if (_doubtful.Count == 0)
             return;
-        long offset = _run.WallClockOffset + Lag;
+        long offset = _run.Clock.WallClockOffset + Lag;
         (EntryHead Head, long Error)[] early = [.. _doubtful.Select(pair => (pair.Key, offset - pair.Value)).Where(one => one.Item2 > Tolerance)];
         if (_agreed.Witnesses > 0)
             _doubtful.Clear();
@@ -65,7 +66,7 @@ internal sealed class ExpiryClock
     {
         if (!head.Writer.SameBytes(_self))
             return;
-        long offset = _run.WallClockOffset;
+        long offset = _run.Clock.WallClockOffset;
         _latestOffset = Math.Max(_latestOffset, offset + Math.Max(head.Time - _run.Now, 0));
         if (head.Causality is { Expires: > 0 } version && version.Dot.Replica == _run.Replica && IsSetBack && _agreed.Witnesses == 0)
             _doubtful[head] = offset;

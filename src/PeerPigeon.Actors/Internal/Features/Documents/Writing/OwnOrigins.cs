@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
@@ -11,12 +12,11 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
 {
     private const int Replicas = 16, Attempts = 8;
-    private const long MaxClockStep = 60_000;
 
     // The id of a durable message has 47 bits for an owned origin. Few runs share that space, so it is enough.
     private const long SharedStarts = 1L << 52, OwnedStarts = 1L << 46;
 
-    private long _wallClockOffset;
+    private readonly ClockSteps _steps = new(run.Clock);
 
     /// <summary>The numbers used so far. Shared and owned creations are numbered apart, so that neither has gaps.</summary>
     public (Block Shared, Block Owned) Blocks { get; set; }
@@ -29,8 +29,8 @@ internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
     public Dot Peek(PeerId? owner)
     {
         // A machine that was reverted with its memory would repeat its numbers. It notices by its clock, or by meeting them in the store.
-        if (Math.Abs(run.WallClockOffset - _wallClockOffset) > MaxClockStep)
-            (Blocks, _wallClockOffset) = (default, run.WallClockOffset);
+        if (_steps.Detect())
+            Blocks = default;
         Block block = owner is null ? Blocks.Shared : Blocks.Owned;
         for (var attempt = 0; block.First == 0 || known.HasEnded(owner, block.Next) || known.PlacesOf(owner, block.Next).Any(); attempt++)
         {

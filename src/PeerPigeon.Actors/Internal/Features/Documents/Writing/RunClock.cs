@@ -6,10 +6,9 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <summary>
 /// The replica identity of the current run: numbers its writes, and keeps a hybrid logical clock. None of it is persisted.
 /// </summary>
-/// <param name="mesh">Has the wall clock.</param>
 /// <param name="clock">The time.</param>
 /// <param name="random">Generates the replica id.</param>
-internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random random)
+internal sealed class RunClock(IMeshClock clock, Random random)
 {
     /// <summary>How far ahead a time may be before version 0.2.0 refuses it, in milliseconds.</summary>
     private const long MaxAhead = 5 * 60 * 1000;
@@ -21,11 +20,10 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     public ulong Replica { get; private set; } = (ulong)random.NextInt64();
 
-    /// <summary>The wall clock: milliseconds since 1970.</summary>
-    public long Now => mesh.Stamp(clock.Now);
+    public IMeshClock Clock => clock;
 
-    /// <summary>The wall clock minus the monotonic one, in milliseconds. It changes when the machine is resumed or reverted to a snapshot.</summary>
-    public long WallClockOffset => Now - (long)clock.Monotonic.TotalMilliseconds;
+    /// <summary>The wall clock: milliseconds since 1970.</summary>
+    public long Now => clock.UnixTime;
 
     /// <summary>Converts milliseconds since 1970 to a reading of the hybrid logical clock.</summary>
     public static long ClockAt(long time) => Math.Min(time, Causality.MaxClock >> 12) << Causality.LogicalBits;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -18,7 +19,7 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
     /// <summary>The number of deferred messages.</summary>
     public int Deferred { get; set; }
 
-    private TimeSpan Now => context.Clock.Monotonic;
+    private TimeSpan Now => context.Clock.Elapsed;
 
     /// <summary>A holder has offered a deferred message, and is asked for its content.</summary>
     public void OnWanted(IncomingMessage message) => (_wantedAt, message.WantedAt, message.Requests) = (Now, Now, 0);

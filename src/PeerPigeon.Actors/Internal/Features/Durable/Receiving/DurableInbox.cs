@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -148,7 +149,7 @@ internal sealed class DurableInbox
     /// <summary>Stores an offered message, or the content of a known one that was deferred.</summary>
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, IncomingMessage? known, long deadline)
     {
-        (ItemKey key, bool isDirect, TimeSpan now) = (offer.Key, member == offer.Key.From, _context.Clock.Monotonic);
+        (ItemKey key, bool isDirect, TimeSpan now) = (offer.Key, member == offer.Key.From, _context.Clock.Elapsed);
         (ReadOnlyMemory<byte> body, TimeSpan refusedSince) =
             offer.Body.IsEmpty && _refused.Remove(key, out var refused) ? refused : (offer.Body, now);
         if (body.IsEmpty)

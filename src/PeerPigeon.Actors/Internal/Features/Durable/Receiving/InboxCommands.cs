@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
@@ -112,7 +113,7 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     private static MeshException Encrypted(string code, IncomingMessage message) =>
         new(code, $"message {message.Key.Id} is encrypted for the machine that this one has replaced; {DecryptRemedy}");
 
-    private bool IsOverdue(PeerId sender) => context.Clock.Monotonic - Kept.SinceOf(sender) >= ConfirmationTime;
+    private bool IsOverdue(PeerId sender) => context.Clock.Elapsed - Kept.SinceOf(sender) >= ConfirmationTime;
 
     private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
 

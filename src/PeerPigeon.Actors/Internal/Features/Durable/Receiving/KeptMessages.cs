@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -66,7 +67,7 @@ internal sealed class KeptMessages
     {
         ItemKey key = message.Key;
         if (!_senders.TryGetValue(key.From, out Sender? sender))
-            _senders[key.From] = sender = new(key.From, _context.Clock.Monotonic);
+            _senders[key.From] = sender = new(key.From, _context.Clock.Elapsed);
         sender.Messages.Add(key.Id, message);
         _table.Quota.Count(key.From, key.To, message.Size);
         if (sender.Pause > MinPause || !_context.Clock.IsRunning(sender))
@@ -169,13 +170,13 @@ internal sealed class KeptMessages
     {
         _clockStep = _context.ClockStep;
         foreach (IncomingMessage message in All.Where(one => one.Failure!.State == QueueState.Expired && !HasOutcome(one)
-            && Math.Min(one.Deadline, one.Key.Id.Expires) > _context.Now + QueueContext.MaxClockStep).ToArray())
+            && Math.Min(one.Deadline, one.Key.Id.Expires) > _context.Now + ClockSteps.Tolerance).ToArray())
             Restore(message, message.Deadline - _clockStep);
     }
 
     private void WatchClock(TimeSpan pause) => _context.Clock.Once(this, pause, () =>
     {
-        if (_context.ClockStep < _clockStep - QueueContext.MaxClockStep)
+        if (_context.ClockStep < _clockStep - ClockSteps.Tolerance)
             RestoreUnexpired();
         _clockStep = _context.ClockStep;
         if (All.Any(message => message.Failure!.State == QueueState.Expired))

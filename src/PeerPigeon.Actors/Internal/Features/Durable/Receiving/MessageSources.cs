@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -20,7 +21,7 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
     /// <summary>One member at a time sends a sender's messages, because its custodians all notice at once that this peer is back.</summary>
     public bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
     {
-        TimeSpan now = context.Clock.Monotonic;
+        TimeSpan now = context.Clock.Elapsed;
         if (!_sources.TryGetValue(sender, out Source? source) || source.Member != member)
         {
             if (source?.Until > now && member != sender && context.Members.IsPresent(source.Member))
@@ -32,7 +33,7 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
         return true;
     }
 
-    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new(member, context.Clock.Monotonic, Bytes: 0));
+    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new(member, context.Clock.Elapsed, Bytes: 0));
 
     /// <summary>Whether a custodian's message must wait for an earlier one. If no member supplies that, the later ones go ahead.</summary>
     public bool HasGap(ItemKey key, DurableId? after)
@@ -40,8 +41,8 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
         if (after is null || after.Expires <= context.Now || isKnown(key with { Id = after }))
             return false;
         if (!_gaps.TryGetValue(key, out TimeSpan since))
-            _gaps.Set(key, since = context.Clock.Monotonic);
-        if (context.Clock.Monotonic - since < GapTimeout)
+            _gaps.Set(key, since = context.Clock.Elapsed);
+        if (context.Clock.Elapsed - since < GapTimeout)
             return true;
         context.Warn(after, $"no member has supplied it while its sender {key.From} is away, so later messages go ahead");
         return false;

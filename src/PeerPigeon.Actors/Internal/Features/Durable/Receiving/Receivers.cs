@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -38,7 +39,7 @@ internal sealed class Receivers
     /// <summary>The calls that delivery has continued without. Each keeps a slot, so enough of them stop their receiver for good.</summary>
     public IEnumerable<BlockedTopic> Abandoned => _abandoned.Values.Select(call => new BlockedTopic(call.Topic, BlockedReason.LongRunning)
     {
-        Waiting = 1, OldestAge = _context.Clock.Monotonic - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
+        Waiting = 1, OldestAge = _context.Clock.Elapsed - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
     });
 
     private EndpointRegistry Registry => _context.Endpoints;
@@ -96,7 +97,7 @@ internal sealed class Receivers
 
     public void OnAbandoned(DeliveryAttempt attempt, string topic)
     {
-        _abandoned[attempt] = (topic, _context.Clock.Monotonic);
+        _abandoned[attempt] = (topic, _context.Clock.Elapsed);
         OnBlocksChanged();
     }
 

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
@@ -15,7 +16,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private readonly DeliveryOrder _order = new();
     private DeliveryAttempt? _current;      // the one that holds back the other topics
     private Endpoint? _awaited;
-    private long _clockStep = context.ClockStep;
+    private readonly ClockSteps _clockSteps = new(context.Clock);
     private TimeSpan _startedAt, _retriesYieldUntil;
     private bool _isScheduled, _isQuerying;
 
@@ -136,7 +137,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     // The clock has been set, or the machine was suspended and the deadlines are too late. Only the sender can tell which.
     private void OnClockStep()
     {
-        (_clockStep, IsUnconfirmed) = (context.ClockStep, true);
+        IsUnconfirmed = true;
         context.WhenSettled(() =>
         {
             if (!context.Members.IsPresent(sender))
@@ -171,7 +172,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
     private void Advance()
     {
-        if (Math.Abs(context.ClockStep - _clockStep) > QueueContext.MaxClockStep)
+        if (_clockSteps.Detect())
             OnClockStep();
         Endpoint? busy = null;
         while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && ChooseNext() is { } message)
@@ -200,7 +201,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     }
 
     // Two topics that fail slowly would otherwise take turns forever, and leave no time for the others.
-    private IncomingMessage? ChooseNext() => context.Clock.Monotonic < _retriesYieldUntil
+    private IncomingMessage? ChooseNext() => context.Clock.Elapsed < _retriesYieldUntil
         ? _order.NextThat(message => !IsPassable(message) && !Tails.HoldsBack(message)) ?? _order.Next
         : _order.Next;
 
@@ -238,7 +239,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else
         {
             DeliveryAttempt attempt = _current = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
-            _startedAt = context.Clock.Monotonic;
+            _startedAt = context.Clock.Elapsed;
             TryAdd(attempt, first, item);
             foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
             {
@@ -324,7 +325,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         }
 
         if (IsPassable(message))
-            _retriesYieldUntil = context.Clock.Monotonic + (context.Clock.Monotonic - _startedAt);
+            _retriesYieldUntil = context.Clock.Elapsed + (context.Clock.Elapsed - _startedAt);
         Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts));
         if (message.Attempts <= AttemptsAlwaysReported || message.Attempts >= message.ReportedAttempts * 1.25)
             Report(message);

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
@@ -31,7 +32,7 @@ internal sealed class WorkRunner
 
     public bool HasFailures => _failures.Count > 0;
 
-    private TimeSpan Now => _context.Clock.Monotonic;
+    private TimeSpan Now => _context.Clock.Elapsed;
 
     public void OnAssign(PeerId sender, QueuePacket.Assign assign, TimeSpan age, QueueSessions.Channel? channel)
     {

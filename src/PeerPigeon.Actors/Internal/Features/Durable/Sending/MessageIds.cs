@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -9,7 +10,8 @@ internal sealed class MessageIds(QueueContext context)
     private const int MaxStreams = 16_384;
 
     private readonly Dictionary<To, Dot> _last = [];
-    private long _sequence, _wallClockOffset;
+    private readonly ClockSteps _steps = new(context.Clock);
+    private long _sequence;
 
     /// <summary>Makes later ids follow this one.</summary>
     public void Observe(DurableId id) => _sequence = Math.Max(_sequence, id.Sequence);
@@ -19,13 +21,10 @@ internal sealed class MessageIds(QueueContext context)
     public DurableId Next(To stream, long lifetime)
     {
         // A machine that was reverted with its memory would repeat its numbers. It notices by its clock.
-        long now = context.Now, offset = now - (long)context.Clock.Monotonic.TotalMilliseconds;
-        if (Math.Abs(offset - _wallClockOffset) > QueueContext.MaxClockStep || _last.Count > MaxStreams)
-        {
+        if (_steps.Detect() || _last.Count > MaxStreams)
             _last.Clear();
-            _wallClockOffset = offset;
-        }
 
+        long now = context.Now;
         Dot origin = _last[stream] = _last.TryGetValue(stream, out Dot last)
             ? last with { Number = last.Number + 1 }
             : new((ulong)context.Mesh.Ports.NewRandom().NextInt64(1L << 32, long.MaxValue), 1);

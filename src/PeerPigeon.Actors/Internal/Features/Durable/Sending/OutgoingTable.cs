@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -200,9 +201,9 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
             return false;
 
         // After a start, a clock that is ahead looks like downtime. A message whose expiry was skipped may have had all of its lifetime left.
-        bool wasSkipped = message.FinishedAt > message.Expires + QueueContext.MaxClockStep;
+        bool wasSkipped = message.FinishedAt > message.Expires + ClockSteps.Tolerance;
         long surelyOverAt = wasSkipped ? message.FinishedAt + message.Lifetime : message.Expires;
-        return surelyOverAt > Math.Min(context.Now, context.Steady + QueueContext.MaxClockStep)
+        return surelyOverAt > Math.Min(context.Now, context.Steady + ClockSteps.Tolerance)
             || (context.Journal.IsOld(message.Row) && message.Expires > context.Confirmed.Now);
     }
 

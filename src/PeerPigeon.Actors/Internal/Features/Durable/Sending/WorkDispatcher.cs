@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -43,7 +44,7 @@ internal sealed class WorkDispatcher
     public IEnumerable<(To Queue, DurableId Last)> Newest =>
         _orders.Select(order => (order.Key, _outbox.Window.Latest(order.Key, order.Value.Last!.Id)!));
 
-    private TimeSpan Now => _context.Clock.Monotonic;
+    private TimeSpan Now => _context.Clock.Elapsed;
 
     public bool WaitsUpTo(To queue, DurableId last) => _outbox.Window.HasSpilledUpTo(queue, last)
         || (_orders.GetValueOrDefault(queue)?.First is { } first && DurableId.BySequence.Compare(first.Id, last) <= 0);

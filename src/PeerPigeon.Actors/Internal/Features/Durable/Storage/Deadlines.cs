@@ -37,9 +37,9 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
     {
         long left = at - now();
         TimeSpan delay = TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Math.Clamp(left / 16, MinCheck, MaxCheck)));
-        if (clock.Monotonic + delay >= _armedFor)
+        if (clock.Elapsed + delay >= _armedFor)
             return;
-        _armedFor = clock.Monotonic + delay;
+        _armedFor = clock.Elapsed + delay;
         clock.Once(this, delay, OnTimer);
     }
 

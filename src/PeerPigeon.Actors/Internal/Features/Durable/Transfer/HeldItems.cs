@@ -1,5 +1,6 @@
 using System.Buffers;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -246,10 +247,10 @@ internal sealed class HeldItems
             // It still goes to its addressee or a successor, which keeps it for an operator.
             Extend(item, _context.Steady + DurableId.Retention);
         }
-        else if (item.IsOld && item.StoredDeadline > _context.Confirmed.Now + QueueContext.MaxClockStep)
+        else if (item.IsOld && item.StoredDeadline > _context.Confirmed.Now + ClockSteps.Tolerance)
         {
             // This run may have started with a clock that was ahead.
-            Extend(item, _context.Steady + Math.Max(ConfirmedTime.Delay, item.StoredDeadline - _context.Now));
+            Extend(item, _context.Steady + Math.Max((long)ErasureTime.MinDelay.TotalMilliseconds, item.StoredDeadline - _context.Now));
         }
         else
         {

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -74,7 +75,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     private IEnumerable<QueueItem> Deposits => _items.Where(IsDeposited);
 
-    private TimeSpan Now => context.Clock.Monotonic;
+    private TimeSpan Now => context.Clock.Elapsed;
 
     public void Add(QueueItem item)
     {

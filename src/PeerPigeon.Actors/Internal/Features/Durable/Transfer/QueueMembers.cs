@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
@@ -48,7 +49,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     private Dictionary<PeerIdentity, Member> Members => _members ??= FindMembers();
 
     public bool IsPresent(PeerId peer) => peer == context.Self || Members.ContainsKey(peer)
-        || (_lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Monotonic < until);
+        || (_lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Elapsed < until);
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
@@ -78,12 +79,12 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>When the session to a member was last seen to be carrying data. An answer is not overdue while it does.</summary>
     public TimeSpan SendingAt(PeerId peer) => _sending.TryGetValue(peer, out TimeSpan time) ? time : default;
 
-    public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Monotonic);
+    public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Elapsed);
 
     public void OnActivity(PeerId peer)
     {
         bool wasPresent = IsPresent(peer);
-        _lastActivity.Set(peer, context.Clock.Monotonic + ActivityLifetime);
+        _lastActivity.Set(peer, context.Clock.Elapsed + ActivityLifetime);
         if (!wasPresent)
             PresenceChanged?.Invoke(peer);
     }

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -26,7 +27,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private long _round, _sent, _bytes;
     private RowPosition _readUpTo;      // in the tail
     private int _offers;
-    private TimeSpan _activeAt = context.Clock.Monotonic, _quietSince = context.Clock.Monotonic, _timerAt = TimeSpan.MaxValue;
+    private TimeSpan _activeAt = context.Clock.Elapsed, _quietSince = context.Clock.Elapsed, _timerAt = TimeSpan.MaxValue;
     private TimeSpan _storedAt;
     private TimeSpan? _failingSince, _pausedUntil;
     private QueueItem? _checked;
@@ -49,7 +50,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         ? _storedAt
         : Later(_storedAt, Later(_activeAt, context.Members.SendingAt(target)) + TimeSpan.FromSeconds((double)_bytes / UsualBytesPerSecond));
 
-    private TimeSpan Now => context.Clock.Monotonic;
+    private TimeSpan Now => context.Clock.Elapsed;
 
     /// <summary>Whether the member has stored an item that this transfer was given.</summary>
     public bool Has(QueueItem item) =>

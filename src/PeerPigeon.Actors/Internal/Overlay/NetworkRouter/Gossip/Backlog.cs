@@ -149,8 +149,8 @@ internal sealed class Backlog(
         // Not counted against the limit: publications whose reply is still held back, and the one that is being added.
         long limit = mesh.Settings.Link.BacklogBytes + backpressure.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
         // A frame older than the deduplication window could be delivered twice.
-        DateTimeOffset expired = clock.Now - mesh.Settings.Router.SeenWindow;
-        while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired))
+        MonotonicTime expired = clock.Now - mesh.Settings.Router.SeenWindow;
+        while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired.ToCore()))
             Skip(slowest, oldest);
     }
 

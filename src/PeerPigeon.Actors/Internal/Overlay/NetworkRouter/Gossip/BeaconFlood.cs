@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
@@ -11,14 +12,14 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// Sends and forwards the leader's beacons. Beacons are flooded, because their duplicates reveal which links are redundant (decision 4).
 /// They run only for a few seconds after a wake notice, which a peer floods when one of its links has opened or closed.
 /// </summary>
-internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFrames frames, ITimeProvider time, IActorRef network)
+internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFrames frames, IMeshClock clock, IActorRef network)
 {
     private const int RememberedWakes = 64;
 
     private readonly LeaderWatch _leaders = new(mesh.Settings.Topology.BeaconExpiry);
     private readonly BeaconBranches _branches = new();
     private readonly Queue<FrameId> _wakes = [];
-    private DateTimeOffset _wokeAt = DateTimeOffset.MinValue;
+    private MonotonicTime _wokeAt = MonotonicTime.MinValue;
 
     /// <summary>Floods a wake notice.</summary>
     public void Wake() => Forward(new LinkControl.Wake(frames.NewId()), via: null);
@@ -28,29 +29,29 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// </summary>
     public void OnWake(LinkControl.Wake wake, Neighbour via)
     {
-        if (via.Role != LinkRole.Peer || _wakes.Contains(wake.Id) || time.Now - _wokeAt < mesh.Settings.Topology.BeaconInterval / 4)
+        if (via.Role != LinkRole.Peer || _wakes.Contains(wake.Id) || clock.Now - _wokeAt < mesh.Settings.Topology.BeaconInterval / 4)
             return;
         network.Tell(new WakeReceived());
         Forward(wake, via);
     }
 
     /// <summary>Floods a beacon that names this peer as the leader.</summary>
-    public FrameId Send(DateTimeOffset now)
+    public FrameId Send(MonotonicTime now)
     {
-        _leaders.Heard(mesh.Self, now);
+        _leaders.Heard(mesh.Self, now.ToCore());
         GossipFrame frame = frames.Make(Subtypes.Beacon, RawJson.From(new JObject()));
-        _branches.Begin(frame.Id, now);
+        _branches.Begin(frame.Id, now.ToCore());
         Flood(frame, frame.Utf8, via: null);
         return frame.Id;
     }
 
     /// <summary>Handles the first copy of a beacon.</summary>
     /// <returns>False if a better leader is known, or beacons have paused; the beacon must then not be forwarded.</returns>
-    public bool TryAccept(GossipFrame frame, PeerId via, DateTimeOffset now)
+    public bool TryAccept(GossipFrame frame, PeerId via, MonotonicTime now)
     {
-        if (IsUnwanted(neighbours.Find(via)) || !_leaders.Heard(frame.From, now))
+        if (IsUnwanted(neighbours.Find(via)) || !_leaders.Heard(frame.From, now.ToCore()))
             return false;
-        _branches.Begin(frame.Id, now);
+        _branches.Begin(frame.Id, now.ToCore());
         network.Tell(new BeaconHeard(frame.From, frame.Id, via));
         return true;
     }
@@ -72,7 +73,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     }
 
     /// <summary>The links that are not needed to reach every member.</summary>
-    public LinkSet Redundant(DateTimeOffset now) => _branches.Redundant(now);
+    public LinkSet Redundant(MonotonicTime now) => _branches.Redundant(now.ToCore());
 
     /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _branches.Forget(slot);
@@ -80,11 +81,11 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     // Peers that cannot pause keep sending beacons, which must not spread through a quiet network.
     private bool IsUnwanted(Neighbour? via) => via is not null
         && (via.Role != LinkRole.Peer
-            || (!via.Supports(Capabilities.Quiet) && _wakes.Count > 0 && time.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod));
+            || (!via.Supports(Capabilities.Quiet) && _wakes.Count > 0 && clock.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod));
 
     private void Forward(LinkControl.Wake wake, Neighbour? via)
     {
-        _wokeAt = time.Now;
+        _wokeAt = clock.Now;
         _wakes.Enqueue(wake.Id);
         if (_wakes.Count > RememberedWakes)
             _wakes.Dequeue();

@@ -26,11 +26,11 @@ internal sealed class FramePulls(
     private static readonly TimeSpan Leniency = TimeSpan.FromMinutes(1);
 
     private readonly MissingFrames _missing = new(rules);
-    private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
-    private DateTimeOffset _lenientUntil;
+    private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now.ToCore());
+    private MonotonicTime _lenientUntil;
     private TimeSpan _lateness;      // how long full frames arrive after their ids
-    private DateTimeOffset _learnedAt;
-    private DateTimeOffset _nextCheckAt = DateTimeOffset.MaxValue;
+    private MonotonicTime _learnedAt;
+    private MonotonicTime _nextCheckAt = MonotonicTime.MaxValue;
 
     /// <summary>
     /// How long after its advertisement a frame may still be requested. A neighbour that was busy in that time may have evicted it.
@@ -46,13 +46,13 @@ internal sealed class FramePulls(
     /// <param name="acceptedAt">When the frame was published.</param>
     /// <param name="timeout">The minimum time to wait for the frame before requesting it.</param>
     /// <param name="now">The current time.</param>
-    public void OnAdvertised(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan timeout, DateTimeOffset now)
+    public void OnAdvertised(FrameId id, int slot, int? hops, MonotonicTime acceptedAt, TimeSpan timeout, MonotonicTime now)
     {
         timeout = AdaptTimeout(timeout);
         if (now - acceptedAt >= rules.HistoryAge / 2 && neighbours.InSlot(slot) is { } link)
             link.BusyAt = now;      // so old a frame may leave its history before it is requested
         long overflows = _missing.Overflows;
-        _missing.Heard(id, slot, hops, acceptedAt, timeout, now);
+        _missing.Heard(id, slot, hops, acceptedAt.ToCore(), timeout, now.ToCore());
         counts.CountOverflows(_missing.Overflows - overflows);
         if (_missing.Overflows > overflows)
             ResyncLater(now);
@@ -61,15 +61,15 @@ internal sealed class FramePulls(
 
     /// <summary>Records that a frame has arrived.</summary>
     /// <returns>What was known of the frame from earlier advertisements.</returns>
-    public MissedFrame OnReceived(GossipFrame frame, DateTimeOffset now)
+    public MissedFrame OnReceived(GossipFrame frame, MonotonicTime now)
     {
-        MissedFrame missed = _missing.Take(frame.Id, now);
+        MissedFrame missed = _missing.Take(frame.Id, now.ToCore());
         // Announcements are seconds old on idle links too: their ids wait for a round.
         if (!missed.From.IsEmpty && !missed.WasPulled && !IdAdvertiser.CanWait(frame.Subtype))
-            UpdateLateness(now - missed.AcceptedAt, now);
+            UpdateLateness(now.ToCore() - missed.AcceptedAt, now);
         // Requested frames do arrive, but late: this peer reads slowly, which is no fault of its neighbours.
         if (!IdAdvertiser.CanWait(frame.Subtype)
-            && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now - missed.AcceptedAt >= rules.LateAfter / 2))
+            && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now.ToCore() - missed.AcceptedAt >= rules.LateAfter / 2))
             _lenientUntil = now + Leniency;
         return missed;
     }
@@ -84,10 +84,10 @@ internal sealed class FramePulls(
         return usual > min ? usual : min;
     }
 
-    private TimeSpan Lateness(DateTimeOffset now) => TimeSpan.FromTicks(Math.Max(0, _lateness.Ticks - ((now - _learnedAt).Ticks / SecondsToForget)));
+    private TimeSpan Lateness(MonotonicTime now) => TimeSpan.FromTicks(Math.Max(0, _lateness.Ticks - ((now - _learnedAt).Ticks / SecondsToForget)));
 
     // The estimate rises at once and falls slowly.
-    private void UpdateLateness(TimeSpan late, DateTimeOffset now)
+    private void UpdateLateness(TimeSpan late, MonotonicTime now)
     {
         TimeSpan before = Lateness(now), max = rules.LateAfter / 2;
         _lateness = late > max ? max : late > before ? late : before - ((before - late) / 64);
@@ -95,7 +95,7 @@ internal sealed class FramePulls(
     }
 
     // Requests that fall due shortly afterwards go into the same batch.
-    private void ScheduleCheck(DateTimeOffset due, DateTimeOffset now)
+    private void ScheduleCheck(MonotonicTime due, MonotonicTime now)
     {
         if (due + BatchWindow >= _nextCheckAt)
             return;
@@ -104,7 +104,7 @@ internal sealed class FramePulls(
     }
 
     // One slow link may be the neighbour's connection. If every neighbour that can report a backlog has done so, the bottleneck is the local one.
-    private bool IsLocalConnectionSaturated(DateTimeOffset now)
+    private bool IsLocalConnectionSaturated(MonotonicTime now)
     {
         foreach (Neighbour link in neighbours.All)
         {
@@ -115,7 +115,7 @@ internal sealed class FramePulls(
         return IsAnySlow(now);
     }
 
-    private bool IsAnySlow(DateTimeOffset now)
+    private bool IsAnySlow(MonotonicTime now)
     {
         foreach (Neighbour link in neighbours.All)
         {
@@ -127,7 +127,7 @@ internal sealed class FramePulls(
     }
 
     // A burst on any link also passes through the histories of neighbours that send only ids.
-    private bool WasAnyBusy(DateTimeOffset now)
+    private bool WasAnyBusy(MonotonicTime now)
     {
         foreach (Neighbour link in neighbours.All)
         {
@@ -140,13 +140,13 @@ internal sealed class FramePulls(
 
     // A frame that was not requested, or was given up, may be in no backlog at all. So resynchronize when the backlogs have drained and few frames
     // are missing, or when the history age has passed.
-    private void ResyncLater(DateTimeOffset since)
+    private void ResyncLater(MonotonicTime since)
     {
         if (clock.IsRunning("resync"))
             return;
         clock.Every("resync", rules.Heartbeat, () =>
         {
-            DateTimeOffset now = clock.Now;
+            MonotonicTime now = clock.Now;
             if (now - since < rules.HistoryAge && (_missing.Count > rules.Missing / 16 || IsAnySlow(now)))
                 return;
             clock.Cancel("resync");
@@ -156,15 +156,15 @@ internal sealed class FramePulls(
 
     private void RequestDue()
     {
-        _nextCheckAt = DateTimeOffset.MaxValue;
-        DateTimeOffset now = clock.Now;
+        _nextCheckAt = MonotonicTime.MaxValue;
+        MonotonicTime now = clock.Now;
         bool isCongested = queues.IsCongested;
         if (isCongested)
             _lenientUntil = now + Leniency;
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
         bool isSaturated = IsLocalConnectionSaturated(now);
-        foreach (Pull pull in _missing.Due(now, broken))
+        foreach (Pull pull in _missing.Due(now.ToCore(), broken))
         {
             // The frame waits in a backlog. Another copy would only add to it.
             if (isSaturated || neighbours.InSlot(pull.Slot)?.IsSlow(now) == true)
@@ -180,7 +180,7 @@ internal sealed class FramePulls(
             if (!wanted.TryGetValue((pull.Slot, pull.Grafts), out ImmutableArray<FrameId>.Builder? ids))
                 wanted.Add((pull.Slot, pull.Grafts), ids = ImmutableArray.CreateBuilder<FrameId>());
             ids.Add(pull.Id);
-            _requested.Add(pull.Id, now);
+            _requested.Add(pull.Id, now.ToCore());
         }
 
         foreach (((int slot, bool grafts), ImmutableArray<FrameId>.Builder ids) in wanted)
@@ -201,6 +201,6 @@ internal sealed class FramePulls(
         }
 
         if (_missing.NextDue is { } next)
-            ScheduleCheck(next, now);
+            ScheduleCheck(MonotonicTime.FromCore(next), now);
     }
 }

@@ -101,8 +101,8 @@ internal sealed class GossipRelay
     /// <summary>Sends a broadcast of this peer.</summary>
     public void Publish(GossipFrame frame)
     {
-        DateTimeOffset now = _clock.Now;
-        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now, now);
+        MonotonicTime now = _clock.Now;
+        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now.ToCore(), now.ToCore());
         _missed.Add(frame, now);
         Keep(kept);
         Forward(kept, via: null, now);
@@ -139,15 +139,15 @@ internal sealed class GossipRelay
     /// <param name="isUnchecked">Whether its signature must still be verified before it is served to a neighbour.</param>
     public void Spread(GossipFrame frame, PeerId via, bool isUnchecked)
     {
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         Neighbour? from = _neighbours.Find(via);
         int slot = from?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.OnReceived(frame, now);
-        _missed.Add(frame, awaited.AcceptedAt);
+        _missed.Add(frame, MonotonicTime.FromCore(awaited.AcceptedAt));
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
             _counts.CountRepair();
-        bool late = now - awaited.AcceptedAt >= _rules.LateAfter;
+        bool late = now.ToCore() - awaited.AcceptedAt >= _rules.LateAfter;
         if (!late)
             _trees.Came(frame.From, slot, awaited.WasPulled);
         if (!frame.CanForward)
@@ -156,7 +156,7 @@ internal sealed class GossipRelay
         // A leaf keeps the frame only to choose between its uplinks.
         bool isForwarded = from?.Role != LinkRole.Uplink;
 
-        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.EncodeForward(_mesh.Self), awaited.AcceptedAt, now)
+        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.EncodeForward(_mesh.Self), awaited.AcceptedAt, now.ToCore())
         {
             Via = slot,
             Hops = hops,
@@ -243,12 +243,12 @@ internal sealed class GossipRelay
 
     private void OnHave(Neighbour link, LinkControl.Have have)
     {
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         for (var i = 0; i < have.Ids.Length; i++)
         {
             FrameId id = have.Ids[i];
             _backlog.Cancel(link, id);
-            DateTimeOffset acceptedAt = now - TimeSpan.FromMilliseconds(have.Ages.IsEmpty ? 0 : have.Ages[i]);
+            MonotonicTime acceptedAt = now - TimeSpan.FromMilliseconds(have.Ages.IsEmpty ? 0 : have.Ages[i]);
             if (_kept.Find(id) is { } kept)
             {
                 kept.Known = kept.Known.With(link.Slot);
@@ -257,14 +257,14 @@ internal sealed class GossipRelay
                 if (!have.Hops.IsEmpty && (have.Ages.IsEmpty || now - acceptedAt < _rules.LateAfter) && kept.Origin != _mesh.Self)
                     SwitchToShorterPath(kept, link.Slot, have.Hops[i]);
             }
-            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt >= _seen.CompleteSince)
+            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt.ToCore() >= _seen.CompleteSince)
                 _pulls.OnAdvertised(id, link.Slot, have.Hops.IsEmpty ? null : have.Hops[i], acceptedAt, _rules.GraftAfter, now);
         }
     }
 
     private void OnDontWant(Neighbour link, LinkControl.DontWant dontWant)
     {
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         foreach (FrameId id in dontWant.Ids)
         {
             _backlog.Cancel(link, id);
@@ -277,12 +277,12 @@ internal sealed class GossipRelay
 
     private void OnWant(Neighbour link, LinkControl.Want want)
     {
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         foreach (FrameId id in want.Ids)
         {
             if (_kept.Find(id) is not { IsForged: false } kept)
                 continue;
-            if (link.Since > kept.AcceptedAt || !link.Receives(kept.Subtype))
+            if (link.Since.ToCore() > kept.AcceptedAt || !link.Receives(kept.Subtype))
             {
                 _counts.CountPullRefused();
                 continue;
@@ -332,18 +332,18 @@ internal sealed class GossipRelay
         _ids.ScheduleRepeats(kept);
     }
 
-    private void Forward(KeptFrame kept, PeerId? via, DateTimeOffset now)
+    private void Forward(KeptFrame kept, PeerId? via, MonotonicTime now)
     {
         string? capability = Subtypes.CapabilityFor(kept.Subtype);
         LinkSet lazy = LazyFor(kept, capability, via, now);
-        bool late = now - kept.AcceptedAt >= _rules.LateAfter, canWait = IdAdvertiser.CanWait(kept.Subtype);
+        bool late = now.ToCore() - kept.AcceptedAt >= _rules.LateAfter, canWait = IdAdvertiser.CanWait(kept.Subtype);
         if (kept.Utf8.Length >= _rules.LargeFrame && via is not null)
             SendDontWant(kept, via, capability);
 
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
-            if (!link.Receives(kept.Subtype) || (late && link.Since > kept.AcceptedAt))
+            if (!link.Receives(kept.Subtype) || (late && link.Since.ToCore() > kept.AcceptedAt))
                 continue;
             if (link.Role == LinkRole.Leaf && link.UsesLazyGossip && (late || link.Peer == kept.Origin || link.PrunedOrigins.Contains(kept.Origin)))
             {
@@ -376,7 +376,7 @@ internal sealed class GossipRelay
     }
 
     /// <summary>The links that get only the frame's id.</summary>
-    private LinkSet LazyFor(KeptFrame kept, string? capability, PeerId? via, DateTimeOffset now)
+    private LinkSet LazyFor(KeptFrame kept, string? capability, PeerId? via, MonotonicTime now)
     {
         if (via is not null)
         {

@@ -24,7 +24,7 @@ internal sealed class IdAdvertiser(
     private bool _isInRound;
 
     /// <summary>Since when this peer has been in the network without interruption. Older frames are not requested.</summary>
-    public DateTimeOffset MemberSince { get; private set; } = clock.Now;
+    public MonotonicTime MemberSince { get; private set; } = clock.Now;
 
     /// <summary>Whether ids of this subtype may wait for the next round.</summary>
     public static bool CanWait(string subtype) => subtype == Subtypes.Member;
@@ -77,7 +77,7 @@ internal sealed class IdAdvertiser(
     /// <summary>Handles a sync request: advertises the frames that the neighbour has missed since it joined.</summary>
     public void OnSync(Neighbour link, LinkControl.Sync sync)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         link.Since = now - TimeSpan.FromMilliseconds(Math.Min(sync.Here, int.MaxValue));
         kept.Expire(now);
         foreach (KeptFrame frame in kept.Oldest)
@@ -95,7 +95,7 @@ internal sealed class IdAdvertiser(
 
     private void FlushUrgent()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         foreach (Neighbour link in neighbours.All)
             counts.CountIds(link.FlushUrgent(now));
     }
@@ -111,7 +111,7 @@ internal sealed class IdAdvertiser(
     private void OnRound()
     {
         _isInRound = false;
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         bool keepRunning = advertisesAll && Repeat(kept.Services, canWait: true, now);
         foreach (Neighbour link in neighbours.All)
             counts.CountIds(link.Flush(advertisesAll, now));
@@ -128,7 +128,7 @@ internal sealed class IdAdvertiser(
     // The heartbeat runs only while a neighbour may lack a recent frame.
     private void OnHeartbeat()
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         bool keepRunning = kept.ReleaseConfirmed(now);
         foreach (Neighbour link in neighbours.All)
         {
@@ -143,7 +143,7 @@ internal sealed class IdAdvertiser(
             clock.Cancel("heart");
     }
 
-    private bool Repeat(FrameHistory history, bool canWait, DateTimeOffset now)
+    private bool Repeat(FrameHistory history, bool canWait, MonotonicTime now)
     {
         var any = false;
         // A neighbour that has the frame advertises it within one of its own rounds.
@@ -151,7 +151,7 @@ internal sealed class IdAdvertiser(
         TimeSpan max = pause * (rules.Repeats + 1);
         foreach (KeptFrame frame in history.Newest)
         {
-            TimeSpan age = now - frame.KeptAt;
+            TimeSpan age = now.ToCore() - frame.KeptAt;
             if (age > max)
                 break;
             if (CanWait(frame.Subtype) != canWait)

@@ -43,18 +43,18 @@ internal sealed class KeptFrames
         _counts.CountForgotten(history.ForgottenEarly - forgotten);
     }
 
-    public void Expire(DateTimeOffset now)
+    public void Expire(MonotonicTime now)
     {
-        Messages.Expire(now);
-        Services.Expire(now);
-        _unconfirmed.Expire(now);
+        Messages.Expire(now.ToCore());
+        Services.Expire(now.ToCore());
+        _unconfirmed.Expire(now.ToCore());
     }
 
     /// <summary>Releases the retained messages that no neighbour needs any more.</summary>
     /// <returns>Whether any remain.</returns>
-    public bool ReleaseConfirmed(DateTimeOffset now)
+    public bool ReleaseConfirmed(MonotonicTime now)
     {
-        _unconfirmed.Expire(now);
+        _unconfirmed.Expire(now.ToCore());
         _unconfirmed.RemoveAll(frame => !IsUnconfirmed(frame));
         return _unconfirmed.Count > 0;
     }

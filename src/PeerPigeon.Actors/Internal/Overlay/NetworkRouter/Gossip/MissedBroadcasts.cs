@@ -27,13 +27,13 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     private static readonly TimeSpan RepeatedWithin = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<(PeerIdentity Origin, long? Run), Source> _sources = [];
-    private DateTimeOffset _memberSince = clock.Now;
+    private MonotonicTime _memberSince = clock.Now;
     private bool _isWatching;
 
     /// <summary>A broadcast arrived for the first time, or was sent by this peer.</summary>
     /// <param name="frame">The broadcast.</param>
     /// <param name="acceptedAt">When it was sent, as far as is known.</param>
-    public void Add(GossipFrame frame, DateTimeOffset acceptedAt)
+    public void Add(GossipFrame frame, MonotonicTime acceptedAt)
     {
         if (frame.Sequence is not { } number)
             return;
@@ -68,7 +68,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         if (clock.Now - neighbour.LatestSentAt < RepeatedWithin)
             return;
         neighbour.LatestSentAt = clock.Now;
-        DateTimeOffset since = neighbour.Since + Margin;
+        MonotonicTime since = neighbour.Since + Margin;
         SendRanges(neighbour, _sources.Values.Where(source => source.LatestAt >= since).OrderByDescending(source => source.LatestAt).Select(RangeOf));
 
         BroadcastRange RangeOf(Source source) => source.First is { } first && first.At >= since
@@ -79,7 +79,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     /// <summary>Starts over after the network was suspended. Broadcasts sent in the meantime do not count as missed.</summary>
     public void Reset()
     {
-        Report(DateTimeOffset.MaxValue);
+        Report(MonotonicTime.MaxValue);
         _sources.Clear();
         _memberSince = clock.Now;
     }
@@ -116,9 +116,9 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         clock.Every("missed", Timeout / 4, () => Report(clock.Now - Timeout));
     }
 
-    private void Report(DateTimeOffset since)
+    private void Report(MonotonicTime since)
     {
-        List<(BroadcastRange Range, DateTimeOffset SentAfter)> lost = [];
+        List<(BroadcastRange Range, MonotonicTime SentAfter)> lost = [];
         foreach (Source source in _sources.Values.Where(source => !source.IsComplete))
         {
             long? first = source.Gaps.FirstMissing;
@@ -128,7 +128,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
                 application.Tell(new NetworkRouterProtocol.Missed(new(source.Origin, network, count)));
             if (numbered > 0 && first is { } from && source.Gaps.IsComplete)
             {
-                DateTimeOffset sentAfter = source.First is { } earlier && earlier.Number < from ? earlier.At - Margin : _memberSince + Margin;
+                MonotonicTime sentAfter = source.First is { } earlier && earlier.Number < from ? earlier.At - Margin : _memberSince + Margin;
                 lost.Add((new(source.Origin, source.Gaps.Highest - from + 1, from), sentAfter));
             }
         }
@@ -163,12 +163,12 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         public long Unnumbered { get; set; }
 
         /// <summary>The first broadcast that arrived, and when it was sent.</summary>
-        public (long Number, DateTimeOffset At)? First { get; set; }
+        public (long Number, MonotonicTime At)? First { get; set; }
 
         /// <summary>The highest number that arrived.</summary>
         public long Latest { get; set; }
 
-        public DateTimeOffset LatestAt { get; set; }
+        public MonotonicTime LatestAt { get; set; }
 
         public bool IsComplete => Gaps.IsComplete && Unnumbered == 0;
     }

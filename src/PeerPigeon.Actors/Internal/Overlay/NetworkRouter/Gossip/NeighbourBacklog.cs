@@ -12,7 +12,7 @@ internal sealed class NeighbourBacklog
 
     private const int DrainSamples = 20;
 
-    private readonly Queue<(DateTimeOffset At, long Drained)> _samples = [];
+    private readonly Queue<(MonotonicTime At, long Drained)> _samples = [];
     private readonly LinkedList<KeptFrame> _frames = [];
     private readonly Dictionary<FrameId, LinkedListNode<KeptFrame>> _byId = [];
     private readonly Dictionary<(PeerIdentity Origin, long? Run), BroadcastRange> _skipped = [];
@@ -58,12 +58,12 @@ internal sealed class NeighbourBacklog
     }
 
     /// <summary>Updates <see cref="DrainRate"/>. Called every second while the link is blocked.</summary>
-    public void Sample(DateTimeOffset now)
+    public void Sample(MonotonicTime now)
     {
         if (!IsBlocked)
             _samples.Clear();
         _samples.Enqueue((now, _drained));
-        (DateTimeOffset since, long before) = _samples.Count > DrainSamples ? _samples.Dequeue() : _samples.Peek();
+        (MonotonicTime since, long before) = _samples.Count > DrainSamples ? _samples.Dequeue() : _samples.Peek();
         DrainRate = _samples.Count == DrainSamples ? (_drained - before) / (now - since).TotalSeconds : null;
     }
 

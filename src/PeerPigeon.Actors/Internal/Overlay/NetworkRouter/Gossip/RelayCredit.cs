@@ -17,7 +17,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
     private readonly SortedSet<PeerId> _relaying = [];
     private readonly SortedDictionary<PeerId, int> _own = [];
     private int _passed;
-    private DateTimeOffset _reportedAt;
+    private MonotonicTime _reportedAt;
 
     /// <summary>Records that a neighbour sent or advertised a frame. Its own frames do not count as forwarding.</summary>
     public void RecordRelaying(PeerId neighbour, PeerId origin, string subtype)
@@ -26,7 +26,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
             _relaying.Add(neighbour);
     }
 
-    public void RecordFirstDelivery(PeerId neighbour, GossipFrame frame, DateTimeOffset now)
+    public void RecordFirstDelivery(PeerId neighbour, GossipFrame frame, MonotonicTime now)
     {
         if (neighbours.Find(neighbour) is { } link && ++link.FirstDeliveries >= CreditBatchSize)
         {

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The sequence numbers of one run of one origin that are known to exist and have not arrived.</summary>
@@ -21,7 +23,7 @@ internal sealed class SequenceGaps
     public bool IsComplete => _gaps.Count == 0 && _givenUp == 0;
 
     /// <summary>A broadcast arrived for the first time.</summary>
-    public void Add(long number, DateTimeOffset now)
+    public void Add(long number, MonotonicTime now)
     {
         // The number was reported as missed only because a neighbour claimed so. A false report must not hide later gaps.
         if (number > _highestReceived && _gaps.Count == 0)
@@ -38,7 +40,7 @@ internal sealed class SequenceGaps
     }
 
     /// <summary>These broadcasts exist, and so do all between them and those that were known.</summary>
-    public void Expect(long first, long last, DateTimeOffset now)
+    public void Expect(long first, long last, MonotonicTime now)
     {
         if (_lowest is not { } lowest)
             (_lowest, lowest, Highest) = (first, first, first - 1);
@@ -56,7 +58,7 @@ internal sealed class SequenceGaps
 
     /// <summary>Removes the gaps that have not shrunk since the given time.</summary>
     /// <returns>How many broadcasts they hold.</returns>
-    public long GiveUp(DateTimeOffset since)
+    public long GiveUp(MonotonicTime since)
     {
         long count = _givenUp + _gaps.Where(gap => gap.ChangedAt <= since).Sum(gap => gap.Count);
         _gaps.RemoveAll(gap => gap.ChangedAt <= since);
@@ -65,7 +67,7 @@ internal sealed class SequenceGaps
     }
 
     // A backlog arrives in order, so the gaps above a broadcast that came late are likely to be filled too.
-    private void Fill(long number, DateTimeOffset now)
+    private void Fill(long number, MonotonicTime now)
     {
         int index = _gaps.FindLastIndex(gap => gap.First <= number);
         if (index < 0 || _gaps[index].Last < number)
@@ -80,7 +82,7 @@ internal sealed class SequenceGaps
             _gaps.Insert(index, filled with { Last = number - 1 });
     }
 
-    private readonly record struct Gap(long First, long Last, DateTimeOffset ChangedAt)
+    private readonly record struct Gap(long First, long Last, MonotonicTime ChangedAt)
     {
         public long Count => Last - First + 1;
     }

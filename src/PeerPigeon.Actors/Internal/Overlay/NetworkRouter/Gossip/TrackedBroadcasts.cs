@@ -56,7 +56,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
         tracked.ReplyTo.Tell(new Published(id, network, new([.. tracked.After], isCapped)));
     }
 
-    private sealed record Tracked(IActorRef ReplyTo, DateTimeOffset SentAt)
+    private sealed record Tracked(IActorRef ReplyTo, MonotonicTime SentAt)
     {
         public SortedSet<PeerIdentity> Members { get; } = [];
 

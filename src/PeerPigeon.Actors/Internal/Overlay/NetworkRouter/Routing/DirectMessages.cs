@@ -56,8 +56,8 @@ internal sealed class DirectMessages
         (_mesh, _neighbours, _routes, _frames, _routed, _searches, _queues, _backpressure, _encryption, _clock) =
             (mesh, neighbours, routes, frames, routed, searches, queues, backpressure, encryption, clock);
         (_settings, _members) = (mesh.Settings.Router, members);
-        _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now);
-        _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now);
+        _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
+        _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
         routed.NoNextHop += OnNoNextHop;
         routed.Handed += OnHanded;
         searches.Reachable += OnReachable;
@@ -96,7 +96,7 @@ internal sealed class DirectMessages
         if (!_clock.IsRunning("direct"))
             _clock.Every("direct", Tick, Check);
         _mesh.Counters.CountPublished();
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         var pending =
             new PendingMessage(message, command, replyTo, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
         _pending.Add(message, pending);
@@ -167,13 +167,13 @@ internal sealed class DirectMessages
     // Completes, fails or retries each message whose deadline has passed.
     private void Check()
     {
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         foreach (PendingMessage pending in _pending.Values.ToArray())
         {
             PeerId to = pending.Command.To;
             if (pending.UnverifiedAckAt is { } weak && weak + _settings.RetryAfter <= now)
             {
-                (pending.HasUnverifiedAck ? _keyless : _legacy).Add(to, now);
+                (pending.HasUnverifiedAck ? _keyless : _legacy).Add(to, now.ToCore());
                 Complete(pending, pending.HasUnverifiedAck);
             }
             else if (pending.Deadline <= now || HasSearchFailed(pending, now))
@@ -191,18 +191,18 @@ internal sealed class DirectMessages
     }
 
     // A message waits for its share of the searches, even if the earlier ones have failed.
-    private bool HasSearchFailed(PendingMessage pending, DateTimeOffset now) =>
+    private bool HasSearchFailed(PendingMessage pending, MonotonicTime now) =>
         now - (pending.Deadline - _settings.AcknowledgeTimeout) >= _settings.RetryAfter + _settings.SearchTimeout
         && _searches.HasFailed(pending.Command.To) && IsUnknown(pending);
 
     // Near its deadline a message is retried anyway, in case it was lost and the queue holds other traffic.
-    private bool IsQueued(PendingMessage pending, DateTimeOffset now) =>
+    private bool IsQueued(PendingMessage pending, MonotonicTime now) =>
         pending.Attempts > 0 && now + (2 * _settings.RetryAfter) < pending.Deadline
         && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
 
     // A message must not go unencrypted just because this peer does not keep every member's announcement.
-    private bool MayHaveUnknownKey(PeerId to, DateTimeOffset now) => _mesh.Ports.Cipher is not null && !_encryption.HasKey(to)
-        && !_neighbours.Contains(to) && !_keyless.Contains(to, now) && !_legacy.Contains(to, now) && _members.MayOmit(to);
+    private bool MayHaveUnknownKey(PeerId to, MonotonicTime now) => _mesh.Ports.Cipher is not null && !_encryption.HasKey(to)
+        && !_neighbours.Contains(to) && !_keyless.Contains(to, now.ToCore()) && !_legacy.Contains(to, now.ToCore()) && _members.MayOmit(to);
 
     private PendingMessage[] PendingTo(PeerId peer) => [.. _pending.Values.Where(pending => pending.Command.To.SameBytes(peer))];
 
@@ -232,7 +232,7 @@ internal sealed class DirectMessages
             : $"peer {to} has announced no key for messages: legacy peers, version 0.1.0 and peers with an explicit id never do; "
             + "try again if it has just joined, or omit RequireEncryption if others may read the message");
 
-    private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, DateTimeOffset now)
+    private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, MonotonicTime now)
     {
         pending.AwaitsKey = false;
         pending.IsHeld = !_searches.TrySend(pending.Command.To);
@@ -319,7 +319,7 @@ internal sealed class DirectMessages
     private void OnArrived(PendingMessage pending, GossipFrame frame, SignatureCheck signature, PeerId via)
     {
         PeerId to = pending.Command.To;
-        DateTimeOffset now = _clock.Now;
+        MonotonicTime now = _clock.Now;
         if (frame.IsSigned ? !signature.IsVerified : MustSign(pending))
             _mesh.Counters.Drop(DropReason.ForgedAcknowledgement);
         else if (frame.IsSigned)
@@ -330,7 +330,7 @@ internal sealed class DirectMessages
             _legacy.Remove(to);
             Complete(pending, acknowledged: true);
         }
-        else if ((via.SameBytes(to) && _neighbours.IsNative(via)) || _keyless.Contains(to, now))
+        else if ((via.SameBytes(to) && _neighbours.IsNative(via)) || _keyless.Contains(to, now.ToCore()))
             Complete(pending, acknowledged: true);
         else
             OnUnverifiedAck(pending, acknowledged: true, now);
@@ -340,15 +340,15 @@ internal sealed class DirectMessages
     {
         if (!_pending.TryGetValue(message, out PendingMessage? pending))
             return;
-        DateTimeOffset now = _clock.Now;
-        if ((_neighbours.Contains(to) && !_neighbours.IsNative(to)) || _legacy.Contains(to, now))
+        MonotonicTime now = _clock.Now;
+        if ((_neighbours.Contains(to) && !_neighbours.IsNative(to)) || _legacy.Contains(to, now.ToCore()))
             Complete(pending, acknowledged: false);
         else
             OnUnverifiedAck(pending, acknowledged: false, now);
     }
 
     // A third party's report or an unsigned acknowledgement. It is accepted unless a retry over another link brings a better one from the recipient.
-    private void OnUnverifiedAck(PendingMessage pending, bool acknowledged, DateTimeOffset now)
+    private void OnUnverifiedAck(PendingMessage pending, bool acknowledged, MonotonicTime now)
     {
         pending.HasUnverifiedAck |= acknowledged;
         if (pending.UnverifiedAckAt is not null)
@@ -377,7 +377,7 @@ internal sealed class DirectMessages
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
 
-    private sealed class PendingMessage(FrameId message, PublishDirect command, IActorRef replyTo, DateTimeOffset until)
+    private sealed class PendingMessage(FrameId message, PublishDirect command, IActorRef replyTo, MonotonicTime until)
     {
         /// <summary>The value from which the id of the first frame is derived.</summary>
         public FrameId Salt { get; init; }
@@ -388,9 +388,9 @@ internal sealed class DirectMessages
 
         public IActorRef ReplyTo => replyTo;
 
-        public DateTimeOffset Deadline => until;
+        public MonotonicTime Deadline => until;
 
-        public DateTimeOffset NextAt { get; set; }
+        public MonotonicTime NextAt { get; set; }
 
         public int Attempts { get; set; }
 
@@ -412,7 +412,7 @@ internal sealed class DirectMessages
         public bool IsOnLink { get; set; }
 
         /// <summary>When the first unverified acknowledgement or delivery report arrived.</summary>
-        public DateTimeOffset? UnverifiedAckAt { get; set; }
+        public MonotonicTime? UnverifiedAckAt { get; set; }
 
         public bool HasUnverifiedAck { get; set; }
     }

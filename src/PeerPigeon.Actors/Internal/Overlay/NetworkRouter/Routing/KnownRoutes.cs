@@ -15,17 +15,17 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     /// <remarks>An idle member sends nothing that would refresh its route, so an expired one remains the best guess until its links close.</remarks>
     public ImmutableArray<PeerId> NextHopsTo(PeerId peer)
     {
-        ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now, out int verified);
+        ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now.ToCore(), out int verified);
         IEnumerable<PeerId> learned = verified > 0 ? valid : valid.Concat(_routes.LastVerifiedHops(peer));
 
         // A zone is only a neighbour's claim, so a route that has just worked goes first. A search thereby leads around a neighbour that lies.
-        return [.. valid.Take(_routes.IsFresh(peer, clock.Now) ? 1 : 0).Union(zone.NextHopsTo(peer)).Union(learned)];
+        return [.. valid.Take(_routes.IsFresh(peer, clock.Now.ToCore()) ? 1 : 0).Union(zone.NextHopsTo(peer)).Union(learned)];
     }
 
     /// <summary>Classifies the route through this hop for the routing counters.</summary>
     public RoutingEvent KindOf(PeerId peer, PeerId hop)
     {
-        int index = _routes.WaysTo(peer, clock.Now, out int verified).IndexOf(hop);
+        int index = _routes.WaysTo(peer, clock.Now.ToCore(), out int verified).IndexOf(hop);
         return hop.SameBytes(peer) ? RoutingEvent.NeighbourUsed
             : index >= 0 && index < verified ? RoutingEvent.VerifiedUsed
             : index >= 0 || zone.NextHopsTo(peer).Contains(hop) ? RoutingEvent.HintUsed
@@ -43,7 +43,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
         _routes.IsProven(peer) || mesh.Ports.PeerKeys.IsProven(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
 
     /// <summary>Learns routes from a new frame.</summary>
-    public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
+    public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, MonotonicTime now)
     {
         // A search response returns on the path that the search just found, so its route is fresh. A peer may also respond for its neighbour.
         var found = frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice) ? notice as RouteNotice.Found : null;
@@ -51,13 +51,13 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
         bool isSpoofed = signature.Status == FrameStanding.NotSigned && IsKeyed(frame.From);
         if (signature.Status == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.AcksHops(via))
             LearnFromSigned(frame, via, now);
-        else if (!isSpoofed && _routes.Learn(frame.From, frame.Id, via, now, frame.IsSigned,
+        else if (!isSpoofed && _routes.Learn(frame.From, frame.Id, via, now.ToCore(), frame.IsSigned,
             mayDetour: found is null && Subtypes.IsRouted(frame.Subtype), LinksTo(frame)))
             Count(RoutingEvent.HintLearned);
         if (found is null)
             return;
         if (!found.Peer.SameBytes(frame.From))
-            _routes.Learn(found.Peer, frame.Id, via, now, claimsKey: false, links: LinksTo(frame) + 1);
+            _routes.Learn(found.Peer, frame.Id, via, now.ToCore(), claimsKey: false, links: LinksTo(frame) + 1);
         else if (frame.IsSigned && _verifications.TryTake(now) && signature.IsVerified)
             Confirm(frame, via, now);
     }
@@ -71,7 +71,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     /// <summary>Learns a route from a verified announcement.</summary>
     public void Learn(NetworkRouterProtocol.LearnRoute route)
     {
-        if (_routes.Verify(route.Origin, route.Via, route.Incarnation, route.Sequence, route.Frame, clock.Now))
+        if (_routes.Verify(route.Origin, route.Via, route.Incarnation, route.Sequence, route.Frame, clock.Now.ToCore()))
             Count(RoutingEvent.RouteVerified);
     }
 
@@ -84,10 +84,10 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     }
 
     /// <summary>Confirms the route of a signed frame that was addressed to this peer.</summary>
-    public void Confirm(GossipFrame frame, PeerId via, DateTimeOffset now, bool mayDetour = false)
+    public void Confirm(GossipFrame frame, PeerId via, MonotonicTime now, bool mayDetour = false)
     {
         // A neighbour without hop acknowledgements may silently drop routed frames, even if it forwards broadcasts correctly.
-        if (neighbours.AcksHops(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame, now), now, LinksTo(frame), mayDetour))
+        if (neighbours.AcksHops(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame), now.ToCore(), LinksTo(frame), mayDetour))
             Count(RoutingEvent.RouteVerified);
     }
 
@@ -96,16 +96,16 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
 
     public void ForgetNeighbour(PeerId neighbour) => _routes.ForgetNeighbour(neighbour);
 
-    private void LearnFromSigned(GossipFrame frame, PeerId via, DateTimeOffset now)
+    private void LearnFromSigned(GossipFrame frame, PeerId via, MonotonicTime now)
     {
         if (Subtypes.IsRouted(frame.Subtype))
             Confirm(frame, via, now, mayDetour: true);
-        else if (_routes.Renew(frame.From, via, frame.Id, SignedAt(frame, now), now, LinksTo(frame)))
+        else if (_routes.Renew(frame.From, via, frame.Id, SignedAt(frame), now.ToCore(), LinksTo(frame)))
             Count(RoutingEvent.RouteVerified);
     }
 
     // Capped at the local time, so that routes still update after an origin's fast clock is set back.
-    private long SignedAt(GossipFrame frame, DateTimeOffset now) => Math.Min(frame.Timestamp, mesh.Stamp(now));
+    private long SignedAt(GossipFrame frame) => Math.Min(frame.Timestamp, clock.UnixTime);
 
     private static int LinksTo(GossipFrame frame) => frame.Hops + 1;
 

@@ -29,7 +29,7 @@ internal sealed class RouteSearches(
     /// <param name="budget">A further limit, across members.</param>
     public void Search(PeerId member, RateLimit? budget = null)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         Backoff? backoff = Find(member);
         if (now < backoff?.SearchedAt + Interval(backoff?.Unanswered - 2 ?? 0, MaxSearchDoublings)
             || neighbours.Contains(member) || queues.IsLineQueued || budget?.TryTake(now) == false)
@@ -50,7 +50,7 @@ internal sealed class RouteSearches(
     /// <remarks>A legacy peer does not answer searches, so its silence proves nothing.</remarks>
     public bool TrySend(PeerId member)
     {
-        DateTimeOffset now = clock.Now;
+        MonotonicTime now = clock.Now;
         if (Find(member) is not { Unanswered: > 0 } backoff || now < backoff.UnreachableAt || !routes.IsKeyed(member) || neighbours.Contains(member))
             return true;
         if (now < backoff.NextProbeAt)
@@ -115,11 +115,11 @@ internal sealed class RouteSearches(
 
         public int Unanswered { get; set; }
 
-        public DateTimeOffset SearchedAt { get; set; }
+        public MonotonicTime SearchedAt { get; set; }
 
-        public DateTimeOffset UnreachableAt { get; set; }
+        public MonotonicTime UnreachableAt { get; set; }
 
-        public DateTimeOffset NextProbeAt { get; set; }
+        public MonotonicTime NextProbeAt { get; set; }
 
         public bool HasHeld { get; set; }
 

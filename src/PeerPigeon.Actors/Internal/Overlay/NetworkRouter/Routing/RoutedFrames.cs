@@ -29,7 +29,7 @@ internal sealed class RoutedFrames
     private readonly IActorRef _networkActor;
     private readonly Transits _pendingForwards;
     private readonly SeenFrames _handed;                            // messages whose receipt a legacy neighbour has proved
-    private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
     /// <summary>Creates the component with no pending frames.</summary>
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
@@ -47,7 +47,7 @@ internal sealed class RoutedFrames
         (_mesh, _neighbours, _routes, _frames, _clock, _networkActor) = (mesh, neighbours, routes, frames, clock, network);
         (_nextHops, _queues) = (nextHops, queues);
         RouterSettings settings = mesh.Settings.Router;
-        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now);
+        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now.ToCore());
         _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
     }
 
@@ -58,7 +58,7 @@ internal sealed class RoutedFrames
     public event Action<FrameId, PeerId>? Handed;
 
     /// <summary>Whether the links or the next hops are so slow that a missing answer is probably only late.</summary>
-    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now) || _queues.IsCongested;
+    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now.ToCore()) || _queues.IsCongested;
 
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>
@@ -129,12 +129,12 @@ internal sealed class RoutedFrames
     }
 
     /// <summary>Handles a next hop's acknowledgement.</summary>
-    public void OnTaken(FrameId frame, PeerId neighbour) => _pendingForwards.Taken(frame, neighbour, _clock.Now);
+    public void OnTaken(FrameId frame, PeerId neighbour) => _pendingForwards.Taken(frame, neighbour, _clock.Now.ToCore());
 
     /// <summary>Handles a next hop's refusal by trying the next candidate.</summary>
     public void OnRefused(FrameId frame, PeerId neighbour)
     {
-        if (_pendingForwards.NoWay(frame, neighbour, _clock.Now) is not { } step)
+        if (_pendingForwards.NoWay(frame, neighbour, _clock.Now.ToCore()) is not { } step)
             return;
         // Beyond the backtracking limit only one hop is tried, so a refusal is no evidence against the route.
         if (step.Transit.Frame is { Hops: < MaxBacktrackHops, To: { } to })
@@ -150,16 +150,16 @@ internal sealed class RoutedFrames
         if (_neighbours.Find(by) is not { } neighbour)
             return;
         neighbour.HasShownReceipt = true;
-        if (_handed.Add(message, _clock.Now))
+        if (_handed.Add(message, _clock.Now.ToCore()))
             Count(RoutingEvent.HandedToForeign);
-        if (_pendingForwards.Received(message, by, _clock.Now) is { } transit)
+        if (_pendingForwards.Received(message, by, _clock.Now.ToCore()) is { } transit)
             ReportHanded(transit.Frame, transit.From);
     }
 
     /// <summary>Reroutes the frames that were pending on a closed link.</summary>
     public void Reroute(PeerId neighbour)
     {
-        foreach (TransitStep step in _pendingForwards.Lost(neighbour, _clock.Now))
+        foreach (TransitStep step in _pendingForwards.Lost(neighbour, _clock.Now.ToCore()))
             Perform(step);
     }
 
@@ -183,7 +183,7 @@ internal sealed class RoutedFrames
         else if (_pendingForwards.TryBegin(frame, from, utf8, nextHops) is { } transit)
         {
             Count(_routes.KindOf(frame.To!.Value, nextHops[0]));
-            Perform(_pendingForwards.Next(transit, _clock.Now));
+            Perform(_pendingForwards.Next(transit, _clock.Now.ToCore()));
         }
         else
         {
@@ -200,7 +200,7 @@ internal sealed class RoutedFrames
                 NoNextHopFor(transit.Frame, transit.From);
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when !_neighbours.Contains(hop):
-                Perform(_pendingForwards.Next(transit, _clock.Now));
+                Perform(_pendingForwards.Next(transit, _clock.Now.ToCore()));
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when IsForLegacy(transit.Frame, hop):
                 HandOver(transit, hop);
@@ -285,7 +285,7 @@ internal sealed class RoutedFrames
     // Timeouts that fall due within a tenth of hop-timeout are handled together.
     private void Arm()
     {
-        if (_pendingForwards.Due is not { } due || due >= _armedFor)
+        if (MonotonicTime.FromCore(_pendingForwards.Due) is not { } due || due >= _armedFor)
             return;
         _armedFor = due;
         _clock.Once("transit", due + (_mesh.Settings.Router.HopTimeout / 10) - _clock.Now, OnDue);
@@ -293,11 +293,11 @@ internal sealed class RoutedFrames
 
     private void OnDue()
     {
-        _armedFor = DateTimeOffset.MaxValue;
-        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now, IsQueued))
+        _armedFor = MonotonicTime.MaxValue;
+        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now.ToCore(), IsQueued))
         {
             // A copy would wait in the same queues, and multiply their load. The frame's origin repeats it, with backoff.
-            if (step is TransitStep.Send { Transit: { IsRepeated: true } late } && _clock.Now - late.SentAt >= LinkQueues.MaxWait)
+            if (step is TransitStep.Send { Transit: { IsRepeated: true } late } && AgeOf(late) >= LinkQueues.MaxWait)
             {
                 _pendingForwards.End(late);
                 continue;
@@ -316,8 +316,8 @@ internal sealed class RoutedFrames
         Arm();
     }
 
-    private bool IsQueued(Transit transit) => _clock.Now - transit.SentAt < LinkQueues.MaxWait
-        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit)
+    private bool IsQueued(Transit transit) => AgeOf(transit) < LinkQueues.MaxWait
+        && (_pendingForwards.IsBehindOthers(transit, _clock.Now.ToCore()) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit)
             || _queues.IsCongested);
 
     // The queue in which the next hop's acknowledgement waits shows only in the data that keeps arriving from it.
@@ -325,8 +325,10 @@ internal sealed class RoutedFrames
     {
         long before = transit.BytesFromHop;
         transit.BytesFromHop = _queues.BytesFrom(transit.Hop);
-        return transit.BytesFromHop - before >= BulkBytes && _clock.Now - transit.SentAt < 4 * _mesh.Settings.Router.HopTimeout;
+        return transit.BytesFromHop - before >= BulkBytes && AgeOf(transit) < 4 * _mesh.Settings.Router.HopTimeout;
     }
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
+
+    private TimeSpan AgeOf(Transit transit) => _clock.Now - MonotonicTime.FromCore(transit.SentAt);
 }

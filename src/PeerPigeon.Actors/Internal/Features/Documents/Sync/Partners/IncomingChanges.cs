@@ -25,7 +25,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     private readonly WantedVersions _wanted = new(partner.Id, sync);
     private RangeComparison? _comparison;
     private DocumentMessage? _firstAnswer;
-    private (DocumentMessage Message, DateTimeOffset SentAt)? _request;
+    private (DocumentMessage Message, MonotonicTime SentAt)? _request;
     private long? _position;
     private long _receivedBytes;
     private bool? _wantsEager;

@@ -24,7 +24,7 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     private readonly HashSet<ulong> _known = [];      // versions that the partner has announced
     private long _acknowledged = sync.Log.End;
     private (long Position, long LastWrite)? _sent;
-    private DateTimeOffset? _dueAt;
+    private MonotonicTime? _dueAt;
     private int _failures;
     private bool _hasNewStatus, _isEnded;
 

@@ -40,7 +40,7 @@ internal sealed class Partner(PeerId id, int epoch)
     /// <summary>Whether small entries are only announced, because they reach both ends by another path, as in Plumtree.</summary>
     public bool IsLazy { get; set; }
 
-    public DateTimeOffset HeardAt { get; set; }
+    public MonotonicTime HeardAt { get; set; }
 
     public IncomingChanges? Incoming { get; set; }
 

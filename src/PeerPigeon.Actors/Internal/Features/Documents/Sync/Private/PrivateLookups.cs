@@ -113,7 +113,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
             lookup.Then(refused);
     }
 
-    private sealed class Lookup(int id, ulong place, PeerId owner, string name, DateTimeOffset startedAt, Action<MeshProtocol.Refused?> then)
+    private sealed class Lookup(int id, ulong place, PeerId owner, string name, MonotonicTime startedAt, Action<MeshProtocol.Refused?> then)
     {
         public int Id => id;
 
@@ -123,7 +123,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
 
         public string Name => name;
 
-        public DateTimeOffset StartedAt => startedAt;
+        public MonotonicTime StartedAt => startedAt;
 
         public Action<MeshProtocol.Refused?> Then => then;
 

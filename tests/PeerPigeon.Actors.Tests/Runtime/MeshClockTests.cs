@@ -1,23 +1,25 @@
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-public sealed class MonotonicTimeTests
+public sealed class MeshClockTests
 {
     [Fact]
     public void Time_keeps_advancing_when_the_wall_clock_is_set_back()
     {
         var machine = new SettableTime();
         using var scheduler = new TicklessScheduler(Config.Empty, NoLogger.Instance, machine);
-        DateTimeOffset start = MonotonicTime.Of(scheduler).Now;
+        MeshClock clock = new(scheduler, wallClock: null);
+        MonotonicTime start = clock.Now;
 
         machine.Elapsed += TimeSpan.FromSeconds(5);
         machine.WallClock -= TimeSpan.FromHours(1);
 
-        Assert.Equal(start + TimeSpan.FromSeconds(5), MonotonicTime.Of(scheduler).Now);
-        Assert.Equal(machine.WallClock - TimeSpan.FromSeconds(5), MonotonicTime.Of(scheduler).ToWallClock(start));
+        Assert.Equal(start + TimeSpan.FromSeconds(5), clock.Now);
+        Assert.Equal(machine.WallClock - TimeSpan.FromSeconds(5), clock.ToUtc(start));
     }
 
     private sealed class SettableTime : TimeProvider

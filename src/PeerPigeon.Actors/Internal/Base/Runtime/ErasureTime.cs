@@ -1,0 +1,40 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
+
+/// <summary>The date up to which stored data may be erased. A clock that is briefly ahead must only hide that data.</summary>
+/// <remarks>
+/// It begins at the latest date that has been proved, and advances with the running time. It follows an earlier wall clock at once. It follows a
+/// later one after a delay, and only if that clock has been steady for the last hour.
+/// </remarks>
+/// <param name="clock">The clock of the mesh.</param>
+/// <param name="delay">How long the wall clock must be ahead before it is believed.</param>
+internal sealed class ErasureTime(IMeshClock clock, TimeSpan delay)
+{
+    public static readonly TimeSpan MinDelay = TimeSpan.FromHours(1);
+
+    private readonly ClockSteps _steps = new(clock);
+    private long _offset = -clock.ElapsedMilliseconds;
+    private MonotonicTime _agreedAt = clock.Now;
+
+    /// <summary>Milliseconds since 1970; never ahead of the wall clock.</summary>
+    public long Now
+    {
+        get
+        {
+            long offset = clock.WallClockOffset;
+            bool isSteady = _steps.IsSteadyFor(MinDelay);
+            bool isAhead = offset > _offset + ClockSteps.Tolerance;
+            if (!isAhead || (isSteady && clock.Now - _agreedAt >= delay))
+            {
+                _offset = offset;
+                _agreedAt = clock.Now;
+            }
+
+            return clock.ElapsedMilliseconds + _offset;
+        }
+    }
+
+    /// <summary>Takes a date that has surely passed, so that a peer that never runs for the whole delay also erases old data.</summary>
+    public void Observe(long time) => _offset = Math.Max(_offset, time - clock.ElapsedMilliseconds);
+}
