@@ -66,6 +66,8 @@ public abstract class DurableSpec : MessagingSpec
 
     protected QueueUsage UsageOf(TestPeer peer) => World.Run(() => peer.Mesh.Queue.GetUsageAsync());
 
+    protected static IEnumerable<string> WarningsOf(TestPeer peer) => ((PeerPigeonMesh)peer.Mesh).View.Queue.Warnings;
+
     protected void AwaitCopies(int members) => World.Run(() => Office.Mesh.Storage.WaitForCopiesAsync(members, TimeSpan.FromSeconds(30)));
 
     /// <summary>The number of messages whose content is on a peer's disk.</summary>

@@ -12,7 +12,7 @@ public sealed record BlockedTopic(string Topic, BlockedReason Reason)
     /// <summary>How long the oldest has been at this peer. For failing work, the time since the first failure.</summary>
     public TimeSpan OldestAge { get; init; }
 
-    /// <summary>For <see cref="BlockedReason.Failing"/>, why an attempt has failed. It also tells if a receiver ignores its token.</summary>
+    /// <summary>Why an attempt has failed, that a receiver ignores its token, or why a stream is not a receiver.</summary>
     public string? LastError { get; init; }
 }
 

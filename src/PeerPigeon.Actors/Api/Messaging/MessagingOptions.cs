@@ -70,7 +70,7 @@ public sealed record CallOptions
     /// </summary>
     /// <remarks>
     /// Unless it is set, no handler is cancelled for taking long. It then reads as 5 minutes, after which work without <see cref="StrictOrder"/> is
-    /// also assigned to another worker.
+    /// also assigned to another worker. To change only that period, turn <see cref="CancelOnWorkTimeout"/> off.
     /// </remarks>
     public TimeSpan WorkTimeout
     {
@@ -79,6 +79,12 @@ public sealed record CallOptions
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day");
     }
+
+    /// <summary>
+    /// Whether <see cref="WorkTimeout"/> cancels the handler. If false, work is only assigned again, and the first run that succeeds completes it.
+    /// The default is the sender's setting <c>storage.cancel-on-work-timeout</c>, which is on.
+    /// </summary>
+    public bool? CancelOnWorkTimeout { get; init; }
 
     /// <summary>The serializer of the value and the reply. The default is <see cref="MeshOptions.Serializer"/>.</summary>
     public PayloadSerializer? Serializer { get; init; }

@@ -6,6 +6,11 @@ internal static class RetryPolicy
     /// <summary>After this many failed attempts, a failure is no longer treated as brief.</summary>
     public const int PersistentFailures = 3;
 
+    public const string TimeLimitRemedy = "raise WorkTimeout at the sender, or set CallOptions.CancelOnWorkTimeout = false "
+        + "(peerpigeon.storage.cancel-on-work-timeout) to let the receiver finish; then cancel the message and enqueue it again";
+
+    private const string TimeLimitSuffix = " s (WorkTimeout)";
+
     /// <summary>How long a receiver may run before it is reported, and no longer holds back other topics.</summary>
     public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(5);
 
@@ -23,5 +28,7 @@ internal static class RetryPolicy
     public static bool IsExhausted(int attempts, int limit) => limit > 0 && attempts >= limit;
 
     public static string TimeLimitReason(TimeSpan limit) =>
-        FormattableString.Invariant($"its receiver did not finish within {limit.TotalSeconds:0.###} s (WorkTimeout)");
+        FormattableString.Invariant($"its receiver did not finish within {limit.TotalSeconds:0.###}{TimeLimitSuffix}");
+
+    public static bool IsTimeLimitReason(string? reason) => reason?.EndsWith(TimeLimitSuffix, StringComparison.Ordinal) == true;
 }

@@ -50,6 +50,9 @@ public sealed record DocumentSettings
     /// <summary>The number of waiting durable messages that are indexed in memory, for each of: outgoing, incoming and in custody.</summary>
     internal int QueueWindow { get; init; } = 8192;
 
+    /// <summary>Whether the time limit of a durable message cancels its handler, unless the call says otherwise.</summary>
+    internal bool CancelOnWorkTimeout { get; init; } = true;
+
     /// <summary>The buckets that this peer keeps.</summary>
     internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
 
@@ -70,6 +73,7 @@ public sealed record DocumentSettings
             QueueSenderBytes = read.Size("storage.queue-sender-bytes", 0, 1L << 40),
             QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
             QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
+            CancelOnWorkTimeout = read.Switch("storage.cancel-on-work-timeout"),
             Buckets = BucketSettings.Read(read, buckets),
             Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),

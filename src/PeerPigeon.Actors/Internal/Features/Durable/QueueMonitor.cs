@@ -15,14 +15,16 @@ internal sealed class QueueMonitor
     private readonly InboxCommands _incoming;
     private readonly HeldItems _held;
     private readonly BlockedTopics _blocked;
+    private readonly WorkWarnings _work;
     private TimeSpan? _reportedAt;
     private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
-        BlockedTopics blocked)
+        BlockedTopics blocked, WorkWarnings work)
     {
         (_context, _outbox, _reports, _inbox, _incoming, _held, _blocked) = (context, outbox, reports, inbox, incoming, held, blocked);
+        _work = work;
         context.Journal.Committed += PublishSoon;
         context.Members.Changed += () =>
         {
@@ -47,7 +49,7 @@ internal sealed class QueueMonitor
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Elapsed - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
-        string?[] warnings = [OutgoingWarning(), StrandedWarning(), held, BlockedTopics.WarningOf(usage.Blocked)];
+        string?[] warnings = [OutgoingWarning(), StrandedWarning(), held, BlockedTopics.WarningOf(usage.Blocked), _work.Warning];
         _context.Queue.Warnings = [.. warnings.OfType<string>()];
         if (held is not null && !_wasHolding)
             MeshLog.MessagesHeld.To(_context.Log, held);

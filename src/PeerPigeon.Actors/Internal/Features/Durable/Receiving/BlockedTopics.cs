@@ -16,7 +16,8 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
         blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
             ? $"{first.Waiting} durable messages on '{first.Topic}' are blocked: " + first.Reason switch
             {
-                BlockedReason.NoReceiver => "the topic has no receiver; register one, or cancel the messages at their senders",
+                BlockedReason.NoReceiver => first.LastError ?? "the topic has no receiver; register one, or cancel the messages at their senders",
+                BlockedReason.Failing when RetryPolicy.IsTimeLimitReason(first.LastError) => $"{first.LastError}; {RetryPolicy.TimeLimitRemedy}",
                 BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message",
                 _ when first.LastError is { } error => $"{error}; restart this peer",
                 _ => $"{RetryPolicy.LongRunReason}; cancel the message at its sender, or restart this peer",

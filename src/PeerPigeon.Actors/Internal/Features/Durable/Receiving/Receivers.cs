@@ -56,7 +56,7 @@ internal sealed class Receivers
             return null;
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
-        Endpoint[] matching = Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
+        Endpoint[] matching = Match(topic, isWork);
         if ((Array.Find(matching, endpoint => endpoint is RequestHandler)
             ?? Array.Find(matching, endpoint => endpoint is not Subscription { BufferingStage: not null })) is not { } found)
         {
@@ -69,6 +69,16 @@ internal sealed class Receivers
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)
             : found;
+    }
+
+    /// <summary>The problem and its remedy if only streams with a buffer match a topic; otherwise null.</summary>
+    public string? ExplainRefusal(string topic, bool isWork)
+    {
+        Refresh();
+        string?[] stages = Array.ConvertAll(Match(topic, isWork), endpoint => (endpoint as Subscription)?.BufferingStage);
+        return stages.Length == 0 || stages.Contains(null)
+            ? null
+            : $"the stream's stage {stages[0]} would confirm them unprocessed; use a handler, or set ReceiveOptions.AcceptDurable = true";
     }
 
     /// <summary>Passes one message, or a batch from one sender on one topic, to the application, and calls back on the actor.</summary>
@@ -110,6 +120,8 @@ internal sealed class Receivers
     public void OnBlocksChanged() => BlocksChanged?.Invoke();
 
     public void End() => Registry.Changed -= OnChanged;
+
+    private Endpoint[] Match(string topic, bool isWork) => Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
 
     private Endpoint? RetryAfter(TimeSpan delay)
     {

@@ -35,7 +35,12 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         {
             Waiting = topic.Count + Tails.CountOf(topic.First.Topic),
             OldestAge = TimeSpan.FromMilliseconds(Math.Max(context.Now - topic.First.StoredAt, 0)),
-            LastError = reason == BlockedReason.Failing && topic.First.Reason.Length > 0 ? topic.First.Reason : null,
+            LastError = reason switch
+            {
+                BlockedReason.Failing when topic.First.Reason.Length > 0 => topic.First.Reason,
+                BlockedReason.NoReceiver => receivers.ExplainRefusal(topic.First.Topic, isWork: false),
+                _ => null,
+            },
         }
         : null).OfType<BlockedTopic>();
 

@@ -50,29 +50,37 @@ internal sealed class WorkRunner
         {
             (known.Attempt, known.Channel) = (assign.Attempt, channel);
             Report(known, known.Waiting is null ? WorkStatus.Accepted : WorkStatus.Queued);
+            return;
         }
-        else if (MessageContent.Read(_context.Cipher.Open(key, assign.Body)) is { } content && assign.TimeLeft > age && _jobs.Count < MaxJobs
-            && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes && _receivers.Find(content.Payload.Topic, isWork: true) is { } endpoint)
-        {
-            // A disk that fails could not store the receipt, so the work would run again elsewhere.
-            if (_receivers.Slots.IsStuck(endpoint) || _context.Journal.Fault is not null)
-            {
-                QueuePacket.WorkReport busy = new(assign.Id, assign.Attempt, WorkStatus.Busy) { RetryAfter = UnavailableFor };
-                _context.Send(sender, busy, channel);
-                return;
-            }
 
-            long deadline = _context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
-            Add(new(key, content, ItemCipher.PublicKeyOf(assign.Body), deadline, endpoint)
-            {
-                Attempt = assign.Attempt, Channel = channel, ArrivedAt = Now, Ended = (job, result) => OnResult((Job)job, result),
-                HandledLate = OnHandledLate,
-            });
-        }
-        else
+        MessageContent? content = MessageContent.Read(_context.Cipher.Open(key, assign.Body));
+        bool hasRoom = _jobs.Count < MaxJobs && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes;
+        QueuePacket.WorkReport declined = new(assign.Id, assign.Attempt, WorkStatus.Declined);
+        if (content is null || assign.TimeLeft <= age || !hasRoom)
         {
-            _context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Declined), channel);
+            _context.Send(sender, declined, channel);
+            return;
         }
+
+        if (_receivers.Find(content.Payload.Topic, isWork: true) is not { } endpoint)
+        {
+            _context.Send(sender, declined with { Reason = _receivers.ExplainRefusal(content.Payload.Topic, isWork: true) ?? "" }, channel);
+            return;
+        }
+
+        // A disk that fails could not store the receipt, so the work would run again elsewhere.
+        if (_receivers.Slots.IsStuck(endpoint) || _context.Journal.Fault is not null)
+        {
+            _context.Send(sender, declined with { Status = WorkStatus.Busy, RetryAfter = UnavailableFor }, channel);
+            return;
+        }
+
+        long deadline = _context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
+        Add(new Job(key, content, ItemCipher.PublicKeyOf(assign.Body), deadline, endpoint)
+        {
+            Attempt = assign.Attempt, Channel = channel, ArrivedAt = Now, Ended = (job, result) => OnResult((Job)job, result),
+            HandledLate = OnHandledLate,
+        });
     }
 
     public IEnumerable<BlockedTopic> FindBlocked()

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
@@ -295,10 +296,15 @@ internal sealed class DurableOutbox
         ? BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
         : 0;
 
-    public MessageContent ContentOf(DurableId messageId, Enqueue call) => new(messageId, _context.View.Status.Name, call.Payload)
+    public MessageContent ContentOf(DurableId messageId, Enqueue call)
     {
-        MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
-    };
+        bool cancels = call.Options.CancelOnWorkTimeout ?? _context.Settings.CancelOnWorkTimeout;
+        TopicPayload payload = cancels ? call.Payload : MessageMetadata.WithoutTimeLimit(call.Payload);
+        return new(messageId, _context.View.Status.Name, payload)
+        {
+            MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
+        };
+    }
 
     /// <summary>Answers a repeated call once the earlier one is on the disk.</summary>
     /// <param name="find">Describes the earlier message, or returns null if the disk has refused it.</param>

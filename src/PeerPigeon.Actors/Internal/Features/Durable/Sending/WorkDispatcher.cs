@@ -30,6 +30,8 @@ internal sealed class WorkDispatcher
     public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers, HeldItems held)
     {
         (_context, _outbox, _receivers, _held) = (context, outbox, receivers, held);
+        Warnings = new(context, receivers, _queues.Values);
+        outbox.Finished += Warnings.OnFinished;
         outbox.Window.Entered += OnAdded;
         outbox.Finished += OnFinished;
         receivers.Changed += OnWorkersChanged;
@@ -39,6 +41,8 @@ internal sealed class WorkDispatcher
 
     /// <summary>Raised when work has finished.</summary>
     public event Action? Progressed;
+
+    public WorkWarnings Warnings { get; }
 
     /// <summary>The newest waiting message of each selection.</summary>
     public IEnumerable<(To Queue, DurableId Last)> Newest =>
@@ -74,7 +78,11 @@ internal sealed class WorkDispatcher
                 WatchRun(assignment);
                 break;
             case WorkStatus.Busy: Decline(assignment, report.RetryAfter > TimeSpan.Zero ? report.RetryAfter : WorkRunner.MaxWait / 4); break;
-            case WorkStatus.Declined: Decline(assignment); break;
+            case WorkStatus.Declined:
+                if (report.Reason.Length > 0)
+                    assignment.Queue.Refusal = (assignment.Worker, report.Reason);
+                Decline(assignment);
+                break;
             case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
             case WorkStatus.Done:
                 _outbox.Finish(message, new(report.State is QueueState.Waiting or QueueState.Expired ? QueueState.Rejected : report.State));
@@ -119,7 +127,7 @@ internal sealed class WorkDispatcher
         bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !_context.Members.IsV040(assignment.Worker.Id);
         if (isStrict && !isLimited)
         {
-            _context.Clock.Once(message, message.WorkTimeout, () =>
+            _context.Clock.Once(message, RetryPolicy.LongRun, () =>
             {
                 _outbox.Note(message, message.Outcome.Attempts, RetryPolicy.LongRunReason);
                 TakeBack(assignment);
@@ -254,6 +262,8 @@ internal sealed class WorkDispatcher
         foreach (WorkQueue queue in _queues.Values)
             queue.Candidates = null;
         Wake(_queues.Values);
+        if (_queues.Values.Any(queue => queue.Refusal is not null))
+            _receivers.OnBlocksChanged();
     }
 
     private void MakeReady(OutgoingMessage message, TimeSpan delay = default)
@@ -364,8 +374,9 @@ internal sealed class WorkDispatcher
         }
 
         MeshStatus self = _context.View.Status;
-        if (queue.To.Matches(_context.Self, self.Name, self.Tags, _context.Managed?.Access.RolesOf(_context.Self)) && MayWork(_context.Self)
-            && _receivers.Find(queue.Topic, isWork: true) is { } endpoint)
+        queue.SelectsSelf = queue.To.Matches(_context.Self, self.Name, self.Tags, _context.Managed?.Access.RolesOf(_context.Self))
+            && MayWork(_context.Self);
+        if (queue.SelectsSelf && _receivers.Find(queue.Topic, isWork: true) is { } endpoint)
             found.Add(WorkerOf(_context.Self, _context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
         return found;
 
@@ -445,6 +456,7 @@ internal sealed class WorkDispatcher
     {
         OutgoingMessage message = assignment.Message;
         Release(assignment);
+        Warnings.OnFailed(message, reason);
         if (reason != Actors.Internal.Features.Messaging.Decline.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
         if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))

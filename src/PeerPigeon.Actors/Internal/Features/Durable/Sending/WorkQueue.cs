@@ -37,6 +37,12 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>Null until they have been looked up again.</summary>
     public List<WorkerSlots>? Candidates { get; set; }
 
+    /// <summary>Whether this peer would be a candidate if it had a receiver.</summary>
+    public bool SelectsSelf { get; set; }
+
+    /// <summary>The last worker that has given a reason for declining this work.</summary>
+    public (Worker Worker, string Reason)? Refusal { get; set; }
+
     /// <summary>The number of its messages that are ready, assigned or delayed.</summary>
     public int Waiting { get; set; }
 

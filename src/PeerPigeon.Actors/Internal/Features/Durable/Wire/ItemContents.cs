@@ -23,7 +23,7 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
 
     public bool IsStrict { get; init; }
 
-    /// <summary>The <see cref="CallOptions.WorkTimeout"/>, if the sender has set one.</summary>
+    /// <summary>The <see cref="CallOptions.WorkTimeout"/>, if the sender has set one that cancels the handler.</summary>
     public TimeSpan? TimeLimit => MessageMetadata.TimeLimitOf(Payload);
 
     public DeliveryTerms Terms =>

@@ -61,6 +61,8 @@ internal static class MessageMetadata
             ? TimeSpan.FromMilliseconds(limit)
             : null;
 
+    public static TopicPayload WithoutTimeLimit(TopicPayload payload) => payload with { Headers = payload.Headers.Remove(TimeLimitHeader) };
+
     /// <summary>The encoded baggage of a message. That of a stranger is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
         delivery.Payload.Headers.GetValueOrDefault(BaggageHeader) is { Length: <= MaxBaggageBytes } baggage && !delivery.Network.IsGlobal
