@@ -40,4 +40,13 @@ internal static partial class DatabaseLog
     /// <remarks>Fix its receiver, or discard the message.</remarks>
     [LoggerMessage(2206, LogLevel.Warning, "Outbox message {Id} on '{Topic}' keeps failing at its receiver: {Error}")]
     public static partial void OutboxMessageFailing(this ILogger logger, Guid id, string topic, string error);
+
+    /// <summary>A named consumer has found the key of an unnamed one. This is logged once.</summary>
+    /// <remarks>It is harmless if the service has lately been named. If another service shares the database, set its <c>ConsumerName</c>.</remarks>
+    [LoggerMessage(2207, LogLevel.Warning, "The inbox of '{Consumer}' skips a message on '{Topic}', because an unnamed consumer has handled it")]
+    public static partial void InboxHasUnnamedConsumer(this ILogger logger, string consumer, string topic);
+
+    /// <summary>The outbox has stopped sending, and could not tell the other instances.</summary>
+    [LoggerMessage(2208, LogLevel.Information, "The outbox cannot release its lease, so another instance takes over only after {Timeout}")]
+    public static partial void OutboxLeaseKept(this ILogger logger, Exception error, TimeSpan timeout);
 }

@@ -1,6 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
 
@@ -28,12 +30,16 @@ public static class MeshDatabaseServices
     }
 
     /// <summary>Adds <see cref="MeshInbox{TContext}"/>, and the hosted service that deletes its old keys.</summary>
+    /// <remarks>Set <see cref="MeshInboxOptions.ConsumerName"/>, so that other services can share the database.</remarks>
     /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshInbox"/>.</typeparam>
     public static IServiceCollection AddMeshInbox<TContext>(this IServiceCollection services, Action<MeshInboxOptions>? configure = null)
         where TContext : DbContext
     {
         services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider => new MeshInbox<TContext>(
-            new(provider.GetRequiredService<IOptionsMonitor<MeshInboxOptions>>().Get(NameOf<TContext>()).Retention, TimeOf(provider))));
+            provider.GetRequiredService<IOptionsMonitor<MeshInboxOptions>>().Get(NameOf<TContext>()),
+            TimeOf(provider),
+            provider.GetService<ILogger<MeshInbox<TContext>>>() ?? NullLogger<MeshInbox<TContext>>.Instance,
+            wakeOutbox: () => provider.GetService<MeshOutbox<TContext>>()?.Wake()));
         return services.AddHostedService<InboxService<TContext>>();
     }
 

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,12 +17,22 @@ internal static class Tables
         where TContext : DbContext
     {
         using IServiceScope scope = scopes.CreateScope();
-        if (scope.ServiceProvider.GetRequiredService<TContext>().Model.FindEntityType(typeof(TRow)) is null)
-        {
-            throw new InvalidOperationException(
-                $"the model of {typeof(TContext).Name} lacks the tables; call modelBuilder.{method}() in OnModelCreating, and add a migration");
-        }
+        TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
+        if (db.Model.FindEntityType(typeof(TRow)) is null)
+            throw MissingFrom(db, method);
     }
+
+    public static InvalidOperationException MissingFrom(DbContext db, string method) =>
+        new($"the model of {db.GetType().Name} lacks the tables; call modelBuilder.{method}() in OnModelCreating, and add a migration");
+
+    public static bool IsOnSqlite(this DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
+
+    /// <summary>A table without the query filters that an application may give to all entities, and that would hide messages and keys.</summary>
+    public static IQueryable<TRow> AllRows<TRow>(this DbContext db)
+        where TRow : class => db.Set<TRow>().IgnoreQueryFilters();
+
+    /// <summary>A key of fixed length for a text. It is stored, so the formula must never change.</summary>
+    public static Guid Hash(string text) => new(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16), bigEndian: true);
 
     /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
     public static async Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)

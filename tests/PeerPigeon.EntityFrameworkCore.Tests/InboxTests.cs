@@ -1,19 +1,20 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging.Abstractions;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
-public sealed class InboxTests(Postgres postgres) : DatabaseSpec(postgres)
+public sealed class InboxTests(Postgres postgres) : InboxSpec(postgres)
 {
-    private static readonly PeerId Shop = PeerId.Parse(new string('a', 40)), OtherShop = PeerId.Parse(new string('b', 40));
+    private static readonly PeerId OtherShop = PeerId.Parse(new string('b', 40));
 
     private readonly Clock _clock = new();
-    private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
     private Database _database = null!;
     private int _retentionDays = 400;
 
-    private MeshInbox<Store> Inbox => new(new(TimeSpan.FromDays(_retentionDays), _clock));
+    private MeshInbox<Store> Inbox =>
+        new(new MeshInboxOptions { Retention = TimeSpan.FromDays(_retentionDays) }, _clock, NullLogger.Instance, wakeOutbox: () => { });
 
     [Theory, OnSqlite, OnPostgres]
     public async Task Two_offices_on_one_database_book_a_message_once(Provider provider)
@@ -160,11 +161,6 @@ public sealed class InboxTests(Postgres postgres) : DatabaseSpec(postgres)
         await Assert.ThrowsAsync<InvalidOperationException>(() => Inbox.HandleAsync(changed, Sale(1), _ => Task.CompletedTask));
         await Assert.ThrowsAsync<InvalidOperationException>(() => Inbox.HandleAsync(begun, Sale(1), _ => Task.CompletedTask));
     }
-
-    private TopicMessage<int> Sale(int number, int day = 0) => new("sales.a", number, Shop, NetworkName.Parse("chain"))
-    {
-        MessageId = $"message-{number}", DeduplicationKey = $"{number}", CreatedAt = _start.AddDays(day),
-    };
 
     private async Task<bool> HandleAsync(TopicMessage<int> sale)
     {

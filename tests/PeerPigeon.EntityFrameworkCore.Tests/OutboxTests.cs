@@ -362,7 +362,6 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
 
         Assert.Equal(MeshErrors.BadTopic, Assert.Throws<MeshException>(() => shop.Outbox.Add(db, To.Any, "sales.*", 1)).Code);
         Assert.Equal(MeshErrors.TooLarge, Assert.Throws<MeshException>(() => shop.Outbox.Add(db, To.Any, "a", new byte[1 << 20])).Code);
-        Assert.Throws<ArgumentException>(() => shop.Outbox.Add(db, To.Any, "a", 1, new() { DeduplicationKey = "mine" }));
         Assert.Throws<ArgumentException>(() => shop.Outbox.Add(db, To.Any, "a", 1, full));
         Assert.Empty(db.ChangeTracker.Entries());
     }

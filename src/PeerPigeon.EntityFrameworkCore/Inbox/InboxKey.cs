@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -14,7 +12,7 @@ internal class InboxKey
     /// <summary>When the message was created, on its sender's clock.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>The id of a durable message's row. It is stored, so the formula must never change.</summary>
+    /// <summary>The key of a durable message that all consumers share. Keys are stored, so these formulas must never change.</summary>
     public static Guid IdOf<T>(TopicMessage<T> message)
     {
         // A row of an outbox can come from any instance on its database, or from a machine that has a new identity.
@@ -24,7 +22,12 @@ internal class InboxKey
             var key when OutboxKey.Matches(key) => key,
             var key => $"key\n{message.From.ToLowerCase()}\n{key}",
         };
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{message.NetworkName.WireName}\n{Topics.Normalize(message.Topic)}\n{identity}"));
-        return new(hash.AsSpan(0, 16), bigEndian: true);
+        return Tables.Hash($"{message.NetworkName.WireName}\n{Topics.Normalize(message.Topic)}\n{identity}");
     }
+
+    /// <summary>The key of a message at one named consumer.</summary>
+    public static Guid OfConsumer(Guid shared, string consumer) => Tables.Hash($"consumer:{shared:N}:{consumer}");
+
+    /// <summary>The key that records that a named consumer has written the shared key.</summary>
+    public static Guid MarkerOf(Guid shared) => Tables.Hash($"named:{shared:N}");
 }

@@ -24,14 +24,14 @@ internal sealed class InboxRetention(TimeSpan retention, TimeProvider time)
         DateTimeOffset now = time.GetUtcNow();
         if (now - createdAt > retention)
             return $"it was created at {createdAt:u}, which at {now:u} is beyond the inbox's retention of {retention.TotalDays:0} days; {Remedy}";
-        return await db.Set<InboxHorizon>().AnyAsync(horizon => horizon.DeletedThrough >= createdAt, cancel)
+        return await db.AllRows<InboxHorizon>().AnyAsync(horizon => horizon.DeletedThrough >= createdAt, cancel)
             ? $"it was created at {createdAt:u}, and the inbox has deleted the keys of that time; {Remedy}"
             : null;
     }
 
     public async Task CleanUpAsync(DbContext db, CancellationToken cancel)
     {
-        IQueryable<InboxKey> keys = db.Set<InboxKey>();
+        IQueryable<InboxKey> keys = db.AllRows<InboxKey>();
         IQueryable<DateTimeOffset?> times = keys.Select(key => (DateTimeOffset?)key.CreatedAt);
         if (await times.MinAsync(cancel) is not { } oldest || await times.MaxAsync(cancel) is not { } newest)
             return;
@@ -56,7 +56,7 @@ internal sealed class InboxRetention(TimeSpan retention, TimeProvider time)
 
     private static async Task RaiseHorizonAsync(DbContext db, DateTimeOffset to, CancellationToken cancel)
     {
-        DbSet<InboxHorizon> horizon = db.Set<InboxHorizon>();
+        IQueryable<InboxHorizon> horizon = db.AllRows<InboxHorizon>();
         if (await horizon.AnyAsync(cancel) || !await db.TryInsertAsync(new InboxHorizon { DeletedThrough = to }, horizon, cancel))
             await horizon.Where(row => row.DeletedThrough < to).ExecuteUpdateAsync(set => set.SetProperty(row => row.DeletedThrough, to), cancel);
     }

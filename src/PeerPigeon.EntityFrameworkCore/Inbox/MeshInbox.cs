@@ -1,5 +1,7 @@
+using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -9,7 +11,26 @@ namespace PeerPigeon.EntityFrameworkCore;
 public sealed class MeshInbox<TContext>
     where TContext : DbContext
 {
-    internal MeshInbox(InboxRetention retention) => Retention = retention;
+    // After so many conflicts the handler fails, and the mesh delivers the message again later.
+    private const int MaxAttempts = 20;
+
+    private const string NotCommitted = "the effect has caught an SQL error that aborted the inbox's transaction, or has rolled it back; avoid the "
+        + "error, for example with ON CONFLICT DO NOTHING, or roll back to a savepoint after it";
+
+    private readonly MeshInboxOptions _options;
+    private readonly TransactionQueue _queue;
+    private readonly ILogger _logger;
+    private readonly Action _wakeOutbox;
+    private bool _hasReportedUnnamed;
+
+    internal MeshInbox(MeshInboxOptions options, TimeProvider time, ILogger logger, Action wakeOutbox)
+    {
+        _options = options;
+        _queue = new(time);
+        _logger = logger;
+        _wakeOutbox = wakeOutbox;
+        Retention = new(options.Retention, time);
+    }
 
     internal InboxRetention Retention { get; }
 
@@ -23,7 +44,7 @@ public sealed class MeshInbox<TContext>
     /// <param name="effect">Reads and changes <paramref name="db"/>. It can run again after a rollback, so send messages through an outbox.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>Whether this call has committed the effect.</returns>
-    /// <exception cref="InvalidOperationException">The context tracks entities, or has a transaction.</exception>
+    /// <exception cref="InvalidOperationException">The context tracks entities or has a transaction, or the effect has aborted its own.</exception>
     public async Task<bool> HandleAsync<T>(
         TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancellationToken = default)
     {
@@ -39,7 +60,11 @@ public sealed class MeshInbox<TContext>
 
         try
         {
-            return await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => AttemptAsync(db, message, effect, cancel), cancellationToken);
+            return await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => RunAsync(db, message, effect, cancel), cancellationToken);
+        }
+        catch (Exception error) when (SqlErrors.IsAborted(error))
+        {
+            throw new InvalidOperationException(NotCommitted, error);
         }
         catch (DbUpdateException error) when (error.GetType() == typeof(DbUpdateException) && error.InnerException is { } cause)
         {
@@ -48,49 +73,95 @@ public sealed class MeshInbox<TContext>
         }
     }
 
-    private async Task<bool> AttemptAsync<T>(TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancel)
+    private async Task<bool> RunAsync<T>(TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancel)
     {
-        Guid id = InboxKey.IdOf(message);
-        IQueryable<InboxKey> stored = db.Set<InboxKey>().Where(key => key.Id == id);
-        var isInserting = false;
-        try
+        // SQLite has one writer, and blocks the thread of every other one.
+        bool isExclusive = db.IsOnSqlite();
+        for (var attempt = 1; ; attempt++)
         {
-            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancel);
-            if (message.MessageId is not null)
+            InboxClaim claim = new(db, InboxKey.IdOf(message), _options.ConsumerName, message.CreatedAt ?? Retention.Time.GetUtcNow());
+            try
             {
-                if (await stored.AnyAsync(cancel))
-                    return false;
-
-                // The key goes first, so that another instance with the same message waits here for the end of this transaction.
-                DateTimeOffset createdAt = message.CreatedAt ?? Retention.Time.GetUtcNow();
-                db.Add(new InboxKey { Id = id, CreatedAt = createdAt });
-                isInserting = true;
-                await db.SaveChangesAsync(cancel);
-                isInserting = false;
-                if (await Retention.RefuseAsync(db, createdAt, cancel) is { } reason)
-                {
-                    message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
-                    return false;
-                }
+                return await _queue.RunAsync(() => AttemptAsync(db, message, claim, effect, cancel), isExclusive, cancel);
             }
+            catch (Exception error) when (attempt < MaxAttempts && SqlErrors.IsConflict(error))
+            {
+                // If all losers tried again at once, all but one would lose again.
+                isExclusive = true;
+            }
+            catch (DbUpdateException) when (attempt < MaxAttempts && claim.HasFailed)
+            {
+                if (!await claim.WasOvertakenAsync(cancel))
+                    throw;
+            }
+            finally
+            {
+                // Otherwise a later SaveChanges would store the changes of a failed effect without the key.
+                db.ChangeTracker.Clear();
+            }
+        }
+    }
 
-            await effect(cancel);
-            if (message.Handle.Delivery?.Decline is not null)
-                return false;
-            await db.SaveChangesAsync(cancel);
-            await transaction.CommitAsync(cancel);
-            return true;
-        }
-        catch (DbUpdateException) when (isInserting)
-        {
-            if (!await stored.AnyAsync(cancel))
-                throw;
+    private async Task<bool> AttemptAsync<T>(
+        TContext db, TopicMessage<T> message, InboxClaim claim, Func<CancellationToken, Task> effect, CancellationToken cancel)
+    {
+        bool isDurable = message.MessageId is not null;
+        await using IDbContextTransaction transaction = await BeginAsync(db, cancel);
+        if (isDurable && !await TryClaimAsync(db, message, claim, cancel))
             return false;
-        }
-        finally
-        {
-            // Otherwise a later SaveChanges would store the changes of a failed effect without the key.
-            db.ChangeTracker.Clear();
-        }
+
+        await effect(cancel);
+        if (message.Handle.Delivery?.Decline is not null)
+            return false;
+
+        // After a rollback by the effect, its remaining changes would be saved without the key.
+        if (db.Database.CurrentTransaction != transaction)
+            await RequireNotAbortedAsync(claim, isDurable, cancel);
+        await db.SaveChangesAsync(cancel);
+        await RequireNotAbortedAsync(claim, isDurable, cancel);
+        if (isDurable)
+            await claim.InsertSharedKeyAsync(cancel);
+        if (YieldsToUnnamed(claim, message.Topic))
+            return false;
+
+        await transaction.CommitAsync(cancel);
+        if (db.ChangeTracker.Entries<OutboxMessage>().Any())
+            _wakeOutbox();
+        return true;
+    }
+
+    private Task<IDbContextTransaction> BeginAsync(TContext db, CancellationToken cancel) =>
+        _options.IsolationLevel == IsolationLevel.Unspecified || db.IsOnSqlite()
+            ? db.Database.BeginTransactionAsync(cancel)
+            : db.Database.BeginTransactionAsync(_options.IsolationLevel, cancel);
+
+    private async Task<bool> TryClaimAsync<T>(TContext db, TopicMessage<T> message, InboxClaim claim, CancellationToken cancel)
+    {
+        await claim.ReadAsync(cancel);
+        if (claim.HasOwnKey || YieldsToUnnamed(claim, message.Topic))
+            return false;
+        await claim.InsertOwnKeyAsync(cancel);
+        if (await Retention.RefuseAsync(db, claim.CreatedAt, cancel) is not { } reason)
+            return true;
+        message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
+        return false;
+    }
+
+    // PostgreSQL takes the COMMIT of an aborted transaction for a rollback, and reports no error. A query in it does fail.
+    private static async Task RequireNotAbortedAsync(InboxClaim claim, bool isDurable, CancellationToken cancel)
+    {
+        await claim.ReadAsync(cancel);
+        if (isDurable && !claim.HasOwnKey)
+            throw new InvalidOperationException(NotCommitted);
+    }
+
+    private bool YieldsToUnnamed(InboxClaim claim, string topic)
+    {
+        if (!claim.IsTakenByUnnamed)
+            return false;
+        bool hasReported = Interlocked.Exchange(ref _hasReportedUnnamed, true);
+        if (!hasReported)
+            _logger.InboxHasUnnamedConsumer(_options.ConsumerName!, topic);
+        return true;
     }
 }

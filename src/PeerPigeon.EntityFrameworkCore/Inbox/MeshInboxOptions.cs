@@ -1,8 +1,37 @@
+using System.Data;
+
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Options for the inbox of one context.</summary>
 public sealed class MeshInboxOptions
 {
+    /// <summary>
+    /// The name of the service, such as "billing". Each name handles a message once, so give all instances of a service the same one, and other
+    /// services on the database different ones. It is case-sensitive, and part of the stored keys, so never change it.
+    /// </summary>
+    /// <remarks>The default is null. An unnamed consumer skips what any consumer has handled, and all others skip what it has handled.</remarks>
+    public string? ConsumerName
+    {
+        get;
+        set => field = value is null || !string.IsNullOrWhiteSpace(value)
+            ? value
+            : throw new ArgumentException("ConsumerName is blank; use the name of the service, such as \"billing\"", nameof(value));
+    }
+
+    /// <summary>
+    /// The isolation level of each effect's transaction. The default is that of the database, usually read committed, with which concurrent
+    /// effects that read and then change one row lose updates. <see cref="IsolationLevel.Serializable"/> prevents that.
+    /// </summary>
+    /// <remarks>An effect that conflicts with another one runs again. SQLite is always serializable.</remarks>
+    public IsolationLevel IsolationLevel
+    {
+        get;
+        set => field = Enum.IsDefined(value) && value is not (IsolationLevel.Chaos or IsolationLevel.ReadUncommitted)
+            ? value
+            : throw new ArgumentOutOfRangeException(
+                nameof(value), value, "IsolationLevel must be Unspecified, ReadCommitted or stricter, so that only committed keys count");
+    } = IsolationLevel.Unspecified;
+
     /// <summary>
     /// How long after its creation a message is recognized as a repetition. An older one becomes a dead letter instead of running. The default is
     /// 400 days, and the range is 1 to 36,500 days.

@@ -25,6 +25,7 @@ public sealed class MeshOutbox<TContext>
     {
         (Mesh, _serializer, Options, Time) = (mesh, undecorated.View.Serializer, options, time);
         Networks = new(undecorated, scopes);
+        Databases = new(scopes);
         Monitor = new(undecorated, Networks);
     }
 
@@ -36,6 +37,8 @@ public sealed class MeshOutbox<TContext>
 
     internal OutboxNetworks<TContext> Networks { get; }
 
+    internal OutboxDatabases<TContext> Databases { get; }
+
     internal OutboxMonitor<TContext> Monitor { get; }
 
     /// <summary>Holds an item while the relay may have new work.</summary>
@@ -43,16 +46,20 @@ public sealed class MeshOutbox<TContext>
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     /// <summary>Adds a message for the current home network to a context. The next <c>SaveChanges</c> stores it with the other changes.</summary>
-    /// <param name="db">The context that has the changes which the message reports.</param>
+    /// <param name="db">The context that has the changes which the message reports. It must use a database that a relay reads.</param>
     /// <param name="to">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. It is resolved when the message is sent.</param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB. It is serialized at once, so it cannot contain a key that the database generates.</param>
-    /// <param name="options">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>, but without a deduplication key.</param>
-    /// <returns>The <see cref="OutboxMessage.Id"/> of the message.</returns>
+    /// <param name="options">
+    /// As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. Give a <see cref="CallOptions.DeduplicationKey"/> in a transaction that may be retried.
+    /// The call then queries the context, and adds nothing if its database already has that key for the addressee and topic.
+    /// </param>
+    /// <returns>The <see cref="OutboxMessage.Id"/> of the message, or of the earlier one with its key.</returns>
     /// <exception cref="MeshException">The topic is not valid, or the value cannot be serialized or is too large.</exception>
-    /// <exception cref="ArgumentException">The options have a deduplication key, or more than 126 headers or 16,128 bytes of them.</exception>
+    /// <exception cref="ArgumentException">The options have more than 126 headers, or 16,128 bytes of them.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it.
+    /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it; or a convention
+    /// of the context has made a column too short; or no relay reads its database.
     /// </exception>
     public Guid Add<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
         Add(db, StoredAddressee.Format(to, to.IsAll), topic, value, options);
@@ -123,8 +130,6 @@ public sealed class MeshOutbox<TContext>
         ArgumentNullException.ThrowIfNull(db);
         ArgumentNullException.ThrowIfNull(topic);
         options ??= CallOptions.Default;
-        if (options.DeduplicationKey is not null)
-            throw new ArgumentException("the outbox gives each message its own DeduplicationKey; move yours to a header", nameof(options));
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
 
@@ -140,13 +145,17 @@ public sealed class MeshOutbox<TContext>
             Topic = Topics.Normalize(topic),
             Payload = payload.Bytes.ToArray(),
             CreatedAt = Time.GetUtcNow(),
-            Options = StoredOptions.Of(options, payload).ToJson(),
+            Options = OutboxColumns.FitOptions(db, StoredOptions.Of(options, payload)),
         };
-        db.Add(row);
+        OutboxColumns.RequireRoom(db, row);
+        Databases.RequireRelay(db);
 
         // Removing the handler first subscribes it only once, however many messages the context gets.
         db.SavedChanges -= OnSaved;
         db.SavedChanges += OnSaved;
+        if (options.DeduplicationKey is { } key)
+            return CallerKeys.Add(db, row, key);
+        db.Add(row);
         return row.Id;
     }
 

@@ -1,3 +1,5 @@
+using System.ComponentModel.DataAnnotations.Schema;
+
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>A row of the outbox. Query it like any entity, but change it only through <see cref="MeshOutbox{TContext}"/>.</summary>
@@ -43,6 +45,10 @@ public class OutboxMessage
 
     /// <summary>The JSON of <see cref="StoredOptions"/>.</summary>
     internal string Options { get; set; } = "";
+
+    /// <summary>For a message with a caller's key, the transaction in which it was added, if any.</summary>
+    [NotMapped]
+    internal string? TransactionId { get; set; }
 }
 
 /// <summary>The state of a row of the outbox. A handled message has no row. The values are stored.</summary>

@@ -22,7 +22,7 @@ internal sealed class OutboxMonitor<TContext>(PeerPigeonMesh mesh, OutboxNetwork
     public async Task<HealthCheckResult> CheckAsync(TContext db, CancellationToken cancellationToken)
     {
         string network = mesh.OriginalNetworkName.WireName;
-        IQueryable<OutboxMessage> all = db.Set<OutboxMessage>(), own = all.Where(row => row.Network == network);
+        IQueryable<OutboxMessage> all = db.AllRows<OutboxMessage>(), own = all.Where(row => row.Network == network);
         int total = await own.CountAsync(cancellationToken);
         int failed = await own.CountAsync(row => row.State == OutboxState.Failed, cancellationToken);
         int failing = await own.CountAsync(row => row.State == OutboxState.Enqueued && row.Error != null, cancellationToken);

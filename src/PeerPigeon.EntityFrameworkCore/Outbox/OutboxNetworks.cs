@@ -27,7 +27,7 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
 
         // The caller's context may be in the middle of a query.
         using IServiceScope scope = scopes.CreateScope();
-        NetworkRow? stricter = scope.ServiceProvider.GetRequiredService<TContext>().Set<NetworkRow>().AsEnumerable()
+        NetworkRow? stricter = scope.ServiceProvider.GetRequiredService<TContext>().AllRows<NetworkRow>().AsEnumerable()
             .Where(row => row.Kind > kind && (row.Name == home.Value || !mesh.IsNetworkConfigured)).MaxBy(row => row.Kind);
         if (stricter is null)
         {
@@ -53,7 +53,7 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
     public async Task RememberAsync(TContext db, NetworkName home, CancellationToken cancel)
     {
         (string name, NetworkKind kind) = (home.Value, KindOf(home));
-        IQueryable<NetworkRow> stored = db.Set<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
+        IQueryable<NetworkRow> stored = db.AllRows<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
         if (kind != NetworkKind.Open && !await stored.AnyAsync(cancel))
             await db.TryInsertAsync(new NetworkRow { Name = name, Kind = kind }, stored, cancel);
     }

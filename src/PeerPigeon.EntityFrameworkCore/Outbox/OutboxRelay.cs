@@ -151,12 +151,10 @@ internal sealed class OutboxRelay(
     {
         (OutboxState.Enqueued, null or { State: QueueState.Expired } or { State: QueueState.Rejected, Reason: DurableOutbox.OwnCopyDamaged }) =>
             new(row, OutboxState.Pending, row.MessageId),
-        (_, { State: QueueState.Handled, MayHaveMissedMember: true }) when row.Error != MissedMember =>
-            new(row, OutboxState.Failed, row.MessageId, MissedMember),
+        (_, { State: QueueState.Handled, MayHaveMissedMember: true }) => new(row, OutboxState.Failed, row.MessageId, MissedMember),
         (OutboxState.Enqueued, { State: QueueState.Rejected }) => Fail(row, MeshErrors.Rejected, message),
         (OutboxState.Enqueued, { State: QueueState.Dead }) => Fail(row, MeshErrors.Dead, message),
-        (OutboxState.Enqueued, { State: QueueState.Waiting }) when FailureOf(message) is var error && error != row.Error =>
-            new(row, OutboxState.Enqueued, row.MessageId, error),
+        (OutboxState.Enqueued, { State: QueueState.Waiting }) => new(row, OutboxState.Enqueued, row.MessageId, FailureOf(message)),
         (OutboxState.Failed, { State: QueueState.Waiting }) => new(row, OutboxState.Enqueued, row.MessageId),
         (OutboxState.Failed, null) => new(row, OutboxState.Failed, MessageId: null, row.Error),
         _ => null,
@@ -190,7 +188,8 @@ internal sealed class OutboxRelay(
 
     private async Task UpdateAsync(OutboxTable table, RowChange[] changes, CancellationToken cancel)
     {
-        await table.UpdateAsync(changes, cancel);
+        // The log gets the whole error, also if its column is too short.
+        await table.UpdateAsync([.. changes.Select(table.Fit).Where(change => change.IsEffective)], cancel);
         foreach ((RowHead row, OutboxState state, _, string? error) in changes)
         {
             if (state == OutboxState.Failed && row.State != state)

@@ -11,7 +11,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     private readonly string _network = network.WireName;
 
-    public IQueryable<OutboxMessage> Rows => db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
+    public IQueryable<OutboxMessage> Rows => db.AllRows<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
 
     /// <summary>The text by which <see cref="ReadPendingAsync"/> skips one topic of an addressee.</summary>
     public static string TopicOf(string addressee, string topic) => $"{addressee} {topic}";
@@ -51,6 +51,15 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         Rows.Where(row => row.Sequence > after && (row.State == OutboxState.Enqueued || (row.State == OutboxState.Failed && row.MessageId != null))),
         cancel);
 
+    /// <summary>Fits a change to the columns.</summary>
+    /// <exception cref="InvalidOperationException">The column of the message's id is too short.</exception>
+    public RowChange Fit(RowChange change)
+    {
+        if (change.MessageId is { } id)
+            OutboxColumns.RequireRoom<OutboxMessage>(db, nameof(OutboxMessage.MessageId), id);
+        return change.Error is { } error ? change with { Error = OutboxColumns.FitError(db, error) } : change;
+    }
+
     /// <summary>Applies changes in one transaction. None of them overwrites a retry or a discard that came after its row was read.</summary>
     public Task UpdateAsync(IReadOnlyCollection<RowChange> changes, CancellationToken cancel) => changes.Count == 0
         ? Task.CompletedTask
@@ -61,7 +70,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
                 foreach ((RowHead read, OutboxState state, string? messageId, string? error) in changes)
                 {
                     (Guid id, OutboxState before) = (read.Id, read.State);
-                    await db.Set<OutboxMessage>().Where(row => row.Id == id).ExecuteUpdateAsync(
+                    await db.AllRows<OutboxMessage>().Where(row => row.Id == id).ExecuteUpdateAsync(
                         set => set.SetProperty(row => row.State, row => row.State == before ? state : row.State)
                             .SetProperty(row => row.MessageId, messageId).SetProperty(row => row.Error, error),
                         token);
@@ -73,7 +82,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
-        ids.Count == 0 ? Task.CompletedTask : db.Set<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteDeleteAsync(cancel);
+        ids.Count == 0 ? Task.CompletedTask : db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteDeleteAsync(cancel);
 
     private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
         .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error)).ToListAsync(cancel);
@@ -86,4 +95,7 @@ internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState
 }
 
 /// <summary>The new values of a row.</summary>
-internal sealed record RowChange(RowHead Row, OutboxState State, string? MessageId, string? Error = null);
+internal sealed record RowChange(RowHead Row, OutboxState State, string? MessageId, string? Error = null)
+{
+    public bool IsEffective => State != Row.State || MessageId != Row.MessageId || Error != Row.Error;
+}

@@ -31,10 +31,10 @@ public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFi
         Directory.Delete(_directory, recursive: true);
     }
 
-    protected async Task<Database> NewDatabaseAsync(Provider provider = Provider.Sqlite)
+    protected async Task<Database> NewDatabaseAsync(Provider provider = Provider.Sqlite, Func<DbContextOptions<Store>, Store>? newContext = null)
     {
         string file = Path.Combine(_directory, $"{Guid.NewGuid()}.db");
-        Database database = new(provider, provider == Provider.Sqlite ? $"Data Source={file}" : await postgres.NewDatabaseAsync());
+        Database database = new(provider, provider == Provider.Sqlite ? $"Data Source={file}" : await postgres.NewDatabaseAsync(), newContext);
         await using Store db = database.Open();
         await db.Database.EnsureCreatedAsync();
         return database;

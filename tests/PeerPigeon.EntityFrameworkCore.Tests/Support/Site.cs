@@ -40,8 +40,8 @@ public sealed class Site(TestMachine machine, Database database) : ILoggerProvid
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         machine.Attach(builder);
         builder.Logging.AddProvider(this);
-        builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddDbContext<Store>(database.Configure)
-            .AddMeshInbox<Store>()
+        builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddScoped(_ => database.Open())
+            .AddMeshInbox<Store>(inbox => inbox.ConsumerName = "bookkeeping")
             .AddMeshOutbox<Store>(outbox => (outbox.PollInterval, outbox.RetryDelay, outbox.LeaseTimeout) = (Interval, 2 * Interval, LeaseTimeout))
             .AddMeshHandler("sales.*", BookAsync)
             .AddHealthChecks().AddMeshOutbox<Store>();

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -8,26 +9,35 @@ public sealed record Booking(int Number)
     public long Id { get; init; }
 }
 
-public sealed class Store(DbContextOptions<Store> options) : DbContext(options)
+public class Store(DbContextOptions<Store> options) : DbContext(options)
 {
     public DbSet<Booking> Bookings => Set<Booking>();
+
+    /// <summary>Causes an error that ends the transaction in the database, and hides it.</summary>
+    public async Task AbortTransactionAsync()
+    {
+        string insert = Database.IsSqlite() ? "INSERT OR ROLLBACK" : "INSERT";
+        string sql = $"""{insert} INTO "Bookings" ("Number") VALUES (NULL)""";
+        await Assert.ThrowsAnyAsync<DbException>(() => Database.ExecuteSqlRawAsync(sql));
+    }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddMeshOutbox().AddMeshInbox();
 }
 
 /// <summary>One database, which several sites can share.</summary>
-public sealed class Database(Provider provider, string connection)
+public sealed record Database(Provider Provider, string Connection, Func<DbContextOptions<Store>, Store>? NewContext = null)
 {
-    // The retrying strategy forbids transactions that it cannot repeat.
-    public void Configure(DbContextOptionsBuilder options) => _ = provider == Provider.Sqlite
-        ? options.UseSqlite(connection)
-        : options.UseNpgsql(connection, postgres => postgres.EnableRetryOnFailure());
+    /// <summary>Whether PostgreSQL has the retrying strategy, which forbids transactions that it cannot repeat.</summary>
+    public bool Retries { get; init; } = true;
 
     public Store Open()
     {
         DbContextOptionsBuilder<Store> options = new();
-        Configure(options);
-        return new(options.Options);
+        if (Provider == Provider.Sqlite)
+            options.UseSqlite(Connection);
+        else
+            options.UseNpgsql(Connection, Retries ? postgres => postgres.EnableRetryOnFailure() : null);
+        return NewContext?.Invoke(options.Options) ?? new Store(options.Options);
     }
 
     public T Use<T>(Func<Store, T> action)

@@ -16,7 +16,7 @@ internal static class OfficeSetup
     {
         ConfigurationManager configuration = builder.Configuration;
         builder.Services.AddSqlite<Ledger>(configuration.GetConnectionString("Ledger") ?? settings.ConnectionString("ledger.db"));
-        builder.Services.AddMeshInbox<Ledger>().AddHostedService<NetworkSetup>();
+        builder.Services.AddMeshInbox<Ledger>(inbox => inbox.ConsumerName = "bookkeeping").AddHostedService<NetworkSetup>();
         if (settings.SaleVersion == 1)
             builder.Services.AddSalesHandler<SaleV1>((shop, sale) => new(shop, sale.Receipt, sale.Amount, Cashier: null));
         else
@@ -44,9 +44,8 @@ internal static class OfficeSetup
         local.MapPut("/update", PublishUpdateAsync).WithMetadata(new DisableRequestSizeLimitAttribute());
     }
 
-    // SQLite has one writer, and every other handler would block a thread while it waits.
     private static void AddSalesHandler<TSale>(this IServiceCollection services, Func<string, TSale, Booking> read) => services.AddMeshHandler(
-        "sales.*", new ReceiveOptions { MaxConcurrency = 1 },
+        "sales.*",
         (TopicMessage<TSale> sale, Ledger ledger, MeshInbox<Ledger> inbox, CancellationToken cancel) =>
             inbox.HandleAsync(ledger, sale, token => ledger.BookAsync(read(ShopOf(sale), sale.Value), token), cancel));
 

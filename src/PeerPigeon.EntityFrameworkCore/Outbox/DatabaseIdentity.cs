@@ -1,0 +1,55 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Tells the databases of two contexts apart.</summary>
+internal static class DatabaseIdentity
+{
+    private const string Postgres = "Npgsql.EntityFrameworkCore.PostgreSQL";
+
+    private static readonly string[] Credentials = ["Password", "Pwd", "Psw", "Username", "User Name", "User ID", "UserId", "User", "Uid"];
+
+    /// <summary>The table and the connection string without credentials. It needs no connection, but one database can have many addresses.</summary>
+    public static string AddressOf(DbContext db)
+    {
+        // A provider for unit tests has no connection.
+        if (!db.Database.IsRelational())
+            return "";
+        DbConnectionStringBuilder connection = new() { ConnectionString = db.Database.GetDbConnection().ConnectionString };
+        foreach (string keyword in Credentials)
+            connection.Remove(keyword);
+        return $"{db.Set<OutboxMessage>().EntityType.GetSchemaQualifiedTableName()}\n{connection.ConnectionString}";
+    }
+
+    /// <summary>The name that the database gives itself; for SQLite, its full path. Databases on different servers can have the same one.</summary>
+    public static async Task<string> ReadNameAsync(DbContext db, CancellationToken cancel)
+    {
+        if (db.Database.ProviderName == Postgres)
+            return (await NameOnPostgres(db).ToListAsync(cancel))[0];
+        await db.Database.OpenConnectionAsync(cancel);
+        return TakeNameAndClose(db);
+    }
+
+    /// <inheritdoc cref="ReadNameAsync" />
+    public static string ReadName(DbContext db)
+    {
+        if (db.Database.ProviderName == Postgres)
+            return NameOnPostgres(db).AsEnumerable().Single();
+        db.Database.OpenConnection();
+        return TakeNameAndClose(db);
+    }
+
+    // A connection pooler can offer a database under other names.
+    private static IQueryable<string> NameOnPostgres(DbContext db) => db.Database.SqlQueryRaw<string>("SELECT current_database()::text");
+
+    private static string TakeNameAndClose(DbContext db)
+    {
+        DbConnection connection = db.Database.GetDbConnection();
+        string name = db.IsOnSqlite() ? connection.DataSource : connection.Database;
+        db.Database.CloseConnection();
+
+        // Paths on Windows and macOS ignore case.
+        return db.IsOnSqlite() && !OperatingSystem.IsLinux() ? name.ToUpperInvariant() : name;
+    }
+}

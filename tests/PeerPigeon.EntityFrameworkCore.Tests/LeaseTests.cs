@@ -1,0 +1,101 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+public sealed class LeaseTests(Postgres postgres) : DatabaseSpec(postgres)
+{
+    private readonly SteppedClock _clock = new();
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Other_instance_need_not_wait_after_a_clean_stop(Provider provider)
+    {
+        (Site first, Site second) = await StartHolderAndStandbyAsync(provider);
+
+        await first.Machine.StopAsync();
+        second.Send(second.Address, [2]);
+        await UntilEmptyAsync(second);
+
+        Assert.Equal([1, 2], second.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Instance_with_a_link_takes_over_from_a_holder_without_one(Provider provider)
+    {
+        Site office = await StartSiteAsync("office");
+        (Site first, Site second) = await StartHolderAndStandbyAsync(provider);
+
+        await first.Mesh.DisconnectAsync();
+        second.Send(office.Address, [2]);
+        await UntilEmptyAsync(second);
+
+        Assert.Equal([2], office.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Lease_moves_only_after_a_lasting_outage_and_only_to_an_instance_with_a_link(Provider provider)
+    {
+        await using Store db = (await NewDatabaseAsync(provider)).Open();
+        OutboxLease first = NewLease('a');
+        OutboxLease second = NewLease('b');
+        Assert.True(await HoldsAsync(first, db, isLinked: false));
+        Assert.False(await HoldsAsync(second, db, isLinked: true));
+
+        for (_clock.Seconds = 10; _clock.Seconds < 100; _clock.Seconds += 10)
+        {
+            Assert.True(await HoldsAsync(first, db, isLinked: false));
+            Assert.False(await HoldsAsync(second, db, isLinked: false));
+        }
+
+        Assert.True(await HoldsAsync(second, db, isLinked: true));
+        await first.ReleaseAsync(db, CancellationToken.None);
+        Assert.False(await HoldsAsync(first, db, isLinked: true));
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Lease_of_a_silent_holder_lapses_in_monotonic_time(Provider provider)
+    {
+        await using Store db = (await NewDatabaseAsync(provider)).Open();
+        OutboxLease second = NewLease('b');
+        Assert.True(await HoldsAsync(NewLease('a'), db, isLinked: true));
+
+        foreach (int seconds in (int[])[0, 29, 30])
+        {
+            _clock.Seconds = seconds;
+            Assert.Equal(seconds == 30, await HoldsAsync(second, db, isLinked: true));
+        }
+    }
+
+    private static async Task<bool> HoldsAsync(OutboxLease lease, Store db, bool isLinked)
+    {
+        lease.SetLinked(isLinked);
+        await lease.ObserveAsync(db, CancellationToken.None);
+        return await lease.TryHoldAsync(db, CancellationToken.None);
+    }
+
+    private OutboxLease NewLease(char peer) => new(NetworkName.Parse("chain"), PeerId.Parse(new string(peer, 40)), TimeSpan.FromSeconds(30), _clock);
+
+    // The standby's timeout never passes, so it takes over only if the holder lets it.
+    private async Task<(Site Holder, Site Standby)> StartHolderAndStandbyAsync(Provider provider)
+    {
+        Site standby = AddSite("second", await NewDatabaseAsync(provider));
+        standby.LeaseTimeout = TimeSpan.FromDays(1);
+        Site holder = await StartSiteAsync("first", database: standby.Database);
+        await StartSiteAsync("neighbour");
+        await UntilAsync(() => holder.Mesh.GetStatus().ConnectedCount > 0);
+        holder.Send(holder.Address, [1]);
+        await UntilEmptyAsync(holder);
+        await standby.StartAsync();
+        return (holder, standby);
+    }
+
+    private sealed class SteppedClock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+
+        public override DateTimeOffset GetUtcNow() => throw new InvalidOperationException("a lease must not depend on the date");
+    }
+}

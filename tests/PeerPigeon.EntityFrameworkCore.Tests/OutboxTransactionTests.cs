@@ -1,0 +1,149 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+/// <summary>Messages in aborted and retried transactions, and the keys of callers.</summary>
+public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(postgres)
+{
+    private static readonly CallOptions Keyed = new() { DeduplicationKey = "receipt 1" };
+
+    private enum Failure
+    {
+        BeforeSave,
+        BeforeCommit,
+        AfterCommit,
+        AfterCommitWithoutAccepting,
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Aborted_transaction_sends_nothing_and_does_not_use_up_the_key(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider) with { Retries = false });
+        await using Store db = shop.Database.Open();
+        await using (IDbContextTransaction transaction = await db.Database.BeginTransactionAsync())
+        {
+            shop.Outbox.Add(db, shop.Address, "sales.a", 1, Keyed);
+            await db.SaveChangesAsync();
+            await db.AbortTransactionAsync();
+
+            // Only SQLite reports that nothing is committed.
+            _ = await Record.ExceptionAsync(() => transaction.CommitAsync());
+        }
+
+        shop.Outbox.Add(db, shop.Address, "sales.a", 2, Keyed);
+        await db.SaveChangesAsync();
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([2], shop.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Retried_transaction_sends_the_value_of_the_attempt_that_was_committed(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider) with { Retries = false });
+
+        foreach (Failure failure in Enum.GetValues<Failure>())
+        {
+            await using Store db = shop.Database.Open();
+            await AttemptAsync(db, $"{failure}", 1, failure);
+            await UntilEmptyAsync(shop);
+            await AttemptAsync(db, $"{failure}", 2, failure: null);
+        }
+
+        await UntilEmptyAsync(shop);
+        Assert.Equal([2, 2, 1, 1], shop.Received.Select(sale => sale.Value));
+
+        async Task AttemptAsync(Store db, string key, int value, Failure? failure)
+        {
+            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
+            shop.Outbox.Add(db, shop.Address, "sales.a", value, new CallOptions { DeduplicationKey = key });
+            if (failure == Failure.BeforeSave)
+                return;
+            await db.SaveChangesAsync(acceptAllChangesOnSuccess: failure != Failure.AfterCommitWithoutAccepting);
+            if (failure != Failure.BeforeCommit)
+                await transaction.CommitAsync();
+        }
+    }
+
+    [Theory, OnPostgres]
+    public async Task Transaction_whose_connection_breaks_sends_once(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+        await using Store db = shop.Database.Open();
+        var attempt = 0;
+
+        await db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            attempt++;
+            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
+            shop.Outbox.Add(db, shop.Address, "sales.a", attempt, Keyed);
+            if (attempt == 1)
+                shop.Database.Execute($"SELECT pg_terminate_backend({((NpgsqlConnection)db.Database.GetDbConnection()).ProcessID}, 20000)");
+            await db.SaveChangesAsync();
+            await transaction.CommitAsync();
+        });
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([2], shop.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Key_belongs_to_its_database_addressee_and_topic(Provider provider)
+    {
+        Site office = await StartSiteAsync("office", provider);
+        Site north = await StartSiteAsync("north", provider);
+        Site south = await StartSiteAsync("south", provider);
+
+        Guid[] repeated = [.. north.Send(office.Address, [1, -1], options: Keyed), .. north.Send(office.Address, [-2], options: Keyed)];
+        south.Send(office.Address, [2], options: Keyed);
+        north.Send(office.Address, [3], "sales.b", Keyed);
+        north.Send(south.Address, [4], options: Keyed);
+        await UntilEmptyAsync(north);
+        await UntilEmptyAsync(south);
+
+        Assert.Single(repeated.Distinct());
+        Assert.Equal([1, 2, 3], office.Database.Booked.Order());
+        Assert.Equal([4], south.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Only_one_of_two_concurrent_contexts_saves_a_key(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+        await using Store late = shop.Database.Open();
+        shop.Outbox.Add(late, shop.Address, "sales.a", 2, Keyed);
+        Guid id = shop.Send(shop.Address, [1], options: Keyed)[0];
+
+        await Assert.ThrowsAsync<DbUpdateException>(() => late.SaveChangesAsync());
+
+        Assert.Equal(id, shop.Outbox.Add(late, shop.Address, "sales.a", 2, Keyed));
+        Assert.Equal(0, await late.SaveChangesAsync());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Key_is_kept_until_a_day_after_its_row_was_deleted(Provider provider)
+    {
+        Database database = await NewDatabaseAsync(provider);
+        Guid id = await AddAtAsync(hour: 0);
+        Assert.Equal(id, await AddAtAsync(hour: 100));
+        Assert.Equal(id, await AddAtAsync(hour: 200));
+
+        database.Use(db => db.Set<OutboxMessage>().ExecuteDelete());
+
+        Assert.Equal(id, await AddAtAsync(hour: 300));
+        Assert.Equal(id, await AddAtAsync(hour: 324));
+        Assert.NotEqual(id, await AddAtAsync(hour: 325));
+
+        async Task<Guid> AddAtAsync(int hour)
+        {
+            await using Store db = database.Open();
+            await CallerKeys.CleanUpSomeAsync(db, DateTimeOffset.UnixEpoch.AddHours(hour), CancellationToken.None);
+            Guid added = CallerKeys.Add(db, new OutboxMessage { Id = Guid.NewGuid() }, "receipt 1");
+            await db.SaveChangesAsync();
+            return added;
+        }
+    }
+}

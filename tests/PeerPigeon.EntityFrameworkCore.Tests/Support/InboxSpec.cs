@@ -1,0 +1,35 @@
+using System.Data;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+/// <summary>A fixture for inboxes without a mesh.</summary>
+public abstract class InboxSpec(Postgres postgres) : DatabaseSpec(postgres)
+{
+    private static readonly PeerId Shop = PeerId.Parse(new string('a', 40));
+
+    private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
+
+    protected static MeshInbox<Store> NewInbox(string? name, IsolationLevel level = IsolationLevel.Unspecified, ILogger? logger = null) =>
+        new(new MeshInboxOptions { ConsumerName = name, IsolationLevel = level }, TimeProvider.System, logger ?? NullLogger.Instance, () => { });
+
+    protected static async Task<bool> BookAsync(MeshInbox<Store> inbox, Database database, TopicMessage<int> sale, Func<Store, Task>? then = null)
+    {
+        await using Store db = database.Open();
+        return await inbox.HandleAsync(db, sale, async token =>
+        {
+            db.Add(new Booking(sale.Value));
+            await db.SaveChangesAsync(token);
+            if (then is not null)
+                await then(db);
+        }).WaitAsync(HangGuard);
+    }
+
+    protected TopicMessage<int> Sale(int number, int day = 0) => new("sales.a", number, Shop, NetworkName.Parse("chain"))
+    {
+        MessageId = $"message-{number}", DeduplicationKey = $"{number}", CreatedAt = _start.AddDays(day),
+    };
+}
