@@ -375,7 +375,11 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     public async Task Options_are_stored_exactly_and_add_no_time_limit()
     {
         Site shop = await StartSiteAsync("shop");
-        CallOptions[] given = [new(), new() { MaxAttempts = 3, StrictOrder = true, AcceptChangedId = true, WorkTimeout = TimeSpan.FromMinutes(5) }];
+        CallOptions[] given =
+        [
+            new(),
+            new() { MaxAttempts = 3, StrictOrder = true, AcceptChangedId = true, WorkTimeout = TimeSpan.FromMinutes(5), CancelOnWorkTimeout = false },
+        ];
         Array.ForEach(given, options => shop.Send(To.Name("absent"), [1], options: options));
 
         foreach ((CallOptions options, OutboxMessage row) in given.Zip(shop.Database.Outbox))
@@ -383,6 +387,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
             CallOptions read = StoredOptions.Parse(row.Options).ToCallOptions(row, network: default);
             Assert.Equal(
                 (options.MaxAttempts, options.StrictOrder, options.AcceptChangedId), (read.MaxAttempts, read.StrictOrder, read.AcceptChangedId));
+            Assert.Equal(options.CancelOnWorkTimeout, read.CancelOnWorkTimeout);
             Assert.Equal(options == given[1], read == read with { WorkTimeout = TimeSpan.FromMinutes(5) });
         }
     }

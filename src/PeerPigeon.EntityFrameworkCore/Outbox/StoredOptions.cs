@@ -10,11 +10,12 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>The options and the trace context of a row. They share one JSON column, so that a new option needs no migration.</summary>
 internal sealed partial record StoredOptions(
     IReadOnlyDictionary<string, string>? Headers, int? MaxAttempts, bool StrictOrder, bool AcceptChangedId, TimeSpan? WorkTimeout,
-    string? TraceParent, string? TraceState)
+    string? TraceParent, string? TraceState, bool? CancelOnWorkTimeout)
 {
     public static StoredOptions Of(CallOptions options, TopicPayload payload) => new(
         options.Headers.Count > 0 ? options.Headers : null, options.MaxAttempts, options.StrictOrder, options.AcceptChangedId, options.TimeLimit,
-        payload.TraceParent.Length > 0 ? payload.TraceParent : null, payload.TraceState.Length > 0 ? payload.TraceState : null);
+        payload.TraceParent.Length > 0 ? payload.TraceParent : null, payload.TraceState.Length > 0 ? payload.TraceState : null,
+        options.CancelOnWorkTimeout);
 
     /// <exception cref="JsonException">The text is malformed.</exception>
     public static StoredOptions Parse(string json) =>
@@ -29,6 +30,7 @@ internal sealed partial record StoredOptions(
         MaxAttempts = MaxAttempts,
         StrictOrder = StrictOrder,
         AcceptChangedId = AcceptChangedId,
+        CancelOnWorkTimeout = CancelOnWorkTimeout,
         Serializer = PayloadSerializer.Raw,
 
         // With the key of the failed message, the mesh might take a retry for a repetition.
