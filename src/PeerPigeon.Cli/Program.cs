@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Service;
@@ -20,6 +21,7 @@ if (!StandardStreams.IsInherited(StandardStreams.Error))
 // Telemetry exporters create their own HTTP clients, which must also bypass the proxy for a local collector.
 HttpClient.DefaultProxy = new OutboundProxy(HttpClient.DefaultProxy);
 
+HeapGuard.OwnsProcess = true;
 SqliteLibrary.RegisterResolver();
 if (args is [var verb, ..] && SocketThreads.UsesInlineCompletions(verb))
     SocketThreads.EnableInlineCompletions();

@@ -88,6 +88,33 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
         Assert.Null(heap.Shortage);
     }
 
+    [Fact]
+    public void Application_is_paused_for_a_collection_only_by_a_value_of_megabytes()
+    {
+        var forced = 0;
+        (long Index, long Survivors) last = (1, 20 * MiB);
+        HeapGuard heap = new(96 * MiB, Measure, World.Time) { LastCollection = () => last };
+        Assert.True(heap.Admits(MiB));
+        Assert.Null(heap.RefuseIndex(1000));
+
+        last = (2, 80 * MiB);
+        Assert.False(heap.Admits(20_000));
+
+        // An idle application that has released its memory causes no further collection.
+        Pass(11);
+        Assert.True(heap.Admits(20_000));
+        Assert.Equal(0, forced);
+
+        Assert.True(heap.Admits(4 * MiB));
+        Assert.Equal(1, forced);
+
+        long Measure(bool collects)
+        {
+            forced += collects ? 1 : 0;
+            return collects ? 20 * MiB : 90 * MiB;
+        }
+    }
+
     private static MeshSettings Parse(string settings, long processBytes) =>
         MeshSettings.Parse(HoconConfig.Parse($"peerpigeon {{ {settings} }}"), new(), processBytes);
 }

@@ -17,6 +17,9 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
 
     private const int SmallBytes = 16 << 10;
 
+    // A forced collection pauses the whole application, which only a value of this size justifies.
+    private const int HugeBytes = 2 << 20;
+
     // While an index is loaded, each entry also has its stored row in memory.
     private const int LoadingEntryBytes = 1100;
 
@@ -25,9 +28,19 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
 
     private static readonly TimeSpan CollectionPause = TimeSpan.FromSeconds(1), ReportLifetime = TimeSpan.FromMinutes(10);
 
+    // The application may have released memory since the last collection. If the heap is still full, the runtime soon collects again.
+    private static readonly TimeSpan SurvivorsLifetime = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly long _usable = limit - Math.Min(limit / 4, 64 << 20);
     private (long At, long Used, long Bytes)? _refusal;
+    private (long Index, long SeenAt) _lastCollection;
+
+    /// <summary>Whether the process is <c>pigeon</c>, where a collection pauses no application.</summary>
+    public static bool OwnsProcess { get; set; }
+
+    /// <summary>Returns the number of the runtime's last full collection, and the bytes that survived it. If null, any value may force one.</summary>
+    public Func<(long Index, long Survivors)>? LastCollection { get; init; }
 
     /// <summary>The large documents that JSON Lines and HTTP may handle at once: one for every 128 MiB.</summary>
     public SemaphoreSlim DocumentSlots { get; } = new((int)Math.Max(1, limit >> 27));
@@ -51,7 +64,9 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     }
 
     /// <summary>Null if the process has ample memory, where a collection would take too long.</summary>
-    public static HeapGuard? Of(long processBytes) => processBytes < MemoryBudget.AmpleBytes ? new(processBytes, Measure, TimeProvider.System) : null;
+    public static HeapGuard? Of(long processBytes) => processBytes < MemoryBudget.AmpleBytes
+        ? new(processBytes, Measure, TimeProvider.System) { LastCollection = OwnsProcess ? null : FindLastCollection }
+        : null;
 
     /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: there is no room for a value of this size.</exception>
     public void Require(long bytes)
@@ -64,7 +79,7 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     public string? RefuseIndex(long entries)
     {
         long bytes = entries * LoadingEntryBytes, maxUsed = limit - ((limit - _usable) / 2) - bytes;
-        return bytes < SmallBytes || measure(false) <= maxUsed || (maxUsed > 0 && measure(true) <= maxUsed) ? null
+        return bytes < SmallBytes || measure(false) <= maxUsed || (maxUsed > 0 && MeasureLive(bytes) <= maxUsed) ? null
             : $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {limit >> 20} MiB does not have free; {Remedy}";
     }
 
@@ -78,8 +93,7 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
             if (_refusal is { } last && last.Used > maxUsed && time.GetElapsedTime(last.At) < CollectionPause)
                 return false;
 
-            // Only a collection shows how much of the heap is garbage.
-            long used = measure(true);
+            long used = MeasureLive(Copies * bytes);
             if (used <= maxUsed)
                 return true;
             bool isNew = Shortage is null;
@@ -88,6 +102,27 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
                 ShortageBegan?.Invoke();
             return false;
         }
+    }
+
+    // Only a full collection shows how much of the heap is garbage. Returns 0 if that is unknown.
+    private long MeasureLive(long neededBytes)
+    {
+        if (LastCollection is null || neededBytes >= Copies * HugeBytes)
+            return measure(true);
+        lock (_gate)
+        {
+            (long index, long survivors) = LastCollection();
+            if (index != _lastCollection.Index)
+                _lastCollection = (index, time.GetTimestamp());
+            return time.GetElapsedTime(_lastCollection.SeenAt) < SurvivorsLifetime ? survivors : 0;
+        }
+    }
+
+    private static (long Index, long Survivors) FindLastCollection()
+    {
+        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
+        GCMemoryInfo last = blocking.Index > background.Index ? blocking : background;
+        return (last.Index, Math.Min(last.PromotedBytes, GC.GetTotalMemory(forceFullCollection: false)));
     }
 
     // The heap's limit applies to committed memory. The runtime keeps empty regions committed, and can then fail to allocate a large object
