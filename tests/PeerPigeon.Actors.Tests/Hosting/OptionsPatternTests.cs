@@ -4,6 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
@@ -142,7 +143,6 @@ public sealed class OptionsPatternTests
     [InlineData("Key", null, "NetworkKey")]
     [InlineData("NetworkKeyFile", "team.key", "NetworkKey")]
     [InlineData("NetworkSecert", "swordfish", "NetworkSecret")]
-    [InlineData("Invitaton", "cut off", "Invitation")]
     [InlineData("AllowGlobalFalback", "false", "AllowGlobalFallback")]
     public async Task Misspelt_option_that_would_open_the_network_stops_the_host(string typo, string? value, string option)
     {
@@ -155,7 +155,8 @@ public sealed class OptionsPatternTests
             services => services.AddSingleton(configuration).AddPeerPigeon(options => mesh.Bind(options)),
         ];
 
-        foreach (Action<IServiceCollection> register in ways)
+        // The last way does not reveal its section, so only a real key is certain to be a mistake.
+        foreach (Action<IServiceCollection> register in value is null ? ways : ways[..^1])
         {
             using IHost host = Build(register);
             ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
@@ -165,19 +166,48 @@ public sealed class OptionsPatternTests
     }
 
     [Theory]
-    [InlineData("NetworKey", null)]
-    [InlineData("Key", null)]
-    [InlineData("NetworkSecert", "swordfish")]
-    public async Task Misspelt_secret_in_a_section_that_is_bound_by_its_path_stops_the_host(string typo, string? value)
+    [InlineData("NetworKey")]
+    [InlineData("Key")]
+    public async Task Misspelt_key_in_a_section_that_is_bound_by_its_path_stops_the_host(string typo)
     {
         IConfiguration configuration = new ConfigurationBuilder()
-            .AddInMemoryCollection([new("Features:Invitations", "on"), new($"Vault:{typo}", value ?? Key)]).Build();
+            .AddInMemoryCollection([new("Features:Invitations", "on"), new($"Vault:{typo}", Key)]).Build();
         using IHost host = Build(services =>
             services.AddSingleton(configuration).AddPeerPigeon(Team).AddOptions<MeshOptions>().BindConfiguration("Vault"));
 
         ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
 
         Assert.StartsWith($"Vault:{typo} is not an option", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Invitations", "true", false)]
+    [InlineData("Invitations", "by mail", true)]
+    [InlineData("NetworkFee", "2", true)]
+    [InlineData("NetworkSecrets", "vault", false)]
+    [InlineData("NetworkKeyFile", "wifi.key", false)]
+    public async Task Applications_own_setting_only_causes_a_warning(string key, string value, bool isBound)
+    {
+        IConfiguration configuration = Sections(key, value);
+        using IHost host = Build(services => services.AddSingleton(configuration).AddPeerPigeon(isBound ? configuration.GetSection("Mesh") : Team)
+            .AddOptions<MeshOptions>().BindConfiguration("Other"));
+
+        await host.StartAsync();
+
+        string[] warnings = MisspeltOptions.Check(host.Services, "", OptionsOf(host.Services), usedSecrets: []);
+        Assert.Single(warnings, warning => warning.StartsWith($"Mesh:{key} is not an option", StringComparison.Ordinal));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Applications_own_setting_beside_the_defaults_of_rooms_does_not_stop_the_host()
+    {
+        IConfigurationSection section = Sections("Invitations", "true").GetSection("Mesh");
+        using IHost host = Build(services => services.AddAkka("test", akka => akka.WithPeerPigeonRooms(section)));
+
+        await host.StartAsync();
+
+        await host.StopAsync();
     }
 
     [Fact]

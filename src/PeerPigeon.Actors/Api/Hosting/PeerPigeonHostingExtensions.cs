@@ -119,7 +119,10 @@ public static class PeerPigeonHostingExtensions
         RoomOptions.Bind(section, AnyRoom, defaults);
         defaults.Validate();
         if (defaults.NetworkKey is null && BuilderScope.Services is { } services)
-            MisspeltOptions.Refuse(services, AnyRoom, defaults, usedSecrets: []);
+        {
+            string[] warnings = MisspeltOptions.Check(services, AnyRoom, defaults, usedSecrets: []);
+            akka.WithActors((system, _) => MisspeltOptions.Warn(system, warnings));
+        }
 
         MeshRegistry.Of(akka).RoomConfiguration = section;
         return akka.WithSettings(section).AddHocon(HostsLifetime, HoconAddMode.Append);

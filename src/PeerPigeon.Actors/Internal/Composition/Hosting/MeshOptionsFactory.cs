@@ -65,15 +65,17 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     /// <summary>Refuses to start a mesh that has missed its options, or that is open while a configured secret protects no mesh.</summary>
     /// <param name="name">The mesh that is about to start.</param>
     /// <param name="meshes">The options that the host's meshes use, by name.</param>
-    public void EnsureApplied(string name, IReadOnlyDictionary<string, MeshOptions> meshes)
+    /// <returns>The warnings of <see cref="MisspeltOptions"/>.</returns>
+    public string[] EnsureApplied(string name, IReadOnlyDictionary<string, MeshOptions> meshes)
     {
         object[] steps = [.. Setups.Where(step => step != Placeholder), .. PostConfigures, .. Validations];
         if (steps.Length > 0 && !_built.ContainsKey(name))
             throw new ValidationException($"{Describe(name)} was created before its MeshOptions could be applied; call AddPeerPigeon() after AddAkka");
         if (meshes[name].NetworkKey is not null || meshes[name].IsManaged)
-            return;
+            return [];
 
-        MisspeltOptions.Refuse(services, name, meshes[name], [.. meshes.Values.SelectMany(SecretsOf).Select(secret => secret.Value)]);
+        string?[] usedSecrets = [.. meshes.Values.SelectMany(SecretsOf).Select(secret => secret.Value)];
+        string[] warnings = MisspeltOptions.Check(services, name, meshes[name], usedSecrets);
         // The framework's steps have a Name, but no common interface for it.
         IEnumerable<string> names = steps.Select(step => step.GetType().GetProperty("Name")?.GetValue(step) as string ?? Options.DefaultName);
         foreach (string other in names.Except(meshes.Keys, StringComparer.Ordinal))
@@ -82,6 +84,7 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
         Check(scope.ServiceProvider.GetService<MeshOptions>(), "on a MeshOptions service, which no mesh reads");
         if (name == MeshRegistry.DefaultName)
             Check(services.GetRequiredService<IOptions<MeshOptions>>().Value, "directly on IOptions<MeshOptions>.Value");
+        return warnings;
 
         void Check(MeshOptions? unused, string where)
         {

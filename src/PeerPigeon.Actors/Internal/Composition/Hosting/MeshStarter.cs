@@ -56,9 +56,11 @@ internal sealed class MeshStarter(string name, MeshHost host, MeshRegistry meshe
     {
         if (services.GetService<ShutdownSequence>() is null)
             throw new InvalidOperationException(Unreachable);
-        services.GetRequiredService<MeshOptionsFactory>().EnsureApplied(name, meshes.Options);
+        string[] warnings = services.GetRequiredService<MeshOptionsFactory>().EnsureApplied(name, meshes.Options);
         HandlerRegistration.AttachAll(services, name, host.Mesh);
-        await SystemMeshes.Of(services.GetRequiredService<ActorSystem>()).StartAsync(name, host, services);
+        ActorSystem system = services.GetRequiredService<ActorSystem>();
+        MisspeltOptions.Warn(system, warnings);
+        await SystemMeshes.Of(system).StartAsync(name, host, services);
     }
 
     private async Task ReleaseHandlersAfterAsync(Task hostStarting)

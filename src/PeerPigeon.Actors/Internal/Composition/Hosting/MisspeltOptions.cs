@@ -1,5 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
+using Akka.Actor;
+using Akka.Event;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -21,33 +23,64 @@ internal static class MisspeltOptions
     /// <param name="name">The mesh's name.</param>
     /// <param name="options">Its options.</param>
     /// <param name="usedSecrets">The secrets of all meshes in the host.</param>
-    /// <exception cref="ValidationException">There is such a key.</exception>
-    public static void Refuse(IServiceProvider services, string name, MeshOptions options, IReadOnlyCollection<string?> usedSecrets)
+    /// <returns>Warnings about the keys that may as well be the application's own.</returns>
+    /// <exception cref="ValidationException">A key was evidently meant for the mesh.</exception>
+    public static string[] Check(IServiceProvider services, string name, MeshOptions options, IReadOnlyCollection<string?> usedSecrets)
     {
         IConfiguration[] bound = [.. BoundTo(services, name).Append(options.Section).OfType<IConfiguration>()];
+        foreach (IConfigurationSection child in UnknownKeysOf(bound.OfType<IConfigurationSection>()))
+        {
+            if (Resembled(child, UnsetOf(options)) is { } option && MayHold(child, option))
+                throw Refusal(child, option);
+        }
+
+        List<string> warnings = [];
+
         // A delegate that binds a section leaves no trace, but that section usually names the network.
         IEnumerable<IConfiguration> naming = Descendants(services.GetService<IConfiguration>())
             .Where(section => options.GivenNetworkName is { } network && section[nameof(options.NetworkName)] == network);
         foreach (IConfigurationSection child in UnknownKeysOf(bound.OfType<IConfigurationSection>().Concat(naming)))
-        {
-            bool isUnused = !usedSecrets.Contains(child.Value, StringComparer.Ordinal);
-            Check(child, Resembled(child, UnsetOf(options)) ?? (isUnused ? OptionOfValue(child.Value) : null));
-        }
+            CheckValue(child, Resembled(child, UnsetOf(options)));
 
         // BindConfiguration reveals only the root. Any section may then be the bound one, so only secrets that no mesh uses count.
         IEnumerable<IConfiguration> all = bound.OfType<IConfigurationRoot>().SelectMany(root => Descendants(root).Prepend<IConfiguration>(root));
         foreach (IConfigurationSection child in UnknownKeysOf(all))
         {
             if (!usedSecrets.Contains(child.Value, StringComparer.Ordinal))
-                Check(child, Resembled(child, UnsetOf(options).Intersect(Secrets, StringComparer.Ordinal)) ?? OptionOfValue(child.Value));
+                CheckValue(child, Resembled(child, UnsetOf(options).Intersect(Secrets, StringComparer.Ordinal)));
+        }
+
+        return [.. warnings.Distinct(StringComparer.Ordinal)];
+
+        void CheckValue(IConfigurationSection child, string? resembled)
+        {
+            bool isUnused = !usedSecrets.Contains(child.Value, StringComparer.Ordinal);
+            if (OptionOfValue(child.Value) is { } option && (isUnused || resembled is not null))
+                throw Refusal(child, option);
+            if (resembled is not null)
+                warnings.Add($"{child.Path} is not an option, so the mesh starts without it; if it is meant for the mesh, write {resembled}");
         }
     }
 
-    private static void Check(IConfigurationSection child, string? option)
+    /// <summary>Logs the result of <see cref="Check"/>.</summary>
+    public static void Warn(ActorSystem system, string[] warnings)
     {
-        if (option is not null)
-            throw new ValidationException($"{child.Path} is not an option, so the mesh would start without it; write {option}, or remove it");
+        foreach (string warning in warnings)
+            MeshLog.SettingUnknown.To(Logging.GetLogger(system, typeof(UnknownSettings)), warning);
     }
+
+    // A bound section with another name than ours can also have the application's settings, such as Invitations or NetworkFee.
+    // Keys and invitations are recognized by their values there.
+    private static bool MayHold(IConfigurationSection child, string option) => option switch
+    {
+        _ when child.Path.Equals($"PeerPigeon:{child.Key}", StringComparison.OrdinalIgnoreCase) => true,
+        nameof(MeshOptions.Invitation) => false,
+        nameof(MeshOptions.NetworkKey) => child.Key.EndsWith("File", StringComparison.OrdinalIgnoreCase),
+        _ => bool.TryParse(child.Value, out _) == (option == nameof(MeshOptions.AllowGlobalFallback)),
+    };
+
+    private static ValidationException Refusal(IConfigurationSection child, string option) =>
+        new($"{child.Path} is not an option, so the mesh would start without it; write {option}, or remove it");
 
     private static IEnumerable<string> UnsetOf(MeshOptions options) => new[]
     {
