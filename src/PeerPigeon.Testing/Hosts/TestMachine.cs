@@ -110,7 +110,7 @@ public sealed class TestMachine
         _program = (program, configure);
         Dictionary<string, string?> settings = new(Settings, StringComparer.OrdinalIgnoreCase);
         settings.TryAdd(HostDefaults.ApplicationKey, program.GetName().Name);
-        settings.TryAdd(HostDefaults.ContentRootKey, AppContext.BaseDirectory);
+        settings.TryAdd(HostDefaults.ContentRootKey, ContentRoots.Find(program.GetName(), AppContext.BaseDirectory));
 
         // As arguments, the settings also reach the code that reads them before Build().
         Task main = run.Watch(EntryPoint.RunAsync(program, [.. settings.Select(pair => $"--{pair.Key}={pair.Value}")], builder => builder
