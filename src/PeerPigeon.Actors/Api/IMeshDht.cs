@@ -41,7 +41,7 @@ public interface IMeshDht
     /// <inheritdoc cref="PutAsync(string, JToken, DhtPutOptions?, CancellationToken)" />
     [OverloadResolutionPriority(-1)]
     async Task<DhtPutResult> PutAsync<T>(string key, T value, DhtPutOptions? options = null, CancellationToken cancellationToken = default) =>
-        await PutAsync(key, ApplicationJson.ToToken(value), options, cancellationToken);
+        await PutAsync(key, OmittedMembers.Track(value, serializer: null, ApplicationJson.ToToken), options, cancellationToken);
 
     /// <summary>Reads a value.</summary>
     /// <returns>The value, or null if the key does not exist or was deleted.</returns>

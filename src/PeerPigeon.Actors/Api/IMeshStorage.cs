@@ -67,7 +67,7 @@ public interface IMeshStorage
     /// <inheritdoc cref="StoreAsync(string, JToken, StoreOptions?, CancellationToken)" />
     [OverloadResolutionPriority(-1)]
     async Task<Document> StoreAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
-        await StoreAsync(name, ApplicationJson.ToToken(value), options, cancellationToken);
+        await StoreAsync(name, OmittedMembers.Track(value, serializer: null, ApplicationJson.ToToken), options, cancellationToken);
 
     /// <summary>Supplies the default of a document, and returns the document: the existing one, or else the default.</summary>
     /// <remarks>

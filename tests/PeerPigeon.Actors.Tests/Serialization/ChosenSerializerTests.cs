@@ -25,6 +25,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     }
 
     [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("snake"), InlineData("custom"), InlineData("binary"), InlineData("raw")]
+    [InlineData("plain")]
     public void Values_written_by_released_and_current_versions_are_read_with_any_serializer(string serializer)
     {
         Start(serializer);
@@ -95,18 +96,22 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.DoesNotContain(warnings, warning => warning.Contains(nameof(Annotated), StringComparison.Ordinal));
     }
 
-    [Theory, InlineData("newtonsoft"), InlineData("web")]
-    public void Property_that_depends_on_a_field_which_is_not_sent_is_reported_once(string serializer)
+    [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("plain")]
+    public void Type_that_changes_or_cannot_be_read_is_sent_and_reported_once(string serializer)
     {
         Start(serializer);
         List<string> warnings = [];
         World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
 
-        foreach (object value in (object[])[new Till().Add(1), new Till().Add(2), new Price(2), Sample])
+        object[] intact = [new Price(2), Sample, Sample.Lines.Select(line => line.ItemName), new { Count = 1 }, new Box(Guid.Empty), new byte[1]];
+
+        foreach (object value in (object[])[new Till().Add(1), new Till().Add(2), new IRated[] { new Tax() }, .. intact])
             World.Run(() => Sender.Mesh.Storage.StoreAsync("value", value));
 
-        string warning = Assert.Single(warnings, one => one.Contains("private field", StringComparison.Ordinal));
-        Assert.Contains("computes Total from the private field _cents", warning, StringComparison.Ordinal);
+        Assert.Collection(
+            warnings.Where(one => one.Contains("does not arrive", StringComparison.Ordinal)),
+            changed => Assert.Contains("$.Total has another value", changed, StringComparison.OrdinalIgnoreCase),
+            unreadable => Assert.Contains("cannot be read", unreadable, StringComparison.Ordinal));
     }
 
     [Theory, InlineData("newtonsoft"), InlineData("web")]
@@ -120,6 +125,18 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.Equal(
             name == "web" ? new Deliberate(null, "b", "c") : new Deliberate("a", null, "c"),
             Payloads.Deserialize<Deliberate>(Payloads.Serialize(new Deliberate("a", "b", "c"), serializer), serializer));
+    }
+
+    [Fact]
+    public void Plain_serializer_sends_a_member_that_the_other_library_ignores_and_warns()
+    {
+        Start("plain");
+        List<string> warnings = [];
+        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
+
+        Assert.All(ThroughAllApis<Account>(new Account("ann", "a", "b")), copy => Assert.Equal(new Account("ann", null, "b"), copy));
+
+        Assert.Contains(warnings, one => one.Contains("[JsonIgnore] on Pin from Newtonsoft.Json, which has no effect", StringComparison.Ordinal));
     }
 
     [Fact]

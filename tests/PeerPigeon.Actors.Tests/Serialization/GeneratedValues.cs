@@ -109,17 +109,17 @@ internal sealed class GeneratedValues(int seed)
     internal sealed class Encapsulated<T>
     {
         private readonly List<T> _lines = [];
-        private T? _stored;
+        private T? _exposed;
 
         public T? Private { get; private set; }
 
-        public T? Exposed => _stored;
+        public T? Exposed => _exposed;
 
         public IReadOnlyList<T> Lines => _lines.AsReadOnly();
 
         public int LineCount => _lines.Count;
 
-        public static Encapsulated<T> Create(Func<T> next) => new() { Private = next(), _stored = next(), _lines = { next(), next() } };
+        public static Encapsulated<T> Create(Func<T> next) => new() { Private = next(), _exposed = next(), _lines = { next(), next() } };
     }
 
     internal sealed class Initialized<T>

@@ -21,6 +21,7 @@ public abstract class SerializationSpec(string settings = "") : MessagingSpec(se
         "newtonsoft" => PayloadSerializer.NewtonsoftJson,
         "web" => PayloadSerializer.SystemTextJson(),
         "snake" => PayloadSerializer.SystemTextJson(SnakeCase),
+        "plain" => PayloadSerializer.PlainSystemTextJson(SnakeCase),
         "raw" => PayloadSerializer.Raw,
         _ => new CustomSerializer(prefix: name == "binary" ? "\u0001" : ""),
     };

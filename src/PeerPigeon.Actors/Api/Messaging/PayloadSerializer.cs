@@ -19,6 +19,14 @@ public abstract class PayloadSerializer
     public static PayloadSerializer SystemTextJson(JsonSerializerOptions? options = null) =>
         SystemTextPayloadSerializer.Of(options ?? JsonSerializerOptions.Web);
 
+    /// <summary>System.Text.Json with exactly the given options, or with <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <remarks>
+    /// Unlike <see cref="SystemTextJson"/>, it restores and refuses only what <see cref="JsonSerializer"/> does, and does not obey Newtonsoft.Json's
+    /// <c>[JsonIgnore]</c>.
+    /// </remarks>
+    public static PayloadSerializer PlainSystemTextJson(JsonSerializerOptions? options = null) =>
+        new PlainSystemTextPayloadSerializer(options ?? JsonSerializerOptions.Web);
+
     /// <summary>The JSON library behind a built-in serializer; otherwise null.</summary>
     internal virtual JsonLibrary? Library => null;
 

@@ -49,7 +49,7 @@ internal static class StoredValues
         Func<JsonSerializerSettings>? defaults = JsonConvert.DefaultSettings;
         if (defaults is null && chosen == PayloadSerializer.NewtonsoftJson)
             return null;
-        return chosen.Library == JsonLibrary.SystemText
+        return chosen.Library?.Other == JsonLibrary.Newtonsoft
             ? BesideSystemText.GetValue(defaults ?? NoSettings, static settings => Create(settings() ?? new(), followsSystemTextJson: true))
             : BesideOthers.GetValue(defaults ?? NoSettings, static settings => Create(settings() ?? new(), followsSystemTextJson: false));
     }

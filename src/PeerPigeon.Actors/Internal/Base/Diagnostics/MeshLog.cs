@@ -408,17 +408,17 @@ public static class MeshLog
         new(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
-    /// <summary>A property is computed from a private field that is not sent; logged once for each type.</summary>
-    /// <remarks>The value is sent all the same. If the receiver does not need it, mark it with JsonIgnore.</remarks>
+    /// <summary>The first value of a type changed or failed when its sender read it back; logged once for each type.</summary>
+    /// <remarks>The value is sent all the same. If the receiver does not need the member, mark it with JsonIgnore.</remarks>
     public static readonly LogLine FieldNotSent = new(
         new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
-        "Type {Type} computes {Property} from the private field {Field}, which is not sent, so the receiver can get another value; add a setter");
+        "Type {Type} does not arrive as it was sent: {Problem}; add a setter, a constructor parameter or a converter");
 
     /// <summary>Members are not sent, because the JSON library that is not in use ignores them; logged once for each type.</summary>
     /// <remarks>Versions up to 0.4.0 sent them. To keep that, add JsonProperty (Newtonsoft.Json) or JsonInclude (System.Text.Json).</remarks>
     public static readonly LogLine MemberOmitted = new(
         new(1743, nameof(MemberOmitted)), LogLevel.WarningLevel,
-        "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent or stored; confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
+        "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent, and is stored only in documents and records that already have it; confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
 
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>

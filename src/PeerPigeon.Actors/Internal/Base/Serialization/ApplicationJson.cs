@@ -28,7 +28,7 @@ internal static class ApplicationJson
             return value as JToken ?? JValue.CreateNull();
         try
         {
-            MeshSerializer mesh = MeshSerializer.Of(serializer);
+            MeshSerializer mesh = MeshSerializer.Of(serializer ?? MeshSerializer.Detached);
             RawJson json = WriteChosen(value, mesh) ?? PayloadReader.Parse(mesh.Or(PayloadSerializer.NewtonsoftJson).Serialize(value));
 
             // A custom serializer may reuse its buffer.

@@ -33,6 +33,8 @@ internal static class CollectionTypes
 
     public static bool IsMutable(object? collection) => collection is not null && FillerOf(collection.GetType())?.IsMutable(collection) == true;
 
+    public static bool IsEmpty(object collection) => FillerOf(collection.GetType())?.IsEmpty(collection) == true;
+
     /// <summary>Replaces the items of a collection.</summary>
     /// <returns>False if the collection is read-only, or does not hold all the items afterwards.</returns>
     public static bool TryRefill(object? collection, object? items) =>
@@ -66,6 +68,8 @@ internal static class CollectionTypes
 
         public abstract bool IsMutable(object collection);
 
+        public abstract bool IsEmpty(object collection);
+
         public abstract bool TryRefill(object collection, object? items);
     }
 
@@ -73,6 +77,8 @@ internal static class CollectionTypes
     private sealed class Filler<T>(Type type) : Filler(type)
     {
         public override bool IsMutable(object collection) => collection is ICollection<T> { IsReadOnly: false };
+
+        public override bool IsEmpty(object collection) => collection is ICollection<T> { Count: 0 };
 
         public override bool TryRefill(object collection, object? items)
         {

@@ -9,6 +9,9 @@ internal sealed record JsonLibrary(string Name, string AttributeNamespace)
 {
     public static readonly JsonLibrary Newtonsoft = new("Newtonsoft.Json", "Newtonsoft.Json");
     public static readonly JsonLibrary SystemText = new("System.Text.Json", "System.Text.Json.Serialization");
+    public static readonly JsonLibrary PlainSystemText = SystemText with { ObeysOtherIgnore = false };
+
+    public bool ObeysOtherIgnore { get; private init; } = true;
 
     public JsonLibrary Other => ReferenceEquals(this, Newtonsoft) ? SystemText : Newtonsoft;
 }
@@ -41,10 +44,11 @@ internal static class ForeignAttributes
 
     /// <summary>
     /// Whether a member is not written, because the other library ignores it and no attribute of the used one asks for it. It is still read, because
-    /// earlier versions wrote it.
+    /// earlier versions wrote it; see <see cref="OmittedMembers"/>.
     /// </summary>
     public static bool IsOmitted(MemberInfo member, JsonLibrary used) =>
-        (used == JsonLibrary.Newtonsoft
+        used.ObeysOtherIgnore
+        && (used == JsonLibrary.Newtonsoft
             ? member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting }
                 && !Attribute.IsDefined(member, typeof(DataMemberAttribute))
             : Attribute.IsDefined(member, typeof(Newtonsoft.Json.JsonIgnoreAttribute)))

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
@@ -30,22 +31,13 @@ internal static class MemberSetters
             return field?.FieldType == TypeOf(member) ? field.SetValue : null;
         if (field is null && IsFramework(member.DeclaringType!) && CollectionTypes.ArgumentOf(TypeOf(member), typeof(ICollection<>)) is null)
             return null;
-        if (field is null && ReturnsStaticMember((PropertyInfo)member))
-            return static (_, _) => { };      // the whole process shares that collection
-        if (field is null)
-            return (target, items) => CollectionTypes.TryRefill(get(target), items);
-
-        // Filling a collection in place keeps the views and event handlers that the constructor has attached to it.
-        bool isShared = IsInitializedFromStaticMember(field);
-        return (target, items) =>
-        {
-            if (isShared)
-                items = CollectionTypes.Like(field.GetValue(target), items);
-            else if (CollectionTypes.TryRefill(field.GetValue(target), items))
-                return;
-            field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
-        };
+        return field is null ? ThroughGetter(get) : ThroughField(field);
     }
+
+    /// <summary>The field of an auto-property; null for any other property.</summary>
+    public static FieldInfo? BackingField(PropertyInfo property) => property.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
+        ? property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Instance)
+        : null;
 
     /// <summary>Whether a member is backed by a field, and is not computed.</summary>
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
@@ -56,15 +48,43 @@ internal static class MemberSetters
 
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
 
-    // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.
-    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
-        member is not PropertyInfo property ? (FieldInfo)member
-        : IsFramework(property.DeclaringType!) ? null
-        : ReturnedField(property) ?? (!isCollection ? null : property.DeclaringType!.GetFields(Instance).FirstOrDefault(field =>
-            field.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase)
-            && CollectionTypes.ArgumentOf(field.FieldType, typeof(IEnumerable<>)) is { } item
-            && item == CollectionTypes.ArgumentOf(property.PropertyType, typeof(IEnumerable<>))));
+    private static Action<object, object?> ThroughGetter(Func<object, object?> get)
+    {
+        CollectionOwnership ownership = new();
+        return (target, items) => CollectionTypes.TryRefill(ownership.FindOwn(target, get), items);
+    }
 
+    // Filling a collection in place keeps the views and event handlers that the constructor has attached to it.
+    private static Action<object, object?> ThroughField(FieldInfo field)
+    {
+        CollectionOwnership ownership = new();
+        return (target, items) =>
+        {
+            object? initial = field.GetValue(target);
+            if (CollectionTypes.IsMutable(initial) && !ownership.IsOwnField(initial!))
+                items = CollectionTypes.Like(initial, items);
+            else if (CollectionTypes.TryRefill(initial, items))
+                return;
+            field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
+        };
+    }
+
+    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection)
+    {
+        if (member is not PropertyInfo property)
+            return (FieldInfo)member;
+        if (IsFramework(property.DeclaringType!))
+            return null;
+        return BackingField(property) ?? ReturnedField(property) ?? (isCollection ? NamedCollection(property) : null);
+    }
+
+    // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.
+    private static FieldInfo? NamedCollection(PropertyInfo property) => property.DeclaringType!.GetFields(Instance).FirstOrDefault(field =>
+        field.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase)
+        && CollectionTypes.ArgumentOf(field.FieldType, typeof(IEnumerable<>)) is { } item
+        && item == CollectionTypes.ArgumentOf(property.PropertyType, typeof(IEnumerable<>)));
+
+    // Released versions restore Total => _sum, which no name reveals. Code coverage rewrites IL, so no other rule may depend on it.
     // The getter's code is "ldarg.0, ldfld, ret", to which a debug build may add a local variable.
     private static FieldInfo? ReturnedField(PropertyInfo property)
     {
@@ -73,42 +93,6 @@ internal static class MemberSetters
         return code is [0x02, 0x7B, _, _, _, _, 0x2A] or [0x02, 0x7B, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A]
             ? property.Module.ResolveField(BinaryPrimitives.ReadInt32LittleEndian(code[2..]), property.DeclaringType!.GenericTypeArguments, null)
             : null;
-    }
-
-    // The getter's code is "ldsfld, ret" or "call, ret".
-    private static bool ReturnsStaticMember(PropertyInfo property) => property.GetMethod?.GetMethodBody()?.GetILAsByteArray()
-        is [0x7E or 0x28, _, _, _, _, 0x2A] or [0x00, 0x7E or 0x28, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
-
-    // A constructor's code has "ldsfld, stfld", or a call that only returns a static field in place of "ldsfld".
-    private static bool IsInitializedFromStaticMember(FieldInfo field)
-    {
-        Type owner = field.DeclaringType!;
-        foreach (ConstructorInfo constructor in owner.GetConstructors(Instance))
-        {
-            for (ReadOnlySpan<byte> code = constructor.GetMethodBody()?.GetILAsByteArray(); !code.IsEmpty; code = code[1..])
-            {
-                if (code is [0x7E or 0x28, _, _, _, _, 0x7D, _, _, _, _, ..] && Resolve(owner, code[6..])?.HasSameMetadataDefinitionAs(field) == true
-                    && Resolve(owner, code[1..]) is var source && (source is FieldInfo || ReturnsStaticField(source as MethodInfo)))
-                    return true;
-            }
-        }
-
-        return false;
-    }
-
-    private static bool ReturnsStaticField(MethodInfo? method) =>
-        method?.GetMethodBody()?.GetILAsByteArray() is [0x7E, _, _, _, _, 0x2A] or [0x00, 0x7E, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
-
-    private static MemberInfo? Resolve(Type owner, ReadOnlySpan<byte> token)
-    {
-        try
-        {
-            return owner.Module.ResolveMember(BinaryPrimitives.ReadInt32LittleEndian(token), owner.GenericTypeArguments, null);
-        }
-        catch (ArgumentException)
-        {
-            return null;      // the bytes were operands that only look like an instruction
-        }
     }
 
     private static object Convert(object items, Type type)

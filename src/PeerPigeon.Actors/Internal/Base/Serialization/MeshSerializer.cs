@@ -3,17 +3,24 @@ using Akka.Event;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
-/// <summary>A serializer in use by one mesh. It warns once about each type whose attributes or private data the serializer ignores.</summary>
+/// <summary>A serializer in use by one mesh. It warns once about each type that does not arrive intact, or has ignored attributes.</summary>
 internal sealed class MeshSerializer : PayloadSerializer
 {
     [ThreadStatic]
     private static MeshSerializer? _current;
 
     private readonly Warnings _warnings;
-    private readonly ConcurrentDictionary<Type, bool>? _inspected;
+    private readonly CheckedTypes? _checked;
 
-    private MeshSerializer(PayloadSerializer chosen, Warnings warnings) =>
-        (Chosen, _warnings, _inspected) = (chosen, warnings, chosen.Library is { } library ? warnings.InspectedFor(library) : null);
+    private MeshSerializer(PayloadSerializer chosen, Warnings warnings)
+    {
+        Chosen = chosen;
+        _warnings = warnings;
+        _checked = chosen.Library is { } library ? warnings.Checked.GetOrAdd(library, static _ => new CheckedTypes()) : null;
+    }
+
+    /// <summary>The default serializer for values that belong to no mesh. It has no log, and is shared so that it checks each type once.</summary>
+    public static MeshSerializer Detached { get; } = Of(chosen: null);
 
     /// <summary>The serializer that is writing on this thread. Contracts report to it the types that appear only in members of type object.</summary>
     public static MeshSerializer? Current => _current;
@@ -37,7 +44,10 @@ internal sealed class MeshSerializer : PayloadSerializer
         _current = this;
         try
         {
-            return Chosen.Serialize(value);
+            ReadOnlyMemory<byte> payload = Chosen.Serialize(value);
+            if (value is not null)
+                ReadBackOnce(value.GetType(), payload);
+            return payload;
         }
         finally
         {
@@ -54,15 +64,13 @@ internal sealed class MeshSerializer : PayloadSerializer
     /// <summary>Checks a type and the types of its members, unless that has been done.</summary>
     public void Inspect(Type root)
     {
-        if (_inspected is null || _inspected.ContainsKey(root))
+        if (_checked is null || _checked.Inspected.ContainsKey(root))
             return;
         JsonLibrary library = Chosen.Library!;
         foreach (Type type in TypeGraph.From(root))
         {
-            if (!_inspected.TryAdd(type, true))
+            if (!_checked.Inspected.TryAdd(type, true))
                 continue;
-            if (HiddenFields.Find(type) is var (property, field))
-                _warnings.Add(MeshLog.FieldNotSent, type.ToString(), property, field);
             if (ForeignAttributes.FindOmitted(type, library) is [_, ..] omitted)
                 _warnings.Add(MeshLog.MemberOmitted, type.ToString(), string.Join(", ", omitted), library.Other.Name, library.Name);
             if (ForeignAttributes.Find(type, library) is { } attribute)
@@ -77,16 +85,32 @@ internal sealed class MeshSerializer : PayloadSerializer
             _warnings.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
     }
 
+    private void ReadBackOnce(Type type, ReadOnlyMemory<byte> payload)
+    {
+        if (_checked is null || payload.Length > ReadBack.MaxBytes || _checked.Sent.ContainsKey(type))
+            return;
+        bool isFirst = _checked.Sent.TryAdd(type, true);
+        if (isFirst && ReadBack.FindProblem(type, payload, Chosen) is { } problem)
+            _warnings.Add(MeshLog.FieldNotSent, type.ToString(), problem);
+    }
+
+    /// <summary>The types that have been checked for one library.</summary>
+    private sealed class CheckedTypes
+    {
+        public ConcurrentDictionary<Type, bool> Inspected { get; } = [];
+
+        public ConcurrentDictionary<Type, bool> Sent { get; } = [];
+    }
+
     /// <summary>The warnings that one mesh has already logged.</summary>
     private sealed class Warnings
     {
-        private readonly ConcurrentDictionary<Type, bool> _newtonsoft = [], _systemText = [];
         private readonly ConcurrentQueue<(LogLine Line, object[] Arguments)> _unwritten = [];
         private volatile ILoggingAdapter? _log;
 
         public ConcurrentDictionary<Type, bool> NotJson { get; } = [];
 
-        public ConcurrentDictionary<Type, bool> InspectedFor(JsonLibrary library) => library == JsonLibrary.Newtonsoft ? _newtonsoft : _systemText;
+        public ConcurrentDictionary<JsonLibrary, CheckedTypes> Checked { get; } = new(ReferenceEqualityComparer.Instance);
 
         public void Add(LogLine line, params object[] arguments)
         {

@@ -34,8 +34,12 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
         RawJson json = PayloadReader.Parse(payload);
         if (typeof(T) == typeof(string) && json.TryGetString(out string? text))
             return (T)(object)text;
-        using var reader = new PayloadReader(json);
-        return _readers.GetOrAdd(typeof(T), static (type, self) => self.ReaderOf(type), this).Deserialize<T>(reader)!;
+        JsonSerializer serializer = _readers.GetOrAdd(typeof(T), static (type, self) => self.ReaderOf(type), this);
+        return CollectionOwnership.Read((serializer, json), static state =>
+        {
+            using var reader = new PayloadReader(state.json);
+            return state.serializer.Deserialize<T>(reader)!;
+        });
     }
 
     private static JsonSerializer Create(PayloadContracts contracts, Action<JsonSerializer>? configure)

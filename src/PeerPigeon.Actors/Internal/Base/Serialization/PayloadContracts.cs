@@ -8,7 +8,7 @@ using Stj = System.Text.Json.Serialization;
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Adjusts Newtonsoft.Json's contracts so that a value is restored exactly, or refused. Each contract is created once.</summary>
-internal sealed class PayloadContracts : DefaultContractResolver
+internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
 {
     public PayloadContracts() =>
         Lossy = new(
@@ -23,6 +23,11 @@ internal sealed class PayloadContracts : DefaultContractResolver
     /// <summary>Converters that take precedence over the built-in ones.</summary>
     public JsonConverter[] Converters { get; init; } = [];
 
+    public IEnumerable<JsonMember>? MembersOf(Type type) =>
+        ResolveContract(type) is JsonObjectContract { Converter: null or { CanWrite: false } } contract
+            ? contract.Properties.Select(property => new JsonMember(((Accessor)property.ValueProvider!).Member, property.PropertyName!))
+            : null;
+
     protected override JsonContract CreateContract(Type objectType)
     {
         Type type = Nullable.GetUnderlyingType(objectType) ?? objectType;
@@ -31,7 +36,11 @@ internal sealed class PayloadContracts : DefaultContractResolver
         JsonContract contract = base.CreateContract(objectType);
         contract.Converter ??= Converters.FirstOrDefault(converter => converter.CanConvert(objectType)) ?? ConverterOf(type);
         if (contract is JsonObjectContract { Converter: null, InternalConverter: null } members)
+        {
             Adjust(members, type);
+            ParameterDefaults.Apply(members);
+        }
+
         if (contract is JsonArrayContract or JsonDictionaryContract && LossyValues.BeyondItems(type) is { } loss)
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(loss));
         return contract;
@@ -44,8 +53,19 @@ internal sealed class PayloadContracts : DefaultContractResolver
         if (FollowsSystemTextJson && member.GetCustomAttribute<Stj.JsonIgnoreAttribute>() is { Condition: Stj.JsonIgnoreCondition.Always })
             property.Ignored = true;
         if (ForeignAttributes.IsOmitted(member, JsonLibrary.Newtonsoft))
-            property.ShouldSerialize ??= static _ => false;
+        {
+            JsonMember omitted = new(member, property.PropertyName!);
+            property.ShouldSerialize ??= _ => OmittedMembers.ShouldWrite(omitted, this);
+        }
+
         return property;
+    }
+
+    protected override JsonProperty CreatePropertyFromConstructorParameter(JsonProperty? matchingMemberProperty, ParameterInfo parameterInfo)
+    {
+        JsonProperty parameter = base.CreatePropertyFromConstructorParameter(matchingMemberProperty, parameterInfo);
+        parameter.AttributeProvider = new ParameterDefaults.Source(parameterInfo);
+        return parameter;
     }
 
     private static JsonConverter? ConverterOf(Type type)
@@ -61,6 +81,7 @@ internal sealed class PayloadContracts : DefaultContractResolver
 
     private void Adjust(JsonObjectContract contract, Type type)
     {
+        NamedFields named = new(type);
         bool setsRequired = type.GetConstructors().Any(constructor => constructor.IsDefined(typeof(SetsRequiredMembersAttribute)));
         foreach (JsonProperty property in contract.Properties.Where(property => property is { Ignored: false, Readable: true }))
         {
@@ -72,9 +93,17 @@ internal sealed class PayloadContracts : DefaultContractResolver
                 || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
             if (isRequired && !mayBeOmitted && !property.IsRequiredSpecified)
                 property.Required = Required.AllowNull;
-            Restore(property, accessor, isPlain: property is { Converter: null, ItemConverter: null } && contract.ItemConverter is null
+            Restore(property, accessor, named, isPlain: property is { Converter: null, ItemConverter: null } && contract.ItemConverter is null
                 && (property.TypeNameHandling ?? property.ItemTypeNameHandling ?? contract.ItemTypeNameHandling) is null or TypeNameHandling.None);
+            if (contract.CreatorParameters.Count == 0 && ParameterDefaults.InitializerOf(accessor.Member) is { } initialize
+                && !ParameterDefaults.OmitsEmptyValue(contract, property))
+                contract.OnDeserializingCallbacks.Insert(0, (value, _) => initialize(value));
         }
+
+        bool hasNoSetter = contract is { CreatorParameters.Count: 0, ExtensionDataSetter: null }
+            && contract.Properties.Count(property => property.Writable || property.Ignored) == named.Count;
+        if (named.Count > 0)
+            contract.OnDeserializedCallbacks.Insert(0, (value, _) => named.Restore(value, isAllData: hasNoSetter));
 
         foreach (JsonProperty parameter in contract.CreatorParameters)
             parameter.Ignored |= FollowsSystemTextJson && contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.Ignored == true;
@@ -82,8 +111,8 @@ internal sealed class PayloadContracts : DefaultContractResolver
         // Without the other library's discriminator, the fields of a derived type would be dropped.
         if (type.IsDefined(typeof(Stj.JsonDerivedTypeAttribute), inherit: false))
             contract.MissingMemberHandling ??= MissingMemberHandling.Error;
-        if (!type.IsAbstract && LossyValues.HasState(type) && contract.CreatorParameters.Count == 0 && contract.ExtensionDataSetter is null
-            && !contract.Properties.Any(property => property.Writable || property.Ignored))
+        bool restoresNothing = hasNoSetter && named.Count == 0;
+        if (restoresNothing && !type.IsAbstract && LossyValues.HasState(type))
         {
             contract.Converter = new RefusingConverter(
                 LossyValues.HiddenState(type), refusesWriting: contract.Properties.Count == 0 || MemberSetters.IsFramework(type));
@@ -97,17 +126,18 @@ internal sealed class PayloadContracts : DefaultContractResolver
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
     }
 
-    private void Restore(JsonProperty property, Accessor accessor, bool isPlain)
+    private void Restore(JsonProperty property, Accessor accessor, NamedFields named, bool isPlain)
     {
         Type type = property.PropertyType!;
         bool isCollection = CollectionTypes.IsCollection(type), hadSetter = property.Writable;
         accessor.Check = isPlain ? Lossy.CheckFor(type) : null;
         accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null);
+        accessor.Set ??= named.AddSetter(accessor.Member);
         property.Writable = accessor.Set is not null;
-        if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(accessor.Member))
-            property.ShouldDeserialize ??= target => CollectionTypes.IsMutable(accessor.Inner.GetValue(target));
         bool onlyOwnerCreatesIt = isCollection && type is { IsClass: true, IsArray: false } && !MemberSetters.IsFramework(type)
             && type.GetConstructor([]) is null;
+        if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false })
+            property.ShouldDeserialize ??= ReadCondition(accessor, onlyOwnerCreatesIt);
         if (onlyOwnerCreatesIt || property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
             return;
 
@@ -116,6 +146,19 @@ internal sealed class PayloadContracts : DefaultContractResolver
             property.Converter = InitialTypeConverter.Instance;
         else
             property.ObjectCreationHandling ??= ObjectCreationHandling.Replace;
+    }
+
+    // When a collection without a setter is read. If only its owner can create it, Newtonsoft.Json fills it without our setter.
+    private static Predicate<object>? ReadCondition(Accessor accessor, bool onlyOwnerCreatesIt)
+    {
+        Func<object, object?> get = accessor.Inner.GetValue;
+        bool hasField = MemberSetters.HasField(accessor.Member);
+        if (!onlyOwnerCreatesIt)
+            return hasField ? null : target => CollectionTypes.IsMutable(get(target));
+        CollectionOwnership ownership = new();
+        return hasField
+            ? target => get(target) is var initial && (!CollectionTypes.IsMutable(initial) || ownership.IsOwnField(initial!))
+            : target => ownership.FindOwn(target, get) is not null;
     }
 
     /// <summary>Gets and sets one member.</summary>

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Serializes with System.Text.Json, whose contracts it adjusts so that a value is restored exactly, or refused.</summary>
-internal sealed class SystemTextPayloadSerializer : PayloadSerializer
+internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonContracts
 {
     // Contracts are expensive to create, and applications ask for a serializer in each call.
     private static readonly ConditionalWeakTable<JsonSerializerOptions, SystemTextPayloadSerializer> Known = [];
@@ -41,7 +41,13 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
         return JsonSerializer.SerializeToUtf8Bytes(value, Options);
     }
 
-    public override T Deserialize<T>(ReadOnlyMemory<byte> payload) => JsonSerializer.Deserialize<T>(payload.Span, Options)!;
+    public override T Deserialize<T>(ReadOnlyMemory<byte> payload) =>
+        CollectionOwnership.Read((payload, Options), static state => JsonSerializer.Deserialize<T>(state.payload.Span, state.Options)!);
+
+    public IEnumerable<JsonMember>? MembersOf(Type type) => Options.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } contract
+        ? contract.Properties.Where(property => property.AttributeProvider is MemberInfo)
+            .Select(property => new JsonMember((MemberInfo)property.AttributeProvider!, property.Name))
+        : null;
 
     private void Adjust(JsonTypeInfo contract)
     {
@@ -50,14 +56,23 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
             contract.OnSerializing += _ => throw new NotSupportedException(loss);
         if (contract.Kind != JsonTypeInfoKind.Object)
             return;
+        NamedFields named = new(type);
         foreach (JsonPropertyInfo property in contract.Properties)
         {
             if (property is not { Get: { } get, AttributeProvider: MemberInfo member, IsExtensionData: false })
                 continue;
+            bool isAlwaysWritten = property.ShouldSerialize is null && !OmitsEmptyValue(property.PropertyType);
+            if (isAlwaysWritten && contract.CreateObject is not null && ParameterDefaults.InitializerOf(member) is { } initialize)
+                contract.OnDeserializing = initialize + contract.OnDeserializing;
             if (ForeignAttributes.IsOmitted(member, Library))
-                (property.ShouldSerialize, property.IsRequired) = (static (_, _) => false, false);
+            {
+                JsonMember omitted = new(member, property.Name);
+                property.ShouldSerialize = (_, _) => OmittedMembers.ShouldWrite(omitted, this);
+                property.IsRequired = false;
+            }
+
             if (property.AssociatedParameter is null && MayRestore(contract, property, member))
-                property.Set = MemberSetters.For(member, get, property.Set);
+                property.Set = MemberSetters.For(member, get, property.Set) ?? named.AddSetter(member);
             if (property.CustomConverter is null && _lossy.CheckFor(property.PropertyType) is { } check)
             {
                 property.Get = target =>
@@ -69,11 +84,19 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
             }
         }
 
+        int settable = contract.Properties.Count(property => property is not { Get: not null, Set: null, AssociatedParameter: null });
+        if (named.Count > 0)
+        {
+            bool isAllData = settable == named.Count && contract.PolymorphismOptions is null;
+            Action<object> restore = value => named.Restore(value, isAllData);
+            contract.OnDeserialized = restore + contract.OnDeserialized;
+        }
+
         // These can have setters, but not for all of their content.
         bool isOpaque = type.IsAssignableTo(typeof(Exception)) || type == typeof(System.Text.StringBuilder)
             || LossyValues.IsTrimmedTuple(type, contract.Properties.Count);
-        if (isOpaque || (!type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null
-            && contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null })))
+        bool holdsData = !type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null;
+        if (isOpaque || (holdsData && settable == 0))
         {
             Action<object> refuse = _ => throw new NotSupportedException(LossyValues.HiddenState(type));
             contract.OnDeserialized += refuse;
@@ -83,6 +106,13 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
         if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
     }
+
+    private bool OmitsEmptyValue(Type type) => _given.DefaultIgnoreCondition switch
+    {
+        JsonIgnoreCondition.Never => false,
+        JsonIgnoreCondition.WhenWritingNull => !type.IsValueType || Nullable.GetUnderlyingType(type) is not null,
+        _ => true,
+    };
 
     // The application's own choices stay: a setter would make an ignored read-only member visible, for example.
     private bool MayRestore(JsonTypeInfo contract, JsonPropertyInfo property, MemberInfo member)

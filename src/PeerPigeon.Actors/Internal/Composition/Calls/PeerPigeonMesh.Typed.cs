@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 public sealed partial class PeerPigeonMesh
 {
     async Task<DhtPutResult> IMeshDht.PutAsync<T>(string key, T value, DhtPutOptions? options, CancellationToken cancellationToken) =>
-        await PutAsync(key, ApplicationJson.ToRawToken(value, _view.Serializer), options, cancellationToken);
+        await PutAsync(key, OmittedMembers.Track(value, _view.Serializer, ApplicationJson.ToRawToken), options, cancellationToken);
 
     async Task<SentDirectMessage> IPeerPigeonMesh.SendDirectMessageAsync<T>(
         To to, T content, SendOptions? options, CancellationToken cancellationToken)

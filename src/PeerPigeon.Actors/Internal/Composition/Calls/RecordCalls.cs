@@ -5,6 +5,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -25,6 +26,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         ArgumentNullException.ThrowIfNull(value);
         options ??= DhtPutOptions.Default;
         RawJson json = ApplicationJson.Write(value);
+        OmittedMembers? omitted = OmittedMembers.Of(value, json);
         Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
         (string name, HiddenRecords? hidden) = target;
         bool isFrozen = options.Space == RecordSpace.Frozen || name.StartsWith('!');
@@ -33,8 +35,9 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         if (hidden is not null || !options.Readers.IsDefaultOrEmpty)
             json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
+        DhtProtocol.Put put = new(name, json, options) { Revise = omitted is null ? null : stored => KeepStored(omitted, stored, target, options) };
         return Result(await CallSpans.TraceAsync("peerpigeon.dht.put", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
-            target.Use(new DhtProtocol.Put(name, json, options)), cancellationToken),
+            target.Use(put), cancellationToken),
             static _ => "written"), hidden, key);
     }
 
@@ -101,10 +104,27 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         {
             await calls.WhenStarted().WaitAsync(stop);
             await Task.WhenAll(options.Readers.Select(reader => messaging.LearnAsync(reader, stop)));
-            json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
         }
 
+        return Seal(hidden, name, json, options);
+    }
+
+    private RawJson Seal(HiddenRecords? hidden, string name, RawJson json, DhtPutOptions options)
+    {
+        if (!options.Readers.IsDefaultOrEmpty)
+            json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
         return hidden?.Seal(name, json) ?? json;
+    }
+
+    private RawJson? KeepStored(OmittedMembers omitted, ProvenRecord stored, Target target, DhtPutOptions options)
+    {
+        if (DhtValue.From(stored) is not { } found || !TryOpen(new DhtChange(target.Name, found), target.Name, target.Hidden, out DhtChange? opened))
+            return null;
+        RawJson before = ApplicationJson.Write(opened.Value!.Json.Raw);
+        if (omitted.KeepStored(before) is not { } json)
+            return null;
+        bool repeatsFrozen = stored.Record.Key.IsFrozen && CanonicalJson.AreEqual(before, json);
+        return repeatsFrozen ? stored.Record.Value : Seal(target.Hidden, target.Name, json, options);
     }
 
     // A frozen record may be rewritten with the same value. Encrypting it again would change the bytes, so the stored ciphertext is reused.

@@ -60,11 +60,13 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(value);
-        return (await FindAsync(new StorageProtocol.Store(name, Admit(value), options ?? StoreOptions.Default), cancellationToken))!;
+        RawJson json = Admit(value);
+        StorageProtocol.Store store = new(name, json, options ?? StoreOptions.Default) { Omitted = OmittedMembers.Of(value, json) };
+        return (await FindAsync(store, cancellationToken))!;
     }
 
     async Task<Document> IMeshStorage.StoreAsync<T>(string name, T value, StoreOptions? options, CancellationToken cancellationToken) =>
-        await StoreAsync(name, ApplicationJson.ToRawToken(value, view.Serializer), options, cancellationToken);
+        await StoreAsync(name, OmittedMembers.Track(value, view.Serializer, ApplicationJson.ToRawToken), options, cancellationToken);
 
     public async Task<Document> StoreDefaultAsync<T>(
         string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default)

@@ -16,7 +16,11 @@ public static partial class DhtProtocol
     public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>Write a value; answered with <see cref="PutDone"/>.</summary>
-    public sealed record Put(string Name, RawJson Value, DhtPutOptions Options) : ICommand, IAwaitsReply;
+    public sealed record Put(string Name, RawJson Value, DhtPutOptions Options) : ICommand, IAwaitsReply
+    {
+        /// <summary>Gets the current record, and returns a value to write instead, or null. It may throw a <see cref="MeshException"/>.</summary>
+        internal Func<ProvenRecord, RawJson?>? Revise { get; init; }
+    }
 
     /// <summary>Read a value; answered with <see cref="Got"/>.</summary>
     public sealed record Get(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply;

@@ -33,7 +33,10 @@ internal sealed class RecordWrites(
         calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search =>
         {
             DhtRecord? best = search.Best?.Record, first = key.IsFrozen && best is { IsTombstone: false } ? best : null;
-            if (first is not null && first.Value != put.Value)
+            Refused? unwritable = Revise(ref put, key, search.Best);
+            if (unwritable is not null)
+                calls.Answer(call, unwritable);
+            else if (first is not null && first.Value != put.Value)
                 calls.Answer(call, RefusedAs(RecordVerdict.Frozen, key));
             else
                 Publish(new(call, search.Lookup, (timestamp, version) => Make(put, key, timestamp, version, first?.Created)), best);
@@ -51,6 +54,21 @@ internal sealed class RecordWrites(
 
         calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search => Publish(
             new(call, search.Lookup, (timestamp, version) => DhtRecord.Tombstone(key, mesh.Self, timestamp, version)), search.Best?.Record)));
+    }
+
+    private Refused? Revise(ref Put put, DhtKey key, ProvenRecord? current)
+    {
+        try
+        {
+            if (current is null || put.Revise?.Invoke(current) is not { } value)
+                return null;
+            put = put with { Value = value };
+            return Refuse(put, key);
+        }
+        catch (MeshException error)
+        {
+            return new(error.Code, error.Message);
+        }
     }
 
     // Checks that do not depend on the current record; returns null if the value may be written.

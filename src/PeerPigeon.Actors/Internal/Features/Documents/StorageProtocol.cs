@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -24,6 +25,9 @@ internal static class StorageProtocol
     {
         /// <summary>Whether the value is a default, which leaves an existing document unchanged.</summary>
         public bool IsDefault { get; init; }
+
+        /// <summary>The members that the value lacks, and that are written if the stored document has them.</summary>
+        internal OmittedMembers? Omitted { get; init; }
     }
 
     /// <summary>Read a document; answered with <see cref="Found"/>.</summary>

@@ -44,6 +44,8 @@ internal sealed class DocumentWrites(
         (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, options);
         EntryHead? held = names.Held(key);
         RequireVersion(store.Name, held, store.IsDefault ? "" : store.Options.IfVersion);
+        if (store.Omitted is { } omitted && held is { IsDeleted: false })
+            store = store with { Value = KeepStored(omitted, key) ?? store.Value };
         if (store.Options.TimeToLive is null)
             WarnOfOrphans(key, store.Name);
         if (space == DocumentSpace.Frozen)
@@ -150,6 +152,20 @@ internal sealed class DocumentWrites(
                 current.Length == 0 ? $"document '{name}' does not exist, or was deleted; to create it, omit the version"
                 : asked.Length == 0 ? $"document '{name}' already exists, at version {current}"
                 : $"document '{name}' is now at version {current}, not {asked}; read it again and retry");
+    }
+
+    private RawJson? KeepStored(OmittedMembers omitted, DhtKey key)
+    {
+        try
+        {
+            return catalogue.Read(key) is { } stored
+                ? omitted.KeepStored(stored.Conflicts.Add(stored).Select(version => ApplicationJson.Write(version.Json.Raw)))
+                : null;
+        }
+        catch (MeshException error) when (error.Code == MeshErrors.NotReadable)
+        {
+            return null;      // overwriting is the remedy for an unreadable document
+        }
     }
 
     private void StoreFrozen(Store store, DhtKey key, string label, EntryHead? held, Action<object> end)
