@@ -72,6 +72,7 @@ def full() -> list[Suite]:
         *(mixed_versions(script, version) for script, versions in MIXED_VERSIONS.items() for version in versions),
         *long_tests(),
         *portable_tests(),
+        Suite("serializers-instrumented", ["tests/Release/instrumented.sh"], BUILT),
         Suite("crashes", ["tests/Release/mixed-versions/crashes.py", PIGEON], BUILT),
         Suite("soak-seeds", pigeon("sim", "soak", "--seeds", "100"), BUILT),
         # A suite of its own, so that a resumed run does not repeat it.
