@@ -1,6 +1,8 @@
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.FSharp.Control;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors.Tests;
 
@@ -19,6 +21,10 @@ public sealed class MeshHandlerRegistrationTests
 #pragma warning restore MA0147
         ["nested task"] = ((TopicMessage<int> message) => Task.FromResult(Task.CompletedTask), "await it in the handler"),
         ["stream"] = ((TopicMessage<int> message) => AsyncEnumerable.Empty<int>(), "await it in the handler"),
+        ["F# async"] = ((TopicMessage<int> message) => FSharpAsync.Sleep(1), "Async.StartAsTask"),
+        ["F# async in a task"] = ((TopicMessage<int> message) => Task.FromResult(FSharpAsync.Sleep(1)), "Async.StartAsTask"),
+        ["function"] = ((TopicMessage<int> message) => Ignore, "call it in the handler"),
+        ["tasks"] = ((TopicMessage<int[]> message) => message.Value.Select(Task.FromResult), "await it in the handler"),
         ["multicast"] = (Ignore + Ignore, "call them from one delegate"),
     };
 
@@ -33,6 +39,23 @@ public sealed class MeshHandlerRegistrationTests
 
         Assert.StartsWith("the handler of 'sales'", error.Message, StringComparison.Ordinal);
         Assert.Contains(Signatures[name].Remedy, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Iterator_runs_although_its_reply_is_not_read()
+    {
+        var hasRun = false;
+        using IHost host = _builder.Build();
+
+        await new HandlerDelegate("sales", Book).InvokeAsync(message: null!, host.Services, CancellationToken.None);
+
+        Assert.True(hasRun);
+
+        IEnumerable<int> Book(TopicMessage<int> sale)
+        {
+            hasRun = true;
+            yield return 1;
+        }
     }
 
     [Theory, InlineData(""), InlineData("sales.#"), InlineData("sales.>.eu"), InlineData("taken")]

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -25,7 +26,10 @@ internal sealed class HandlerDelegate
         _parameters = Array.ConvertAll(declared.Length >= formal.Length ? declared[^formal.Length..] : formal, one => new Parameter(one, room));
         if (FindFault(handler, invoke.ReturnType) is { } fault)
             throw new ArgumentException($"the handler of '{pattern}' {fault}", nameof(handler));
-        (_handler, _invoker, _await) = (handler, MethodInvoker.Create(invoke), AwaiterOf(invoke.ReturnType));
+        _handler = handler;
+        _invoker = MethodInvoker.Create(invoke);
+        bool isIterator = handler.Method.IsDefined(typeof(IteratorStateMachineAttribute)) && Is(invoke.ReturnType, typeof(IEnumerable<>));
+        _await = isIterator ? ResultAwaiterOf(invoke.ReturnType.GenericTypeArguments[0]).EnumerateAsync : AwaiterOf(invoke.ReturnType);
         ValueType = _parameters.Single(one => one.IsMessage).Type.GenericTypeArguments[0];
     }
 
@@ -47,8 +51,11 @@ internal sealed class HandlerDelegate
     private static Func<object?, ValueTask<object?>> AwaiterOf(Type returned) =>
         returned == typeof(Task) ? static task => NoReplyAsync(new((Task)task!))
         : returned == typeof(ValueTask) ? static task => NoReplyAsync((ValueTask)task!)
-        : ResultOf(returned) is { } reply ? ((IResultAwaiter)Activator.CreateInstance(typeof(ResultAwaiter<>).MakeGenericType(reply))!).AwaitAsync
+        : ResultOf(returned) is { } reply ? ResultAwaiterOf(reply).AwaitAsync
         : static result => new(result);
+
+    private static IResultAwaiter ResultAwaiterOf(Type result) =>
+        (IResultAwaiter)Activator.CreateInstance(typeof(ResultAwaiter<>).MakeGenericType(result))!;
 
     private static async ValueTask<object?> NoReplyAsync(ValueTask task)
     {
@@ -73,9 +80,7 @@ internal sealed class HandlerDelegate
         if (returned == typeof(void) && handler.Method.IsDefined(typeof(AsyncStateMachineAttribute)))
             return "is 'async void', so it cannot be awaited; return a Task";
         Type? reply = returned == typeof(Task) || returned == typeof(ValueTask) ? null : ResultOf(returned) ?? returned;
-        return reply is not null && (reply.GetMethod(nameof(Task.GetAwaiter), Type.EmptyTypes) is not null || Is(reply, typeof(IAsyncEnumerable<>)))
-            ? $"would reply with a {reply.Name}, which has not completed; await it in the handler, and return its result"
-            : null;
+        return reply is null ? null : UnfinishedWork.Describe(reply);
     }
 
     /// <summary>A parameter of the delegate: the message, the token, the room or a service.</summary>
@@ -113,10 +118,15 @@ internal sealed class HandlerDelegate
     private interface IResultAwaiter
     {
         ValueTask<object?> AwaitAsync(object? task);
+
+        /// <summary>Runs the body of an iterator, which a message without a reply would otherwise skip.</summary>
+        ValueTask<object?> EnumerateAsync(object? items);
     }
 
     private sealed class ResultAwaiter<T> : IResultAwaiter
     {
         public async ValueTask<object?> AwaitAsync(object? task) => task is ValueTask<T> value ? await value : await (Task<T>)task!;
+
+        public ValueTask<object?> EnumerateAsync(object? items) => new(((IEnumerable<T>)items!).ToList());
     }
 }

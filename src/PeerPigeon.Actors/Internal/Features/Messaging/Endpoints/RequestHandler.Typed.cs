@@ -16,8 +16,12 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
     protected abstract ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<TRequest> message, CancellationToken cancel);
 
     /// <summary>Serializes the application's result. Only a request has a caller that reads it.</summary>
-    protected ReadOnlyMemory<byte> ReplyTo(TopicMessage<TRequest> message, object? result) =>
-        message.TimeLeft is null || message.Handle.Delivery?.Decline is not null ? default : Payloads.Serialize(result, Serializer);
+    protected ReadOnlyMemory<byte> ReplyTo(TopicMessage<TRequest> message, object? result)
+    {
+        if (result is not null && UnfinishedWork.DescribeUnstarted(result.GetType()) is { } fault)
+            throw new MeshException(MeshErrors.BadContent, $"the handler of '{Pattern}' {fault}");
+        return message.TimeLeft is null || message.Handle.Delivery?.Decline is not null ? default : Payloads.Serialize(result, Serializer);
+    }
 
     protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
