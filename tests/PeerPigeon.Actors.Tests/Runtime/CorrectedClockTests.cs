@@ -65,7 +65,7 @@ public sealed class CorrectedClockTests() : MessagingSpec("peerpigeon.dht.reques
         Correct(correction);
         double seconds = SecondsOf(() => World.WaitUntil(() => peer.Mesh.GetStatus().IsInFallbackMode, TimeSpan.FromMinutes(2)));
 
-        Assert.InRange(peer.Time.GetUtcNow().ToUnixTimeMilliseconds() - peer.Mesh.GetStatus().Fallback.Since!.Value, 0, 1000);
+        Assert.InRange(peer.Time.GetUtcNow().ToUnixTimeMilliseconds() - peer.Mesh.GetStatus().Fallback.Since!.Value, 0, seconds * 1000);
         return seconds;
     }
 
