@@ -15,7 +15,8 @@ internal sealed record MemberProfile(long Run, long Version)
     private const int MaxPatternBytes = 1200;
     private const int MaxPatterns = 512, MaxProblems = 32, MaxProblemLength = 32;
 
-    private static readonly JsonFieldNames Names = new("run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems");
+    private static readonly JsonFieldNames Names =
+        new("run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary");
 
     public static ImmutableSortedDictionary<string, string> NoTags { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -37,20 +38,14 @@ internal sealed record MemberProfile(long Run, long Version)
 
     public ImmutableArray<TopicInterest> Handlers { get; init; } = [];
 
-    /// <summary>Merges patterns into wider ones until they fit into an announcement. The member itself filters out the excess.</summary>
-    public static ImmutableArray<TopicInterest> Summarize(IReadOnlyCollection<TopicInterest> interests)
+    /// <summary>Whether some patterns were merged into wider ones. The member then answers <see cref="SessionMessage.FollowInterests"/>.</summary>
+    public bool IsSummary { get; init; }
+
+    /// <summary>Whether a list of patterns fits into an announcement.</summary>
+    public static bool Fits(ImmutableArray<TopicInterest> interests)
     {
-        for (int depth = interests.Select(interest => interest.Pattern.AsSpan().Count('.') + 1).DefaultIfEmpty().Max(); ; depth--)
-        {
-            ImmutableArray<TopicInterest> merged =
-            [
-                .. interests.GroupBy(interest => interest with { Pattern = Topics.Widen(interest.Pattern, depth), Version = 0 })
-                    .Select(same => same.Key with { Version = same.Max(interest => interest.Version) }),
-            ];
-            int bytes = merged.Select(interest => interest.ToString()).Concat(ModesOf(merged)).Sum(text => RawJson.FromString(text).Utf8.Length + 1);
-            if (depth == 0 || (merged.Length <= MaxPatterns && bytes <= MaxPatternBytes))
-                return merged;
-        }
+        IEnumerable<string> texts = interests.Select(interest => interest.ToString()).Concat(ModesOf(interests));
+        return interests.Length <= MaxPatterns && texts.Sum(text => RawJson.FromString(text).Utf8.Length + 1) <= MaxPatternBytes;
     }
 
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out MemberProfile? profile)
@@ -65,6 +60,7 @@ internal sealed record MemberProfile(long Run, long Version)
         ImmutableArray<string> modes = fields.Texts("modes", MaxPatterns, ProtocolLimits.MaxTextLength);
         ImmutableArray<string> problems = fields.Texts("problems", MaxProblems, MaxProblemLength);
         bool hasState = fields.OptionalBoolean("state") == true;
+        bool isSummary = fields.OptionalBoolean("summary") == true;
         if (!fields.Done(out _) || (name is not null && Labels.ValidateName(name) is not null) || !tags.All(tag => tag.Contains('=')))
             return false;
         ImmutableSortedDictionary<string, string> pairs =
@@ -77,6 +73,7 @@ internal sealed record MemberProfile(long Run, long Version)
             Tags = pairs,
             HasState = hasState,
             Problems = problems.RemoveAll(code => !code.All(letter => char.IsAsciiLetterLower(letter) || letter == '_')),
+            IsSummary = isSummary,
             Subscriptions = Parse(topics, modes),
             Handlers = Parse(handlers, modes: []),
         };
@@ -97,6 +94,8 @@ internal sealed record MemberProfile(long Run, long Version)
         output.Texts("topics"u8, [.. Subscriptions.Select(interest => interest.ToString())]);
         output.Texts("modes"u8, ModesOf(Subscriptions));
         output.Texts("handlers"u8, [.. Handlers.Select(interest => interest.ToString())]);
+        if (IsSummary)
+            output.Boolean("summary"u8, true);
         output.Texts("problems"u8, Problems);
         if (HasState)
             output.Boolean("state"u8, true);

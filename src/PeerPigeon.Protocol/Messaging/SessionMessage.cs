@@ -79,6 +79,8 @@ internal abstract partial record SessionMessage
             21 => new TunnelReset(fields.ReadNumber(), fields.ReadText(TunnelReset.MaxTextBytes), fields.ReadText(TunnelReset.MaxTextBytes)),
             23 => new GroupProof(fields.ReadNumber(), GroupProof.ReadProof(ref fields)),
             24 => GroupMessage.Read(ref fields, GroupProof.ReadProof(ref fields), headers),
+            25 => new FollowInterests(fields.ReadNumber()),
+            26 => InterestChanges.Read(ref fields),
             _ => null,
         };
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;

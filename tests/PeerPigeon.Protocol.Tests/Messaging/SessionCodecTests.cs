@@ -31,6 +31,9 @@ public sealed class SessionCodecTests
         (new SessionMessage.GroupProof(7, new byte[] { 9 }), "17070109"),
         (new SessionMessage.GroupMessage(7, "g", 2, TimeSpan.Zero, Payload) { Proof = new byte[] { 9 } }, "180109070167020001610170017337"),
         (new SessionMessage.GroupReceipt(7, GroupOutcome.Taken, (TimeSpan.FromMilliseconds(3), 8)), "1007010308"),
+        (new SessionMessage.FollowInterests(2), "1902"),
+        (new SessionMessage.InterestChanges(true, 4, [new(2, InterestKind.Group, "a", "g"), new(1, InterestKind.Removed)]),
+            "1A01040202030161016701000000"),
     ];
 
     [Fact]

@@ -334,6 +334,12 @@ public static class MeshLog
         new(1707, nameof(SubscriptionsUnconfirmed)), LogLevel.WarningLevel,
         "Some members may not know this peer's subscriptions yet, and will replay only their last 1 MiB of publications: {Reason}");
 
+    /// <summary>The exact topics of the members that this peer sends to exceed their share of its memory budget.</summary>
+    /// <remarks>Nothing is lost, but the traffic grows. Raise <c>peerpigeon.memory</c>, or use fewer subscriptions and handlers.</remarks>
+    public static readonly LogLine TooManyTopics = new(
+        new(1708, nameof(TooManyTopics)), LogLevel.WarningLevel,
+        "The topics of {Peer} do not fit into this peer's memory budget, so that member also gets messages that it has not subscribed to");
+
     /// <summary>A durable message expired, was rejected, or was lost with its sender's disk.</summary>
     /// <remarks>Fix the reported cause, and enqueue the message again if it is still needed.</remarks>
     public static readonly LogLine DurableMessageFailed = new(
@@ -487,7 +493,7 @@ public static class MeshLog
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
-        SubscriptionsUnconfirmed,
+        SubscriptionsUnconfirmed, TooManyTopics,
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,

@@ -54,7 +54,6 @@ internal static class CallNetworks
             && to.Matches(self.PeerId, self.Name, self.Tags, view.Managed?.Access.RolesOf(self.PeerId))
             && (topic is null || Has(topic, endpoint => endpoint is not Subscription));
 
-        bool Has(string topic, Func<Endpoint, bool> isOfKind) =>
-            view.Endpoints.Current.Endpoints.Exists(endpoint => isOfKind(endpoint) && Topics.Matches(endpoint.Pattern, topic));
+        bool Has(string topic, Func<Endpoint, bool> isOfKind) => view.Endpoints.Match(topic).Any(isOfKind);
     }
 }

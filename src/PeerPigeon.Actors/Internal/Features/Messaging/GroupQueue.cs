@@ -15,7 +15,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7), PassOnTime = TimeSpan.FromSeconds(20);
 
     private readonly LinkedList<GroupOffer> _waiting = [];
-    private readonly Queue<GroupOffer> _parked = [];        // refused by the members that have room, so they must not block the others
+    private readonly Queue<GroupOffer> _parked = [];        // not for the members that have room, so they must not block the others
     private readonly Dictionary<MemberQueue, Window> _windows = [];
     private readonly GroupLedger.Account _account = passesOn ? new() : network.Journal.Groups.Of(group, pattern);
     private (TimeSpan Since, long Sequence, long Replayed)? _gap;
@@ -34,6 +34,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     /// <summary>Whether the only copies of messages are on their way, so that a stop should outlast a short outage of their taker.</summary>
     public bool IsPassingOn => passesOn && !IsEmpty && network.Now < _progressAt + PassOnTime;
+
+    private GroupOffer Oldest => _parked.TryPeek(out GroupOffer? parked) ? parked : _waiting.First!.Value;
 
     private bool IsEmpty => _waiting.Count + _parked.Count + _outstanding == 0;
 
@@ -102,7 +104,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         else
         {
             if (receipt.Outcome == GroupOutcome.HandedBack)
-                offer.IsReplay = false;
+                offer.OnHandedBack();
             else
                 offer.OnRefused(member);
             OnReturned(offer, member);
@@ -150,22 +152,38 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         while (_waiting.First?.Value is { } offer)
         {
             MemberQueue[] members = directory.MembersOfGroup(group, offer.Publication.Payload.Topic);
-            if (Choose(offer, members) is { } member)
+            MemberQueue[] likely = Narrow(offer, members);
+            if (Choose(offer, likely) is { } member)
                 Assign(RemoveFirst(), member);
-            else if (!passesOn && members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy))
+            else if (HasNoSubscriber(offer, members))
                 RemoveFirst();      // their announced patterns are wider than their subscriptions, or those are newer than the message
             else if (network.IsDue(offer.Publication.PublishedAt + settings.BacklogAge) && network.IsDue(_progressAt + settings.BacklogAge))
                 Drop(RemoveFirst(), "no member has taken a message for messaging.backlog-age");
-            else if (Array.Exists(members, offer.IsRefusedBy))
-                Park(offer);
+            else if (likely.Length < members.Length || Array.Exists(members, offer.IsRefusedBy))
+                Park(offer, likely);
             else
                 break;
         }
 
-        while (_bytes > settings.BacklogBytes && (_parked.Count > 0 || !_waiting.First!.Value.IsHeld))
+        while (_bytes > settings.BacklogBytes && !Oldest.IsHeld)
             Drop(RemoveOldest(), "its backlog exceeds messaging.backlog-bytes");
         if (_held > 0 && (_outstanding == 0 || network.IsDue(_progressAt + StallTime)))
             StopPacing();
+    }
+
+    // If no member is known to have the subscription, one may just have opened it.
+    private MemberQueue[] Narrow(GroupOffer offer, MemberQueue[] members)
+    {
+        string topic = offer.Publication.Payload.Topic;
+        MemberQueue[] likely = Array.FindAll(members, member => !offer.IsRefusedBy(member) && member.Interests.MayShare(group, topic));
+        return likely.Length > 0 ? likely : members;
+    }
+
+    // A message that was handed back waits for the successor of its subscription.
+    private bool HasNoSubscriber(GroupOffer offer, MemberQueue[] members)
+    {
+        bool hadSubscriber = passesOn || offer.WasHandedBack;
+        return !hadSubscriber && members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy);
     }
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
@@ -195,10 +213,12 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         _outstanding--;
     }
 
-    private void Park(GroupOffer offer)
+    private void Park(GroupOffer offer, MemberQueue[] takers)
     {
         _waiting.RemoveFirst();
         _parked.Enqueue(offer);
+        if (!Array.Exists(takers, member => member.IsHealthy))
+            Unhold(offer);
     }
 
     private GroupOffer RemoveOldest()
@@ -227,7 +247,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private void StopPacing()
     {
-        foreach (GroupOffer offer in _waiting)
+        foreach (GroupOffer offer in _waiting.Concat(_parked))
             Unhold(offer);
     }
 

@@ -11,8 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints endpoints, ServiceDirectory directory, ServerSession session)
     : ISessionServer
 {
-    // A client that has been silent for longer is unlikely to send in the moment before it receives the announcement.
-    private static readonly TimeSpan RecentWork = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxReplyMargin = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<long, Request> _running = [];
@@ -23,7 +21,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private long? _journal;
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
     private long? _awaitedVersion;      // of the profile without handlers, until the client has confirmed it
-    private TimeSpan? _lastWorkAt;
+    private InterestFeed? _feed;
     private (bool IsReachable, long? Run) _presence;
     private int _departures;        // how often the client has left or restarted; subscriptions read it from their own threads
 
@@ -58,13 +56,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     /// <summary>
-    /// Notifies a client that sends work that this peer takes no more, like a GOAWAY frame in HTTP/2. The client's confirmation follows
+    /// Notifies the client that this peer takes no more work, like a GOAWAY frame in HTTP/2. The client's confirmation follows
     /// everything that it sent before, so no request is in flight when this peer leaves.
     /// </summary>
     public void OnDraining()
     {
-        bool isActive = session.IsConfirmed ? network.Now - _lastWorkAt < RecentWork : network.Now - session.ActiveAt < RecentWork;
-        if (!isActive || network.Profile is not { } profile || !directory.IsReachable(session.Peer))
+        if (session.HasOwnProtocol || network.Profile is not { } profile || _knownVersion >= profile.Version)
+            return;
+        if (!directory.IsReachable(session.Peer) && !directory.MayLackClients)
             return;
         _awaitedVersion = profile.Version;
         SendProfile(profile);
@@ -95,10 +94,12 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     public SessionMessage? TakeNext(long segment)
     {
-        SessionMessage? next = _replies.Take();
+        SessionMessage? next = _feed?.Take(endpoints.Snapshot, isBulk: false) ?? _replies.Take() ?? TakeFollowedProfile();
         _handBacks?.OnTaken(next, segment);
         return next;
     }
+
+    public SessionMessage? TakeBulk() => endpoints.IsDraining ? null : _feed?.Take(endpoints.Snapshot, isBulk: true);
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
@@ -116,6 +117,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             case SessionMessage.Cancel m: Cancel(m.Id); break;
             case SessionMessage.Greeting m: OnGreeting(m); break;
             case SessionMessage.ProfileUpdate m: network.OnProfile(session.Peer, m.Profile); break;
+            case SessionMessage.FollowInterests m: OnFollow(m); break;
             case SessionMessage.ListSubscriptions m: OnList(m); break;
             case SessionMessage.Positions m:
                 endpoints.Subscriptions.OnPositions(_listed, m, Publisher, sentAt);
@@ -127,6 +129,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     public void OnClosed()
     {
         Interlocked.Increment(ref _departures);
+        if (_feed is not null)
+            endpoints.Announced -= session.TransmitSoon;
         Array.ForEach([.. _running.Keys], Cancel);
         if (_handBacks?.CountUnacknowledged() is > 0 and var lost)
             network.Context.ReportLost("a subscription group", lost, $"their publisher {Publisher.Label} did not take back {lost} unread ones");
@@ -149,10 +153,26 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         session.RequestAcknowledgement();
     }
 
+    private void OnFollow(SessionMessage.FollowInterests request)
+    {
+        if (_feed is not null)
+            return;
+        _feed = new(request.KnownVersion, network.IsFallback);
+        endpoints.Announced += session.TransmitSoon;
+    }
+
+    // The client uses new patterns once it has their profile, whose announcement can be a second late.
+    private SessionMessage? TakeFollowedProfile()
+    {
+        if (network.Profile is not { } profile || _feed?.Version != profile.Version || !(profile.Version > _knownVersion))
+            return null;
+        SendProfile(profile);
+        return _replies.Take();
+    }
+
     private void OnRequest(SessionMessage.Request message, TimeSpan sentAt)
     {
         TimeSpan timeout = message.Timeout < CallOptions.MaxTimeout ? message.Timeout : CallOptions.MaxTimeout, deadline = sentAt + timeout;
-        _lastWorkAt = session.ActiveAt;
         if (session.IsDue(deadline) || _running.ContainsKey(message.Id))
             return;
         if (message.Payload.Topic == ServiceNames.Ping)
@@ -204,7 +224,6 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
         if (_unread.Count == 0)
             _presence = FindPresence();
-        _lastWorkAt = session.ActiveAt;
         int departures = _departures;
         UnreadMessage unread = _unread[message.Id] = new(network, message, IsOrphaned) { Origin = origin };
         endpoints.Subscriptions.Deliver(message, publisher, sentAt, Settle, unread);

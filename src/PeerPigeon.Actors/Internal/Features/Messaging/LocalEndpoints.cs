@@ -16,18 +16,29 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     private static readonly TimeSpan PassOnDelay = TimeSpan.FromSeconds(2);
 
     private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
+    private readonly AnnouncedPatterns _patterns = new(network.IsFallback);
     private EndpointRegistry.Snapshot? _snapshot;
-    private Endpoint[] _reachable = [];
-    private TopicIndex<RequestHandler> _handlers = new([]);
     private TimeSpan? _stoppingSince;
     private bool _hasWarned;
+
+    /// <summary>Raised for each new profile.</summary>
+    public event Action? Announced;
 
     /// <summary>Null once this peer is leaving. A new caller then fails over before it has sent anything.</summary>
     public long? Run => network.IsLeaving ? null : network.Run;
 
     public bool IsDraining => _snapshot?.IsDraining == true;
 
-    public LocalSubscriptions Subscriptions { get; private set; } = new(network, directory, []);
+    public LocalSubscriptions Subscriptions => field ??= new(network, directory, this);
+
+    /// <summary>The endpoints of all networks, as of the latest profile.</summary>
+    public EndpointRegistry.Snapshot Snapshot => _snapshot ?? view.Endpoints.Current;
+
+    private TopicCache<RequestHandler?> Handlers => field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault());
+
+    public IEnumerable<Endpoint> Match(string topic) => view.Endpoints.Match(topic).Where(IsReachable);
+
+    public IEnumerable<Endpoint> AddedAfter(long version) => Snapshot.AddedAfter(version).Where(IsReachable);
 
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
@@ -40,15 +51,15 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
         bool wasDraining = IsDraining;
         _snapshot = view.Endpoints.Current;
         network.IsLeaving &= IsDraining;
-        _reachable =
-            [.. _snapshot.Endpoints.Where(one => NetworkRules.Exposes(one.Options, network.IsFallback) && !(IsDraining && one.SharesWork))];
-        Subscriptions = new(network, directory, [.. _reachable.OfType<Subscription>()]);
-        _handlers = new(_reachable.OfType<RequestHandler>().Select(handler => (handler.Pattern, handler)));
-        WarnOfOpenNetwork();
-        if (Describe(_snapshot.Version) is { } profile && (mustAnnounce || !profile.IsSameVersion(network.Profile)))
+        _patterns.Update(_snapshot);
+        Subscriptions.OnEndpointsChanged();
+        Handlers.Clear();
+        if (Describe() is { } profile && (mustAnnounce || !profile.IsSameVersion(network.Profile)))
         {
+            WarnOfOpenNetwork(profile);
             network.Announce(profile);
             directory.UpdateSelf(profile);
+            Announced?.Invoke();
         }
 
         if (!IsDraining || wasDraining)
@@ -63,7 +74,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     /// <inheritdoc cref="IncomingMessages.ReviewPublisher" />
     public void ReviewPublishers()
     {
-        if (!Array.Exists(_reachable, endpoint => endpoint is Subscription { SharesWork: true }))
+        if (network.Profile?.Subscriptions.Any(interest => interest.Group is not null) != true)
             return;
         foreach (IncomingMessages server in network.Sessions.Servers.Select(session => session.Server).OfType<IncomingMessages>())
             server.ReviewPublisher();
@@ -80,7 +91,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     public RequestHandler? FindHandler(string topic) => topic == ServiceNames.Administration ? view.Administration
         : topic == ServiceNames.Address ? (network.IsFallback ? null : view.Addresses)
-        : _handlers.Match(topic) is [var first, ..] ? first : null;
+        : Handlers[topic];
 
     private static void NotifyClients(IEnumerable<ServerSession> sessions)
     {
@@ -98,7 +109,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             member => member is { IsHealthy: true, ReadsProofs: true } && member.Id != network.Self);
     }
 
-    private MemberProfile? Describe(long version)
+    private MemberProfile? Describe()
     {
         ImmutableSortedDictionary<string, string> tags =
             network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
@@ -106,27 +117,24 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
         // In a large network, only members with a profile are known to all others.
         bool mustBeKnown = !network.IsFallback
             && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts || view.Endpoints.RemotingListener is not null);
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && !mustBeKnown)
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _patterns.IsEmpty && !mustBeKnown)
             return null;
-        return new(network.Run, version)
+        return _patterns.ToProfile(network.Run) with
         {
             Name = network.OwnName,
             Tags = tags,
             HasState = !network.IsFallback && network.Context.Mesh.HasState,
             Problems = network.IsFallback ? [] : _snapshot!.Problems,
-            Subscriptions = Summarize(endpoint => endpoint is Subscription),
-            Handlers = Summarize(endpoint => endpoint is not Subscription),
         };
     }
 
-    private void WarnOfOpenNetwork()
+    private void WarnOfOpenNetwork(MemberProfile profile)
     {
-        if (_hasWarned || network.Name.IsPrivate || Array.Find(_reachable, endpoint => endpoint is not Subscription) is not { } handler)
+        if (_hasWarned || network.Name.IsPrivate || profile.Handlers is not [var handler, ..])
             return;
         _hasWarned = true;
         MeshLog.ServingInOpenNetwork.To(network.Context.Log, ServiceNames.SubjectOf(handler.Pattern), network.Name);
     }
 
-    private ImmutableArray<TopicInterest> Summarize(Func<Endpoint, bool> isIncluded) =>
-        MemberProfile.Summarize([.. _reachable.Where(isIncluded).Select(endpoint => endpoint.Interest)]);
+    private bool IsReachable(Endpoint endpoint) => _patterns.Exposes(endpoint.Options, endpoint.SharesWork);
 }

@@ -18,22 +18,31 @@ internal sealed class LocalSubscriptions
 {
     private readonly NetworkContext _network;
     private readonly ServiceDirectory _directory;
-    private readonly Subscription[] _all;
-    private readonly TopicIndex<Subscription[]> _twins;     // subscriptions that share their version and their positions
-    private readonly TopicIndex<Subscription> _grouped;
+    private readonly LocalEndpoints _endpoints;
+    private readonly TopicCache<Subscription[][]> _twins;     // subscriptions that share their version and their positions
+    private readonly TopicCache<Subscription[]> _grouped;
 
-    public LocalSubscriptions(NetworkContext network, ServiceDirectory directory, Subscription[] subscriptions)
+    public LocalSubscriptions(NetworkContext network, ServiceDirectory directory, LocalEndpoints endpoints)
     {
-        (_network, _directory, _all) = (network, directory, subscriptions);
-        _twins = new(subscriptions.Where(one => !one.SharesWork)
-            .GroupBy(one => one.Positions, (_, twins) => (twins.First().Pattern, twins.ToArray())));
-        _grouped = new(subscriptions.Where(one => one.SharesWork).Select(one => (one.Pattern, one)));
+        _network = network;
+        _directory = directory;
+        _endpoints = endpoints;
+        _twins = new(topic => [.. Match(topic).Where(one => !one.SharesWork).GroupBy(one => one.Positions, (_, twins) => twins.ToArray())]);
+        _grouped = new(topic => [.. Match(topic).Where(one => one.SharesWork)]);
+    }
+
+    private IEnumerable<Subscription> All => _endpoints.AddedAfter(0).OfType<Subscription>();
+
+    public void OnEndpointsChanged()
+    {
+        _twins.Clear();
+        _grouped.Clear();
     }
 
     // A pattern may match forbidden topics on purpose, so only an exact subscription misses them.
     public void DeliverOwn(TopicPayload payload, bool isAllowed)
     {
-        foreach (Subscription[] twins in _twins.Match(payload.Topic))
+        foreach (Subscription[] twins in _twins[payload.Topic])
         {
             foreach (Subscription subscription in twins)
             {
@@ -49,7 +58,7 @@ internal sealed class LocalSubscriptions
     {
         TimeSpan publishedAt = sentAt - message.Age;
         Delivery delivery = new(message.Payload, from.Id, from.Name, _network.Name, _network.Context);
-        foreach (Subscription[] twins in _twins.Match(message.Payload.Topic))
+        foreach (Subscription[] twins in _twins[message.Payload.Topic])
         {
             if (!TryAdvance(twins[0], from, (message.After, message.Version), new(publishedAt)))
                 continue;
@@ -78,7 +87,7 @@ internal sealed class LocalSubscriptions
         SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report, UnreadMessage unread)
     {
         Subscription[] matching =
-            Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
+            Array.FindAll(_grouped[message.Payload.Topic], one => Topics.Comparer.Equals(one.Options.Group, message.Group));
         SessionMessage.GroupReceipt receipt = new(
             message.Id, GroupOutcome.Refused, matching is [var oldest, ..] ? (sentAt - (oldest.StartedAt ?? sentAt), oldest.Options.Capacity) : null);
         if (matching.Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age).MinBy(one => one.Load) is not { } chosen)
@@ -99,7 +108,7 @@ internal sealed class LocalSubscriptions
     {
         (long after, long version, TimeSpan oldest, TimeSpan newest) = skipped.Scope ?? (0, long.MaxValue, TimeSpan.Zero, TimeSpan.Zero);
         TimedCount lost = new(sentAt - oldest, sentAt - newest, skipped.Count);
-        IEnumerable<Subscription> affected = skipped.Topic.Length == 0 ? _all : _twins.Match(skipped.Topic)
+        IEnumerable<Subscription> affected = skipped.Topic.Length == 0 ? All : _twins[skipped.Topic]
             .Where(twins => TryAdvance(twins[0], from, (after, version), lost))
             .SelectMany(twins => twins)
             .Concat(from.Journal is null ? Elected(skipped.Topic, from) : []);
@@ -110,7 +119,7 @@ internal sealed class LocalSubscriptions
     /// <summary>The subscriptions for which a publisher wants to report its sequence numbers, oldest first.</summary>
     public Subscription[] List(SessionMessage.ListSubscriptions query) =>
     [
-        .. _all.Where(one => !one.SharesWork && one.Version > query.After && one.Version <= query.Version)
+        .. _endpoints.AddedAfter(query.After).OfType<Subscription>().Where(one => !one.SharesWork && one.Version <= query.Version)
             .Take(SessionMessage.SubscriptionList.MaxEntries),
     ];
 
@@ -145,10 +154,12 @@ internal sealed class LocalSubscriptions
     }
 
     // Version 0.3.0 sends a copy to every member of a group, so the members agree on one that takes that publisher's messages.
-    private IEnumerable<Subscription> Elected(string topic, RemotePublisher from) => _grouped.Match(topic)
+    private IEnumerable<Subscription> Elected(string topic, RemotePublisher from) => _grouped[topic]
         .GroupBy(one => one.Options.Group!, Topics.Comparer)
         .Where(group => _directory.Elect(group.Key!, topic, from.Id) == _network.Self)
         .Select(group => group.MinBy(one => one.Load)!);
+
+    private IEnumerable<Subscription> Match(string topic) => _endpoints.Match(topic).OfType<Subscription>();
 
     private void ReportMissed(Subscription subscription, long count, RemotePublisher from)
     {

@@ -33,6 +33,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public MemberOffers Offers => field ??= new(network, this);
 
+    public ExactInterests Interests => field ??= new(network, this);
+
     public ClientSession? Session { get; private set; }
 
     /// <summary>
@@ -190,6 +192,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             case SessionMessage.Reply m: Requests.OnReply(m); break;
             case SessionMessage.GroupReceipt m: Offers.OnReceipt(m); break;
             case SessionMessage.SubscriptionList m: Backlog.OnList(m); break;
+            case SessionMessage.InterestChanges m: OnInterests(m); break;
             case SessionMessage.ProfileUpdate m:
                 _unconfirmedVersion = m.Profile.Version;
                 network.OnProfile(id, m.Profile);
@@ -210,6 +213,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         (Session, _hasGreeted, _unconfirmedVersion) = (null, false, null);
         Requests.OnSessionLost();
         Backlog.OnSessionLost();
+        Interests.OnSessionLost();
         _ownProfile.OnSessionLost();
         Offers.OnLost();
         network.WakeAt(network.Now);
@@ -242,10 +246,19 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         AbsentSince ??= network.Now;
         Displaced?.Close(reason);
         Backlog.Discard(reason);
+        Interests.Clear();
         if (network.IsLeaving && Session is { IsDrained: true })
             Offers.Forget();
         Offers.OnLost();
         Session?.Close();
+    }
+
+    // A member whose patterns keep changing would otherwise keep the session open for ever.
+    private void OnInterests(SessionMessage.InterestChanges changes)
+    {
+        Interests.Apply(changes);
+        if (Interests.IsUnused && IsIdle && Session is { IsDrained: true, Tunnels.IsEmpty: true })
+            Session.Close();
     }
 
     private bool IsOnlyMonitoring(string topic)
@@ -255,7 +268,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         foreach (TopicInterest interest in Profile.Subscriptions)
         {
             if (interest is { IsMonitor: false, Group: null } && Topics.Matches(interest.Pattern, topic))
-                return false;
+                return !Interests.MayPace(topic);
         }
 
         return true;
@@ -271,6 +284,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             return new SessionMessage.Greeting(network.Journal.Id, known);
         }
 
+        if (hasMessages && !HasStaleProfile && Interests.TakeRequest() is { } follow)
+            return follow;
         if (id == network.Self || _ownProfile.Take(hasMessages) is not { } update)
             return null;
         if (_ownProfile.IsWanted)

@@ -67,6 +67,9 @@ internal sealed class NetworkContext(
 
     public GroupProofs Proofs => field ??= new(this);
 
+    /// <summary>The memory of all <see cref="ExactInterests"/>.</summary>
+    public long InterestBytes { get; set; }
+
     public bool IsStopped => _isStopped;
 
     /// <summary>Whether this peer is sending its last messages before it leaves.</summary>

@@ -57,6 +57,9 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     /// <summary>Whether a leaf gets the announcements of all members.</summary>
     public bool FollowsAll => _coverage?.Covers(MemberSelector.All) != false;
 
+    /// <summary>Whether a member that has a session with this peer can be missing from its list.</summary>
+    public bool MayLackClients => IsPartial || !FollowsAll;
+
     public bool IsPending => _state == DirectoryState.Pending;
 
     public bool IsDisconnected => _state == DirectoryState.Disconnected;
@@ -104,9 +107,12 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         Permitted(AnnouncedSubscribersOf(topic), static member => member, Permission.Subscribe, topic);
 
     /// <summary>The same, whether or not the policy lets them read it.</summary>
-    public MemberQueue[] AnnouncedSubscribersOf(string topic) =>
-        (_subscribers ??= Index(member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self)))
-        .Match(topic);
+    public MemberQueue[] AnnouncedSubscribersOf(string topic)
+    {
+        _subscribers ??= Index(member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self));
+        MemberQueue[] announced = _subscribers.Match(topic);
+        return HasSummary(announced) ? NarrowSubscribers(announced, topic) : announced;
+    }
 
     /// <summary>The subscriptions in groups that match a topic, including those of absent members and of this peer.</summary>
     public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) =>
@@ -132,8 +138,17 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     }
 
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
-    public MemberQueue[] Select(To to, string? topic) =>
-        IsAmbiguous(to) ? [] : Array.FindAll(topic is null ? [.. Members] : HandlersOf(topic), member => member.IsPresent && member.Matches(to));
+    public MemberQueue[] Select(To to, string? topic)
+    {
+        if (IsAmbiguous(to))
+            return [];
+        MemberQueue[] selected = Array.FindAll(topic is null ? [.. Members] : HandlersOf(topic), member => member.IsPresent && member.Matches(to));
+        if (topic is null || !HasSummary(selected) || ServiceNames.IsBuiltIn(topic))
+            return selected;
+
+        // If no member is known to have the handler, one may just have added it.
+        return Array.FindAll(selected, member => member.Interests.MayHandle(topic)) is [_, ..] likely ? likely : selected;
+    }
 
     /// <summary>The members that announce a handler for a topic, whether or not the policy lets them serve it.</summary>
     public MemberQueue[] AnnouncedHandlersOf(string topic) => (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
@@ -245,6 +260,11 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         foreach (MemberQueue member in Members.ToArray())
             Remove(member, "this peer left the network before they were acknowledged");
     }
+
+    private static bool HasSummary(MemberQueue[] members) => Array.Exists(members, static member => member.Profile.IsSummary);
+
+    private static MemberQueue[] NarrowSubscribers(MemberQueue[] members, string topic) =>
+        Array.FindAll(members, member => member.Interests.MaySubscribe(topic));
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Overlay.Members;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
@@ -77,7 +78,9 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     public void Replay(MemberQueue member, long knownVersion)
     {
         ImmutableArray<TopicInterest> interests = member.Profile.Subscriptions;
-        if (interests.Where(one => one.Group is null && one.Version > knownVersion).Select(one => one.Pattern).ToArray() is [_, ..] added)
+        string[] added = member.Interests.TakeAnnounced()
+            ?? [.. interests.Where(one => one.Group is null && one.Version > knownVersion).Select(one => one.Pattern)];
+        if (added.Length > 0)
             Replay(member, knownVersion, added);
         // A group that was withdrawn for a disconnect returns with its old version.
         foreach (TopicInterest interest in interests.Where(one => one.Group is not null))
@@ -121,15 +124,24 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
 
     private void Replay(MemberQueue member, long knownVersion, string[] patterns)
     {
+        TopicIndex<int> indexes = new(patterns.Select((pattern, index) => (pattern, index)));
+        long[] kept = new long[patterns.Length];
         long bytes = 0;
-        foreach (Publication publication in _recent.Where(one => Array.Exists(patterns, pattern => Topics.Matches(pattern, one.Payload.Topic))
-            && network.Allows(member.Id, Permission.Subscribe, one.Payload.Topic)))
+        foreach (Publication publication in _recent)
         {
+            // Usually one subscription is new, and comparing with it allocates nothing.
+            if (patterns is [var only] && !Topics.Matches(only, publication.Payload.Topic))
+                continue;
+            int[] matching = indexes.Match(publication.Payload.Topic);
+            foreach (int index in matching)
+                kept[index]++;
+            if (matching.Length == 0 || !network.Allows(member.Id, Permission.Subscribe, publication.Payload.Topic))
+                continue;
             member.Publish(publication, knownVersion, isReplay: true);
             bytes += publication.Payload.Cost;
         }
 
-        if (bytes > BlindReplayBytes || Array.Exists(patterns, pattern => network.Journal.Count(pattern) > Recent(pattern).Count()))
+        if (bytes > BlindReplayBytes || patterns.Where((pattern, index) => network.Journal.Count(pattern) > kept[index]).Any())
             member.ReportSequences(knownVersion);
     }
 

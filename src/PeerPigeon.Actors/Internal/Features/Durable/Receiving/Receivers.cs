@@ -16,8 +16,6 @@ internal sealed class Receivers
     private readonly QueueContext _context;
     private readonly OrderedDictionary<DeliveryAttempt, (string Topic, TimeSpan Since)> _abandoned = [];
     private readonly HashSet<string> _reportedStreams = new(Topics.Comparer);
-    private EndpointRegistry.Snapshot? _snapshot;
-    private TopicIndex<Endpoint> _index = new([]);
     private volatile bool _isUsed;
 
     public Receivers(QueueContext context)
@@ -49,10 +47,10 @@ internal sealed class Receivers
     public Endpoint? Find(string topic, bool isWork)
     {
         _isUsed = true;
-        Refresh();
+        EndpointRegistry.Snapshot snapshot = Registry.Current;
 
         // After a switch, whatever a handler stored or sent would go to the new network.
-        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && _snapshot!.IsDraining))
+        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && snapshot.IsDraining))
             return null;
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
@@ -65,7 +63,7 @@ internal sealed class Receivers
             return null;
         }
 
-        TimeSpan since = (_snapshot!.HandlerRemovedAt > found.StartedAt ? _snapshot.HandlerRemovedAt : found.StartedAt) ?? messaging.Now;
+        TimeSpan since = (snapshot.HandlerRemovedAt > found.StartedAt ? snapshot.HandlerRemovedAt : found.StartedAt) ?? messaging.Now;
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)
             : found;
@@ -74,7 +72,6 @@ internal sealed class Receivers
     /// <summary>The problem and its remedy if only streams with a buffer match a topic; otherwise null.</summary>
     public string? ExplainRefusal(string topic, bool isWork)
     {
-        Refresh();
         string?[] stages = Array.ConvertAll(Match(topic, isWork), endpoint => (endpoint as Subscription)?.BufferingStage);
         return stages.Length == 0 || stages.Contains(null)
             ? null
@@ -121,7 +118,12 @@ internal sealed class Receivers
 
     public void End() => Registry.Changed -= OnChanged;
 
-    private Endpoint[] Match(string topic, bool isWork) => Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
+    private static bool TakesWork(Endpoint endpoint) => endpoint.Options.AcceptDurable && endpoint.SharesWork;
+
+    private static bool TakesNamedMessages(Endpoint endpoint) =>
+        endpoint.Options.AcceptDurable && (endpoint.SharesWork || endpoint.Options.IsMonitor != true);
+
+    private Endpoint[] Match(string topic, bool isWork) => Array.FindAll(Registry.Match(topic), isWork ? TakesWork : TakesNamedMessages);
 
     private Endpoint? RetryAfter(TimeSpan delay)
     {
@@ -141,15 +143,5 @@ internal sealed class Receivers
             _context.Clock.Cancel(this);
             Changed?.Invoke();
         }
-    }
-
-    private void Refresh()
-    {
-        EndpointRegistry.Snapshot current = Registry.Current;
-        if (ReferenceEquals(_snapshot, current))
-            return;
-        _snapshot = current;
-        _index = new(current.Endpoints.Where(one => one.Options.AcceptDurable && (one.SharesWork || one.Options.IsMonitor != true))
-            .Select(one => (one.Pattern, one)));
     }
 }

@@ -12,11 +12,17 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// </summary>
 internal sealed class EndpointRegistry
 {
+    /// <summary>The limit of different patterns. Each takes memory at every member that sends to this peer.</summary>
+    public const int MaxPatterns = 100_000;
+
     private const int MaxJournals = 8;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NetworkName, PublicationJournal> _journals = [];
     private readonly TaskCompletionSource<bool> _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TopicIndex<Endpoint> _index = new([]);
+    private readonly Dictionary<string, int> _groups = new(StringComparer.Ordinal);      // the number of patterns in each
+    private int _patterns;
     private long _journalCount;
     private long? _run;
     private volatile bool _isStopping, _isHeld;
@@ -79,31 +85,36 @@ internal sealed class EndpointRegistry
         }
     }
 
-    /// <exception cref="MeshException">The endpoint is a second handler for its pattern, or adds one group too many.</exception>
+    /// <summary>The endpoints whose patterns match a topic. They can be newer than the caller's snapshot.</summary>
+    public Endpoint[] Match(string topic)
+    {
+        lock (_gate)
+            return _index.Match(topic);
+    }
+
+    /// <exception cref="MeshException">The endpoint is a second handler for its pattern, or adds one pattern or group too many.</exception>
     public void Add(Endpoint endpoint)
     {
         lock (_gate)
         {
-            ImmutableList<Endpoint> same = _current.Endpoints.FindAll(
-                other => Topics.Comparer.Equals(other.Pattern, endpoint.Pattern) && other is Subscription == endpoint is Subscription);
-            if (endpoint is not Subscription && !same.IsEmpty)
-            {
-                throw new MeshException(
-                    MeshErrors.Conflict, $"this peer already has a handler for '{ServiceNames.SubjectOf(endpoint.Pattern)}'; dispose that one first");
-            }
+            Snapshot next = _current;
 
-            if (endpoint.Interest.Group is { } group)
-                CheckGroups(group);
-            endpoint.Version = _current.Version + 1;
             // Publishers already send a pattern that is announced, so a second subscription to it is served at once.
-            if (same.Find(other => other.Options.InGlobal == endpoint.Options.InGlobal && other.Interest.Mode == endpoint.Interest.Mode)
-                is Subscription twin)
+            if (endpoint is Subscription subscription && FindTwin(subscription) is { } twin)
             {
-                (endpoint.Version, ((Subscription)endpoint).Positions) = (twin.Version, twin.Positions);
+                subscription.Version = twin.Version;
+                subscription.Positions = twin.Positions;
+            }
+            else
+            {
+                CheckPattern(endpoint);
+                endpoint.Version = next.Version + 1;
+                next = Apply(PatternChange.Adding(endpoint));
             }
 
             endpoint.StartedAt = Context?.Now;
-            _current = _current with { Endpoints = _current.Endpoints.Add(endpoint), Version = Math.Max(endpoint.Version, _current.Version) };
+            _index.Add(endpoint.Pattern, endpoint);
+            _current = next with { Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint) };
         }
 
         Changed?.Invoke();
@@ -113,15 +124,17 @@ internal sealed class EndpointRegistry
     {
         lock (_gate)
         {
-            ImmutableList<Endpoint> others = _current.Endpoints.Remove(endpoint);
-            if (others == _current.Endpoints)
+            if (!_index.Remove(endpoint.Pattern, endpoint))
                 return;
-            bool hasTwin = others.Exists(other => other.Version == endpoint.Version);
-            _current = _current with
+            bool hasTwin = endpoint is Subscription subscription && FindTwin(subscription) is not null;
+            Snapshot next = hasTwin ? _current : Apply(PatternChange.Removing(endpoint, _current.Version + 1));
+            int index = next.IndexAfter(endpoint.Version - 1);
+            while (next.Endpoints[index] != endpoint)
+                index++;
+            _current = next with
             {
-                Endpoints = others,
-                Version = _current.Version + (hasTwin ? 0 : 1),
-                HandlerRemovedAt = endpoint is RequestHandler ? Context?.Now : _current.HandlerRemovedAt,
+                Endpoints = next.Endpoints.RemoveAt(index),
+                HandlerRemovedAt = endpoint is RequestHandler ? Context?.Now : next.HandlerRemovedAt,
             };
         }
 
@@ -177,9 +190,43 @@ internal sealed class EndpointRegistry
             Changed?.Invoke();
     }
 
+    private Subscription? FindTwin(Subscription subscription) => _index.ValuesOf(subscription.Pattern).OfType<Subscription>()
+        .FirstOrDefault(other => other.Options.InGlobal == subscription.Options.InGlobal && other.Interest.Mode == subscription.Interest.Mode);
+
+    private Snapshot Apply(PatternChange change)
+    {
+        int step = change.IsRemoval ? -1 : 1;
+        _patterns += step;
+        if (change.Interest.Group is { } group)
+        {
+            _groups[group] = _groups.GetValueOrDefault(group) + step;
+            if (_groups[group] == 0)
+                _groups.Remove(group);
+        }
+
+        return _current with { Version = change.Version, Log = _current.Log.Add(change) };
+    }
+
+    private void CheckPattern(Endpoint endpoint)
+    {
+        string subject = ServiceNames.SubjectOf(endpoint.Pattern);
+        if (endpoint is not Subscription && _index.ValuesOf(endpoint.Pattern).Any(other => other is not Subscription))
+            throw new MeshException(MeshErrors.Conflict, $"this peer already has a handler for '{subject}'; dispose that one first");
+        if (_patterns >= MaxPatterns)
+        {
+            throw new MeshException(
+                MeshErrors.TooLarge,
+                $"'{subject}' exceeds the limit of {MaxPatterns} different subscriptions and handlers on one peer; close those that are no longer "
+                + "used, or replace many with one wildcard");
+        }
+
+        if (endpoint.Interest.Group is { } group && !_groups.ContainsKey(group))
+            CheckGroups(group);
+    }
+
     private void CheckGroups(string added)
     {
-        string[] groups = [.. _current.Endpoints.Select(endpoint => endpoint.Interest.Group).OfType<string>().Append(added).Distinct()];
+        string[] groups = [.. _groups.Keys, added];
         int bytes = groups.Sum(group => RawJson.FromString(group).Utf8.Length - 2);
         if (groups.Length > MemberProfile.MaxGroups || bytes > MemberProfile.MaxGroupBytes)
         {
@@ -190,11 +237,32 @@ internal sealed class EndpointRegistry
         }
     }
 
-    /// <summary>The endpoints in the order of their registration, and the version of the profile that announces them.</summary>
+    /// <summary>The endpoints in the order of their versions, and the version of the profile that announces them.</summary>
     public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false)
     {
         public TimeSpan? HandlerRemovedAt { get; init; }
 
         public ImmutableArray<string> Problems { get; init; } = [];
+
+        public PatternLog Log { get; init; } = PatternLog.Empty;
+
+        public IEnumerable<Endpoint> AddedAfter(long version) => Endpoints.Skip(IndexAfter(version));
+
+        /// <summary>The position of the first endpoint with a later version.</summary>
+        public int IndexAfter(long version)
+        {
+            int low = 0;
+            int high = Endpoints.Count;
+            while (low < high)
+            {
+                int middle = (low + high) / 2;
+                if (Endpoints[middle].Version <= version)
+                    low = middle + 1;
+                else
+                    high = middle;
+            }
+
+            return low;
+        }
     }
 }
