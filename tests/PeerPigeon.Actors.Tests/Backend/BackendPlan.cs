@@ -1,0 +1,21 @@
+namespace PeerPigeon.Actors.Tests.Backend;
+
+/// <summary>The size and load of an ordinary backend service.</summary>
+/// <param name="Replicas">The replicas that share its topics. Scaling adds others.</param>
+/// <param name="HasState">Whether they keep their names and state directories, or are replaced by new containers.</param>
+/// <param name="Topics">The number of topics of each kind. Each is at two replicas, so that one of them can restart.</param>
+/// <param name="Interval">The mean time between two calls of one kind from one caller.</param>
+internal sealed record BackendPlan(int Replicas, bool HasState, int Topics, TimeSpan Interval)
+{
+    private static readonly int[] Sizes = [2, 2, 3, 3, 5, 5, 10, 20];
+    private static readonly int[] TopicCounts = [1, 10, 100, 100, 1000, 5000];
+    private static readonly double[] Intervals = [60, 10, 1, 1, 0.2, 0.03];
+
+    public static BackendPlan Draw(Random random) => new(
+        Sizes[random.Next(Sizes.Length)],
+        HasState: random.Next(2) == 0,
+        TopicCounts[random.Next(TopicCounts.Length)],
+        TimeSpan.FromSeconds(Intervals[random.Next(Intervals.Length)]));
+
+    public bool Owns(int slot, int topic) => topic % Replicas == slot || (topic + 1) % Replicas == slot;
+}

@@ -1,0 +1,74 @@
+using System.Globalization;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests.Backend;
+
+/// <summary>One process of the service. Every message is a number, and the process records those that it gets.</summary>
+internal sealed class Replica
+{
+    private static readonly ReceiveOptions Group = new() { Group = "api" };
+
+    private readonly Dictionary<int, int> _received = [];
+
+    public Replica(TestPeer peer, int slot, BackendPlan plan)
+    {
+        Peer = peer;
+        Slot = slot;
+        Name = peer.Mesh.GetStatus().Name!;
+        StartedAt = peer.Time.GetUtcNow();
+        peer.Mesh.MessageReceived += (_, message) => Record(int.Parse($"{message.Content}", CultureInfo.InvariantCulture));
+        Handle("quote");
+        Handle("task");
+        foreach (int topic in Enumerable.Range(0, plan.Topics).Where(topic => plan.Owns(slot, topic)))
+        {
+            Handle($"room.{topic}.move");
+            Read($"user.{topic}", ReceiveOptions.Default);
+            Read($"job.{topic}", Group);
+        }
+    }
+
+    public TestPeer Peer { get; }
+
+    /// <summary>Decides which topics it has. Its successor has the same slot.</summary>
+    public int Slot { get; }
+
+    public string Name { get; }
+
+    public DateTimeOffset StartedAt { get; }
+
+    public DateTimeOffset? StoppedAt { get; private set; }
+
+    public bool WasKilled { get; private set; }
+
+    public int CountOf(int number) => _received.GetValueOrDefault(number);
+
+    public void Stop()
+    {
+        StoppedAt = Peer.Time.GetUtcNow();
+        Peer.Leave();
+    }
+
+    public void Kill(bool isNoticed)
+    {
+        StoppedAt = Peer.Time.GetUtcNow();
+        WasKilled = true;
+        Peer.Crash(isNoticed);
+    }
+
+    public override string ToString() => $"{Name} ({StartedAt:HH:mm:ss.fff} to {StoppedAt:HH:mm:ss.fff}{(WasKilled ? ", killed" : "")})";
+
+    private void Record(int number) => _received[number] = CountOf(number) + 1;
+
+    private void Handle(string topic) => Peer.Mesh.Handle<int, int>(topic, async (number, cancel) =>
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);
+        Record(number);
+        return number;
+    });
+
+    private void Read(string topic, ReceiveOptions options) => _ = Peer.Begin(async () =>
+    {
+        await foreach (TopicMessage<int> message in Peer.Mesh.SubscribeAsync<int>(topic, options))
+            Record(message.Value);
+    });
+}
