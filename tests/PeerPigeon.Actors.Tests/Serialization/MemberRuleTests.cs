@@ -60,6 +60,15 @@ public sealed class MemberRuleTests
     });
 
     [Fact]
+    public void Shared_initial_collection_without_a_default_constructor_is_replaced()
+    {
+        Article article = Read<Article>("""{"Labels":["sale"]}""", PayloadSerializer.NewtonsoftJson);
+
+        Assert.Equal(["sale"], article.Labels);
+        Assert.Equal(["new"], LabelCollection.Initial);
+    }
+
+    [Fact]
     public void Missing_argument_gets_its_declared_default() => Assert.All(Both, serializer =>
     {
         Assert.Equal(new Sale(7), Read<Sale>("""{"Receipt":7}""", serializer));
@@ -196,5 +205,15 @@ public sealed class MemberRuleTests
         public List<string> Rights => RightsOf.GetValueOrDefault(Role, _personal);
 
         public List<string> Initial { get; } = RightsOf.GetValueOrDefault(role, []);
+    }
+
+    private sealed class Article
+    {
+        public LabelCollection Labels { get; set; } = LabelCollection.Initial;
+    }
+
+    private sealed class LabelCollection(IEnumerable<string> labels) : List<string>(labels)
+    {
+        public static LabelCollection Initial { get; } = new(["new"]);
     }
 }

@@ -68,6 +68,9 @@ internal sealed class CollectionOwnership
         return true;
     }
 
+    /// <summary>Whether a payload is being read, and must not fill the initial collection of a member that has a setter.</summary>
+    public bool MustReplace(object? collection) => _isReading && CollectionTypes.IsMutable(collection) && !IsOwnField(collection!);
+
     private bool IsOwn(object collection)
     {
         if (!_isReading)

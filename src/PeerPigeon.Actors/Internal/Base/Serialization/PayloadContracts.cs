@@ -138,6 +138,8 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
             && type.GetConstructor([]) is null;
         if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false })
             property.ShouldDeserialize ??= ReadCondition(accessor, onlyOwnerCreatesIt);
+        if (onlyOwnerCreatesIt && accessor.Member is FieldInfo or PropertyInfo { CanWrite: true })
+            accessor.Ownership = new();
         if (onlyOwnerCreatesIt || property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
             return;
 
@@ -172,11 +174,14 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
 
         public Action<object, object?>? Set { get; set; }
 
+        /// <summary>Set if Newtonsoft.Json would fill the initial collection. In place of a shared one, it creates another or fails.</summary>
+        public CollectionOwnership? Ownership { get; set; }
+
         public object? GetValue(object target)
         {
             object? value = inner.GetValue(target);
             Check?.Invoke(value);
-            return value;
+            return Ownership?.MustReplace(value) == true ? null : value;
         }
 
         public void SetValue(object target, object? value)
