@@ -130,6 +130,45 @@ public sealed class ExactInterestTests : MessagingSpec
     }
 
     [Fact]
+    public void Only_reader_of_a_topic_in_a_group_gets_its_messages_in_order()
+    {
+        ReceiveOptions group = new() { Group = "group", Capacity = 4 };
+        SubscribeMany(_first, 0, 300, group);
+        SubscribeMany(_second, 300, 300, group);
+        List<TopicMessage<int>> received = Subscribe<int>(_first, "user.busy", group, secondsEach: 0.03);
+        Pass(20);
+        Publish<string>(_sender, "user.nobody", "opens the sessions");
+        Pass(1);
+
+        for (var number = 0; number < 100; number++)
+        {
+            Publish(_sender, "user.busy", number);
+            Pass(0.01);
+        }
+
+        Pass(10);
+        Assert.Equal(Enumerable.Range(0, 100), received.Select(message => message.Value));
+    }
+
+    [Fact]
+    public void Loss_is_counted_for_more_subscriptions_than_one_list_can_name()
+    {
+        List<TopicMessage<string>>[] readers = SubscribeMany(_first, 0, 4000);
+        Pass(20);
+        using (World.Disconnect(_first))
+        {
+            Publish<string>(_sender, "user.3999", "lost");
+            Pass(1200);
+        }
+
+        Pass(120);
+        Publish<string>(_sender, "user.3999", "next");
+        Pass(5);
+
+        Assert.Equal(1, Assert.Single(readers[3999]).Missed);
+    }
+
+    [Fact]
     public void Fallback_network_learns_only_the_topics_that_are_offered_there()
     {
         EndpointRegistry registry = new();

@@ -31,14 +31,6 @@ internal sealed record GroupOffer(long Id, GroupQueue Queue, Publication Publica
 
     public bool WasRefused => !_refusals.IsEmpty;
 
-    public bool WasHandedBack { get; private set; }
-
-    public void OnHandedBack()
-    {
-        IsReplay = false;
-        WasHandedBack = true;
-    }
-
     public void OnRefused(MemberQueue member) => _refusals = _refusals.RemoveAll(refusal => refusal.Member == member).Add((member, SentToVersion));
 
     /// <summary>Whether a member has no subscription for it. That holds only until the member's subscriptions change.</summary>

@@ -12,11 +12,15 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <remarks>Messages that this peer passes on for a publisher that has left have queues of their own, outside its journal.</remarks>
 internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern, bool passesOn)
 {
+    // There can be thousands of exact queues, so they share a limit of this many backlogs.
+    private const int ExactBacklogs = 4;
+
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7), PassOnTime = TimeSpan.FromSeconds(20);
 
     private readonly LinkedList<GroupOffer> _waiting = [];
-    private readonly Queue<GroupOffer> _parked = [];        // not for the members that have room, so they must not block the others
+    private readonly Queue<GroupOffer> _parked = [];        // refused by the members that have room, so they must not block the others
     private readonly Dictionary<MemberQueue, Window> _windows = [];
+    private readonly Dictionary<string, int> _waitingTopics = new(StringComparer.Ordinal);
     private readonly GroupLedger.Account _account = passesOn ? new() : network.Journal.Groups.Of(group, pattern);
     private (TimeSpan Since, long Sequence, long Replayed)? _gap;
     private long _bytes;
@@ -25,6 +29,9 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     private TimeSpan _progressAt;
 
     public string Group => group;
+
+    /// <summary>Whether its pattern is from <see cref="ExactInterests"/>, so that members which match only by their summary do not count.</summary>
+    public bool IsExact { get; init; }
 
     public bool IsSpent => IsEmpty && (_gap is null || !directory.HasGroup(group));
 
@@ -35,7 +42,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     /// <summary>Whether the only copies of messages are on their way, so that a stop should outlast a short outage of their taker.</summary>
     public bool IsPassingOn => passesOn && !IsEmpty && network.Now < _progressAt + PassOnTime;
 
-    private GroupOffer Oldest => _parked.TryPeek(out GroupOffer? parked) ? parked : _waiting.First!.Value;
+    private bool IsOverLimit => _bytes > network.Context.Settings.BacklogBytes
+        || (IsExact && network.ExactGroupBytes / ExactBacklogs > network.Context.Settings.BacklogBytes);
 
     private bool IsEmpty => _waiting.Count + _parked.Count + _outstanding == 0;
 
@@ -47,13 +55,15 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     /// <param name="replayed">How many of the publications since then are about to be replayed.</param>
     public void ExpectGap(TimeSpan since, long replayed) => _gap ??= (since, network.Journal.Count(pattern), replayed);
 
+    public bool HasWaiting(string topic) => _waitingTopics.ContainsKey(topic);
+
     /// <summary>Queues a message. A replay waits for <see cref="Review"/>, by when the other members of the same update are known.</summary>
     public void Add(GroupOffer offer)
     {
         if (IsEmpty)
             _progressAt = network.Now;
         _waiting.AddLast(offer);
-        _bytes += offer.Cost;
+        Charge(offer, 1);
         if (!(_account.QueuedUntil > offer.Publication.PublishedAt))
             _account.QueuedUntil = offer.Publication.PublishedAt;
         if (offer.IsReplay)
@@ -104,7 +114,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         else
         {
             if (receipt.Outcome == GroupOutcome.HandedBack)
-                offer.OnHandedBack();
+                offer.IsReplay = false;
             else
                 offer.OnRefused(member);
             OnReturned(offer, member);
@@ -124,7 +134,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         while (later is not null && later.Value.Id < offer.Id)
             later = later.Next;
         _ = later is null ? _waiting.AddLast(offer) : _waiting.AddBefore(later, offer);
-        _bytes += offer.Cost;
+        Charge(offer, 1);
     }
 
     /// <summary>A member has vanished with a message. Another one must not get it, because it may have been delivered.</summary>
@@ -152,38 +162,50 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         while (_waiting.First?.Value is { } offer)
         {
             MemberQueue[] members = directory.MembersOfGroup(group, offer.Publication.Payload.Topic);
-            MemberQueue[] likely = Narrow(offer, members);
-            if (Choose(offer, likely) is { } member)
+            if (Choose(offer, Narrow(offer, members)) is { } member)
                 Assign(RemoveFirst(), member);
             else if (HasNoSubscriber(offer, members))
                 RemoveFirst();      // their announced patterns are wider than their subscriptions, or those are newer than the message
             else if (network.IsDue(offer.Publication.PublishedAt + settings.BacklogAge) && network.IsDue(_progressAt + settings.BacklogAge))
                 Drop(RemoveFirst(), "no member has taken a message for messaging.backlog-age");
-            else if (likely.Length < members.Length || Array.Exists(members, offer.IsRefusedBy))
-                Park(offer, likely);
+            else if (Array.Exists(members, offer.IsRefusedBy))
+                Park(offer);
             else
                 break;
         }
 
-        while (_bytes > settings.BacklogBytes && !Oldest.IsHeld)
+        while (IsOverLimit && (_parked.Count > 0 || _waiting.First is { Value.IsHeld: false }))
             Drop(RemoveOldest(), "its backlog exceeds messaging.backlog-bytes");
         if (_held > 0 && (_outstanding == 0 || network.IsDue(_progressAt + StallTime)))
             StopPacing();
     }
 
-    // If no member is known to have the subscription, one may just have opened it.
     private MemberQueue[] Narrow(GroupOffer offer, MemberQueue[] members)
     {
         string topic = offer.Publication.Payload.Topic;
-        MemberQueue[] likely = Array.FindAll(members, member => !offer.IsRefusedBy(member) && member.Interests.MayShare(group, topic));
-        return likely.Length > 0 ? likely : members;
+        MemberQueue[] likely =
+            Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member) && member.Interests.MayShare(group, topic));
+
+        // If no member is known to have the subscription, one may just have opened it.
+        return likely.Length > 0 || IsExact ? likely : members;
     }
 
-    // A message that was handed back waits for the successor of its subscription.
+    // A message whose subscription has closed waits for a successor.
     private bool HasNoSubscriber(GroupOffer offer, MemberQueue[] members)
     {
-        bool hadSubscriber = passesOn || offer.WasHandedBack;
+        bool hadSubscriber = passesOn || (IsExact && !offer.IsReplay);
         return !hadSubscriber && members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy);
+    }
+
+    private void Charge(GroupOffer offer, int count)
+    {
+        _bytes += count * offer.Cost;
+        if (IsExact)
+            network.ExactGroupBytes += count * offer.Cost;
+        string topic = offer.Publication.Payload.Topic;
+        _waitingTopics[topic] = _waitingTopics.GetValueOrDefault(topic) + count;
+        if (_waitingTopics[topic] == 0)
+            _waitingTopics.Remove(topic);
     }
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
@@ -213,12 +235,10 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         _outstanding--;
     }
 
-    private void Park(GroupOffer offer, MemberQueue[] takers)
+    private void Park(GroupOffer offer)
     {
         _waiting.RemoveFirst();
         _parked.Enqueue(offer);
-        if (!Array.Exists(takers, member => member.IsHealthy))
-            Unhold(offer);
     }
 
     private GroupOffer RemoveOldest()
@@ -232,7 +252,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     {
         GroupOffer offer = _waiting.First!.Value;
         _waiting.RemoveFirst();
-        _bytes -= offer.Cost;
+        Charge(offer, -1);
         Unhold(offer);
         return offer;
     }
@@ -247,7 +267,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private void StopPacing()
     {
-        foreach (GroupOffer offer in _waiting.Concat(_parked))
+        foreach (GroupOffer offer in _waiting)
             Unhold(offer);
     }
 

@@ -36,7 +36,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     private TopicCache<RequestHandler?> Handlers => field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault());
 
-    public IEnumerable<Endpoint> Match(string topic) => view.Endpoints.Match(topic).Where(IsReachable);
+    public IEnumerable<Endpoint> Match(string topic) => view.Endpoints.Match(topic).Where(one => one.Number <= Snapshot.LastNumber && IsReachable(one));
 
     public IEnumerable<Endpoint> AddedAfter(long version) => Snapshot.AddedAfter(version).Where(IsReachable);
 
@@ -83,6 +83,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     /// <summary>At a stop or a disconnect, gives the messages of publishers that have left to the other members of their groups.</summary>
     public void ReviewOrphans()
     {
+        if (!view.Endpoints.Current.HasGroups)
+            return;
         if (!network.IsLeaving && !(view.Endpoints.IsStopping && network.IsDue((_stoppingSince ??= network.Now) + PassOnDelay)))
             return;
         foreach (Subscription subscription in view.Endpoints.Current.Endpoints.OfType<Subscription>())

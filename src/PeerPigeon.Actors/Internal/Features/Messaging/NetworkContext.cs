@@ -70,6 +70,9 @@ internal sealed class NetworkContext(
     /// <summary>The memory of all <see cref="ExactInterests"/>.</summary>
     public long InterestBytes { get; set; }
 
+    /// <summary>The bytes that wait in all queues with <see cref="GroupQueue.IsExact"/>.</summary>
+    public long ExactGroupBytes { get; set; }
+
     public bool IsStopped => _isStopped;
 
     /// <summary>Whether this peer is sending its last messages before it leaves.</summary>

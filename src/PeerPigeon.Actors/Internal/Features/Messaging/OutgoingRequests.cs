@@ -82,6 +82,8 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
                 Fail(request, new(MeshErrors.Forbidden, detail));
                 break;
             case ReplyStatus.NoHandler:
+                request.Lacking = request.Lacking.Push(member);
+
                 // A member that has withdrawn a handler sends its new profile before this reply.
                 request.Call.MatchedOnlySummary = member.Profile.Version == request.AssignedVersion
                     && member.Profile.Handlers.All(one => one.Pattern.EndsWith('>') || !Topics.Matches(one.Pattern, request.Call.Payload.Topic));
@@ -173,7 +175,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
     private MemberQueue? Choose(PendingRequest request)
     {
         string topic = request.Call.Payload.Topic;
-        MemberQueue[] candidates = directory.Select(request.Call.To, topic);
+        MemberQueue[] candidates = directory.Select(request.Call.To, topic, request.Lacking);
         if (candidates.Length <= 1)
             return candidates is [var only] && (request.Tried.IsEmpty || !request.Tried.Contains(only)) ? only : null;
         TimeSpan now = network.Now;

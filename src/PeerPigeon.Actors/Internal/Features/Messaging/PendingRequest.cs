@@ -23,6 +23,9 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
     /// <summary>The members to which it was assigned, the current one first.</summary>
     public ImmutableStack<MemberQueue> Tried { get; private set; } = [];
 
+    /// <summary>Those of <see cref="Tried"/> that have no handler for it.</summary>
+    public ImmutableStack<MemberQueue> Lacking { get; set; } = [];
+
     /// <summary>The processes to which it was sent. Two entries of <see cref="Tried" /> can lead to the same one.</summary>
     public ImmutableStack<(PeerId Id, long? Run)> SentTo { get; set; } = [];
 

@@ -138,7 +138,10 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     }
 
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
-    public MemberQueue[] Select(To to, string? topic)
+    /// <param name="to">The selection.</param>
+    /// <param name="topic">The topic, or null.</param>
+    /// <param name="lacking">The members that have answered that they have no such handler.</param>
+    public MemberQueue[] Select(To to, string? topic, IEnumerable<MemberQueue>? lacking = null)
     {
         if (IsAmbiguous(to))
             return [];
@@ -147,7 +150,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
             return selected;
 
         // If no member is known to have the handler, one may just have added it.
-        return Array.FindAll(selected, member => member.Interests.MayHandle(topic)) is [_, ..] likely ? likely : selected;
+        MemberQueue[] likely = Array.FindAll(selected, member => member.Interests.MayHandle(topic));
+        return likely.Except(lacking ?? []).Any() ? likely : selected;
     }
 
     /// <summary>The members that announce a handler for a topic, whether or not the policy lets them serve it.</summary>

@@ -25,12 +25,13 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     private long? _reportAfter;     // the subscriptions above this version need their sequence numbers
     private (SessionMessage.ListSubscriptions Query, TimeSpan AskedAt)? _query;
     private SessionMessage.Positions? _report;
+    private bool _isListIncomplete;
     private int? _takenSinceUncounted;      // set if more topics were skipped than can be named
 
     /// <summary>Whether nothing waits to be sent or acknowledged.</summary>
     public bool IsEmpty => !HasUnsent && IsAcknowledged;
 
-    public bool HasUnsent => _queue.Count + _skipped.Count > 0 || _report is not null || _takenSinceUncounted is not null;
+    public bool HasUnsent => _queue.Count + _skipped.Count > 0 || OwesReport;
 
     /// <summary>Whether the member has acknowledged everything that was sent.</summary>
     public bool IsAcknowledged => _unacknowledged.Count == 0 && _writing is null && !AwaitsList;
@@ -41,6 +42,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     /// <summary>Whether the member has not listed its subscriptions in time, so that publishers should not wait for it.</summary>
     public bool IsStalled => _query is { } query && network.IsDue(query.AskedAt + QueryTimeout);
+
+    private bool OwesReport => _report is not null || _takenSinceUncounted is not null || _isListIncomplete;
 
     private MessagingContext Context => network.Context;
 
@@ -103,6 +106,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         if (_reportAfter is { } after)
         {
             (_query, _reportAfter) = ((new(after, member.Profile.Version), now), null);
+            _isListIncomplete = false;
             network.WakeAt(now + QueryTimeout);
             return _query.Value.Query;
         }
@@ -141,6 +145,9 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             report.AddPending(scope, publications);
         RosterEntry? subscriber = network.Sessions.Transport.Managed?.Roster.Find(member.Id);
         _report = report.ToMessage(network.Journal, pattern => subscriber?.AllowsAllOf(Permission.Subscribe, pattern) != false);
+        _isListIncomplete = list.Entries.Count == SessionMessage.SubscriptionList.MaxEntries && list.Entries[^1].Version > query.After;
+        if (_isListIncomplete)
+            ReportSequences(after: list.Entries[^1].Version);
     }
 
     /// <summary>The message that was taken last ends in this segment, or in the one before it.</summary>
@@ -191,6 +198,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         _queue.Clear();
         _unacknowledged.Clear();
         _skipped.Clear();
+        _isListIncomplete = false;
         (_bytes, _query, _report, _takenSinceUncounted) = (0, null, null, null);
     }
 

@@ -20,7 +20,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
 
     private readonly Queue<Publication> _recent = [];
     private readonly Queue<Publication> _unclaimed = [];        // published before the subscribers were known
-    private readonly OrderedDictionary<(string Group, string Pattern, bool PassesOn), GroupQueue> _groups = [];
+    private readonly Dictionary<(string Group, string Pattern, bool PassesOn), GroupQueue> _groups = [];
     private long _recentBytes;
     private long _lastOffer;
     private long _undelivered;      // published since all members were last known
@@ -50,8 +50,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         publication.Hold();
         foreach (MemberQueue member in subscribers)
             member.Publish(publication, after: 0, isReplay: false);
-        foreach ((TopicInterest interest, _) in directory.GroupsOf(topic))
-            Offer(publication, interest, isReplay: false);
+        OfferToGroups(publication);
 
         // A leaf always knows the servers, but may not know the other subscribers.
         if (ExpectsSubscribers(topic) && (subscribers.Length == 0 || directory.IsLeaf))
@@ -159,19 +158,38 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             Offer(publication, interest, isReplay: true);
     }
 
-    private void Offer(Publication publication, TopicInterest interest, bool isReplay)
+    // Each exact pattern has its own queue, so that one slow reader does not hold back the topics of other members.
+    private void OfferToGroups(Publication publication)
+    {
+        string topic = publication.Payload.Topic;
+        (TopicInterest Interest, MemberQueue Member)[] groups = directory.GroupsOf(topic);
+        foreach ((TopicInterest interest, MemberQueue member) in groups)
+        {
+            if (member.Interests.FindShared(interest.Group!, topic) is { } pattern && pattern != interest.Pattern && !IsQueueing(interest, topic))
+                Offer(publication, interest with { Pattern = pattern }, isReplay: false, isExact: true);
+        }
+
+        foreach ((TopicInterest interest, _) in groups)
+            Offer(publication, interest, isReplay: false);
+    }
+
+    // A message must not overtake those that were queued before the exact patterns were known.
+    private bool IsQueueing(TopicInterest interest, string topic) =>
+        _groups.GetValueOrDefault((Topics.Normalize(interest.Group!), interest.Pattern, false))?.HasWaiting(topic) == true;
+
+    private void Offer(Publication publication, TopicInterest interest, bool isReplay, bool isExact = false)
     {
         string group = Topics.Normalize(interest.Group!);
         if (publication.Groups.Contains(group))
             return;
         publication.Groups = publication.Groups.Push(group);
-        GroupQueue queue = QueueOf(group, interest.Pattern);
+        GroupQueue queue = QueueOf(group, interest.Pattern, isExact: isExact);
         queue.Add(new(++_lastOffer, queue, publication) { IsReplay = isReplay });
     }
 
-    private GroupQueue QueueOf(string group, string pattern, bool passesOn = false) =>
+    private GroupQueue QueueOf(string group, string pattern, bool passesOn = false, bool isExact = false) =>
         _groups.TryGetValue((group, pattern, passesOn), out GroupQueue? queue) ? queue
-        : _groups[(group, pattern, passesOn)] = new(network, directory, group, pattern, passesOn);
+        : _groups[(group, pattern, passesOn)] = new(network, directory, group, pattern, passesOn) { IsExact = isExact };
 
     private void Trim(TimeSpan now)
     {

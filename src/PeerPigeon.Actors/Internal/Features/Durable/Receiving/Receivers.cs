@@ -47,10 +47,9 @@ internal sealed class Receivers
     public Endpoint? Find(string topic, bool isWork)
     {
         _isUsed = true;
-        EndpointRegistry.Snapshot snapshot = Registry.Current;
 
         // After a switch, whatever a handler stored or sent would go to the new network.
-        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && snapshot.IsDraining))
+        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && Registry.Current.IsDraining))
             return null;
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
@@ -63,7 +62,8 @@ internal sealed class Receivers
             return null;
         }
 
-        TimeSpan since = (snapshot.HandlerRemovedAt > found.StartedAt ? snapshot.HandlerRemovedAt : found.StartedAt) ?? messaging.Now;
+        TimeSpan? removedAt = Registry.Current.HandlerRemovedAt;
+        TimeSpan since = (removedAt > found.StartedAt ? removedAt : found.StartedAt) ?? messaging.Now;
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)
             : found;

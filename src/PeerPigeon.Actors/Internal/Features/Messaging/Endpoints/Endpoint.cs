@@ -15,6 +15,9 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>The version of this peer's profile that first announced the pattern. The registry sets it.</summary>
     public long Version { get; set; }
 
+    /// <summary>Its place in the order of registration. The registry sets it.</summary>
+    public long Number { get; set; }
+
     /// <summary>Whether callers can take their work to another member, so that a draining peer withdraws the endpoint.</summary>
     public abstract bool SharesWork { get; }
 

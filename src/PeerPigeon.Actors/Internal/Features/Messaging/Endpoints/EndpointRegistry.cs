@@ -113,8 +113,9 @@ internal sealed class EndpointRegistry
             }
 
             endpoint.StartedAt = Context?.Now;
+            endpoint.Number = next.LastNumber + 1;
             _index.Add(endpoint.Pattern, endpoint);
-            _current = next with { Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint) };
+            _current = next with { Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint), LastNumber = endpoint.Number };
         }
 
         Changed?.Invoke();
@@ -204,7 +205,7 @@ internal sealed class EndpointRegistry
                 _groups.Remove(group);
         }
 
-        return _current with { Version = change.Version, Log = _current.Log.Add(change) };
+        return _current with { Version = change.Version, Log = _current.Log.Add(change), HasGroups = _groups.Count > 0 };
     }
 
     private void CheckPattern(Endpoint endpoint)
@@ -243,6 +244,10 @@ internal sealed class EndpointRegistry
         public TimeSpan? HandlerRemovedAt { get; init; }
 
         public ImmutableArray<string> Problems { get; init; } = [];
+
+        public long LastNumber { get; init; }
+
+        public bool HasGroups { get; init; }
 
         public PatternLog Log { get; init; } = PatternLog.Empty;
 

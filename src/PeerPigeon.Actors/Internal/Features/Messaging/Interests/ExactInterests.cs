@@ -19,6 +19,7 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
     private TimeSpan _usedAt;
     private bool _isFollowing;
     private bool _isTooLarge;
+    private TimeSpan _retryAt;
 
     /// <summary>Whether the changes are no longer worth keeping a session open.</summary>
     public bool IsUnused => _isTooLarge || network.Now - _usedAt > IdleTimeout;
@@ -28,9 +29,10 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
     /// <summary>The request that starts the feed, once in each session.</summary>
     public SessionMessage? TakeRequest()
     {
-        if (_isFollowing || _isTooLarge || !member.Profile.IsSummary)
+        if (_isFollowing || !member.Profile.IsSummary || network.Now < _retryAt)
             return null;
         _isFollowing = true;
+        _isTooLarge = false;
         _usedAt = network.Now;
         return new SessionMessage.FollowInterests(_version);
     }
@@ -55,6 +57,7 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
         if (network.InterestBytes <= network.Context.Mesh.Settings.Memory.SessionBytes)
             return;
         _isTooLarge = true;
+        _retryAt = network.Now + IdleTimeout;      // former members release their share meanwhile
         Clear();
         MeshLog.TooManyTopics.To(network.Context.Log, member.Label);
     }
@@ -68,6 +71,10 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
     public bool MayHandle(string topic) => Match(topic) is not { } found || Array.Exists(found, static one => one.Kind == InterestKind.Handler);
 
     public bool MayShare(string group, string topic) => Match(topic)?.Select(static one => one.Group).Contains(group, Topics.Comparer) != false;
+
+    /// <summary>The pattern with which the member was last known to share a topic in a group; null if there is none.</summary>
+    public string? FindShared(string group, string topic) =>
+        member.Profile.IsSummary ? Array.Find(_index.Match(topic), one => Topics.Comparer.Equals(one.Group, group))?.Pattern : null;
 
     /// <summary>For a new profile: the subscriptions outside groups that it has added; null if only the profile can tell.</summary>
     public string[]? TakeAnnounced()

@@ -47,7 +47,7 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
             return endpoints.RemotingListener ?? (static _ => false);
         EndpointRegistry.Snapshot current = endpoints.Current;
         return !isV030 && !current.IsDraining && !network.Name.IsGlobal
-            && current.Endpoints.OfType<ServiceListener>().FirstOrDefault(one => Topics.Comparer.Equals(one.Service, service)) is { } found
+            && endpoints.Match(ServiceNames.TopicOf(service)).OfType<ServiceListener>().FirstOrDefault() is { } found
             ? found.TryAccept
             : throw new MeshException(
                 MeshErrors.NoHandler,
