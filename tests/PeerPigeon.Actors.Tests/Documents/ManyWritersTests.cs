@@ -79,7 +79,7 @@ public sealed class ManyWritersTests : DocumentBench
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Deletions_of_one_run_are_stored_as_a_range()
     {
         const int Runs = 600;

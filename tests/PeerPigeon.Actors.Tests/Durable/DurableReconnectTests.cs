@@ -6,7 +6,7 @@ public sealed class DurableReconnectTests
 {
     // Few schedules disconnect the addressee between its first packet and its first member list.
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Addressee_that_reconnects_sends_its_receipts_at_once() => Assert.All(Enumerable.Range(1, 40), seed =>
     {
         using var world = new TestWorld(Seeds.Of((ulong)seed), "akka.loglevel = ERROR");

@@ -55,7 +55,7 @@ public sealed class MemberTableTests : ChainSpec
     }
 
     [Theory]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     [InlineData(4)]
     [InlineData(40)]
     public void Asking_all_yields_an_error_for_a_member_that_runs_but_is_out_of_reach(int shops)
@@ -144,7 +144,7 @@ public sealed class MemberTableTests : ChainSpec
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Asking_all_just_after_a_hub_outage_has_an_outcome_for_every_shop()
     {
         Open(shops: 20);

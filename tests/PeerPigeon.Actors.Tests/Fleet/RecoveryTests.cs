@@ -44,7 +44,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Theory]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     [InlineData(20, Hour, true)]
     [InlineData(20, Hour, false)]
     [InlineData(60, 180, true)]
@@ -223,7 +223,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Idle_day_of_fifty_leaves_is_cheap()
     {
         Open(shops: 50);

@@ -27,7 +27,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Leaf_reaches_more_members_than_it_has_links()
     {
         Open(shops: 30);
@@ -42,7 +42,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Durable_messages_of_more_leaves_than_one_has_links_all_arrive()
     {
         Open(shops: 32);

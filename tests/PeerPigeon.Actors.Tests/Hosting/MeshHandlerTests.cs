@@ -149,7 +149,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public async Task Message_on_disk_reaches_the_handler_after_a_restart_without_a_network()
     {
         await StartAsync(services => services.AddMeshHandler("sales", (TopicMessage<string> sale) =>

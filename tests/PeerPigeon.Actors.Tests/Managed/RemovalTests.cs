@@ -93,7 +93,7 @@ public sealed class RemovalTests : ManagedSpec
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Large_roster_reaches_a_member_on_a_slow_line()
     {
         TestPeer away = Admit("away");

@@ -17,7 +17,7 @@ public sealed class BurstTests
         """;
 
     [Theory, InlineData(2), InlineData(3), InlineData(5)]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Burst_while_links_are_replaced_reaches_every_member_once(ulong seed)
     {
         using TestWorld world = new(seed, Settings);

@@ -24,7 +24,7 @@ public sealed class StaleRouteTests() : FleetSpec(shops: 29, "peerpigeon { membe
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Messages_after_a_rolling_restart_take_short_paths_without_guesses_or_searches()
     {
         foreach (TestPeer shop in Shops)

@@ -32,7 +32,7 @@ public sealed class SharedListTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void After_a_week_away_native_and_legacy_peers_have_every_change_once_and_deletions_hold()
     {
         foreach (string id in (string[])["bread", "jam", "milk", "rent", "tea"])

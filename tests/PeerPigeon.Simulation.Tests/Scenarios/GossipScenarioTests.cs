@@ -37,7 +37,7 @@ public sealed class GossipScenarioTests
 
     // A member that falls further behind than the history reaches cannot request what it missed.
     [Theory]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     [InlineData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]

@@ -33,7 +33,7 @@ public sealed class MeshScenarioTests
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void No_peer_has_more_links_than_its_allowance_and_reserve()
     {
         ScenarioResult result = Run(40, 1, maxPeers: 3);

@@ -16,7 +16,7 @@ public sealed class ShardTests
     }
 
     [Fact]
-    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    [Trait("Category", "Long")]
     public void Sharded_run_is_identical_on_one_thread_and_on_two()
     {
         ScenarioResult one = Play(nodes: 6, shards: 2, threads: 1), two = Play(nodes: 6, shards: 2, threads: 2);

@@ -2,7 +2,6 @@ namespace PeerPigeon.Packages.Tests;
 
 /// <summary>Runs a web project whose state directory is inside it, and then publishes it.</summary>
 [Collection(nameof(Feed))]
-[Trait("Tier", "Commit")]
 public sealed class PublishedStateTests(Feed feed)
 {
     private const string Web = "Microsoft.NET.Sdk.Web";
@@ -12,6 +11,7 @@ public sealed class PublishedStateTests(Feed feed)
     private static readonly (string, string) Program = ("Program.cs", PackageTests.Source("Stateful.cs"));
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Package_keeps_the_state_out_of_the_output_and_git_but_not_the_files_of_the_application()
     {
         (string, string)[] files = [Program, ("state/Ann's prices (1).json", "{}"), ("config/peer.json", "{}")];
