@@ -47,7 +47,7 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
             ReportStatus(peer, "phase", $"reports phase {status.Fallback.State} in '{status.NetworkName}'");
         if (!away && status.Fallback.State == FallbackPhase.Returning)
             ReportStatus(peer, "returning", $"reports phase Returning in '{status.NetworkName}'");
-        if (status.Fallback.Since > Now.ToUnixTimeMilliseconds())
+        if (status.Fallback.Since > (Now + peer.GreatestClockSkew).ToUnixTimeMilliseconds())
             ReportStatus(peer, "since", "reports that its phase began in the future");
     }
 

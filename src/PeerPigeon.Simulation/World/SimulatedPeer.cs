@@ -65,7 +65,19 @@ public sealed class SimulatedPeer : Participant
     internal DateTimeOffset? FailedAt { get; private set; }
 
     /// <summary>How far its wall clock is ahead. This affects its timestamps.</summary>
-    public TimeSpan ClockSkew { get; set; }
+    public TimeSpan ClockSkew
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value > GreatestClockSkew)
+                GreatestClockSkew = value;
+        }
+    }
+
+    /// <summary>How far its clock has ever been ahead. A date that it reports can be from then.</summary>
+    internal TimeSpan GreatestClockSkew { get; private set; }
 
     /// <summary>When its fallback was disabled; null while it is allowed.</summary>
     internal DateTimeOffset? ForbiddenAt { get; private set; }
