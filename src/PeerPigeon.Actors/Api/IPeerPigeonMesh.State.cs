@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -60,6 +61,18 @@ public partial interface IPeerPigeonMesh
     /// network keeps no table; use <see cref="FindMembers"/> there.
     /// </remarks>
     IReadOnlyList<MeshMembers.Entry> GetMemberTable() => [];
+
+    /// <summary>Removes absent members from this peer's member table, and from the addressees of its later durable messages to all.</summary>
+    /// <remarks>Waiting messages, and the ids that names are pinned to, stay. A member that returns belongs again.</remarks>
+    /// <param name="members">A name, an id, or a tag, which selects only the members that are absent.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The members that were forgotten; none if no remembered member matches.</returns>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.Conflict"/>: the one member is present, or the network is managed; <see cref="MeshErrors.BadName"/>: another kind of
+    /// selection; <see cref="MeshErrors.StoreFull"/>: the change cannot be saved.
+    /// </exception>
+    Task<IReadOnlyList<PeerId>> ForgetMembersAsync(To members, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException("this implementation of IPeerPigeonMesh cannot forget members");
 
     /// <summary>Measures the round trip to a member that has a name, tags or endpoints. It needs no right, and runs no handler.</summary>
     /// <exception cref="MeshException">It cannot be reached. The message names the step that fails.</exception>

@@ -143,6 +143,15 @@ public sealed class MeshOptions
     public NodeType? NodeType { get; set; }
 
     /// <summary>
+    /// Whether this peer is not expected back once it has left, like a container without a volume (docs/replicas.md). The default is false.
+    /// </summary>
+    /// <remarks>
+    /// Other members forget it when it stops, or five minutes after they have lost it, and then leave it out of durable messages to all. The option
+    /// has no effect in a managed network, whose roster decides who belongs.
+    /// </remarks>
+    public bool IsTemporary { get; set; }
+
+    /// <summary>
     /// The buckets of documents that this peer keeps: at most 128 names, <c>*</c> for all, or none. If null (the default), the HOCON setting
     /// <c>peerpigeon.storage.buckets</c> applies, which lists only <c>default</c>.
     /// </summary>
@@ -184,6 +193,8 @@ public sealed class MeshOptions
             throw new ValidationException($"Invitation: {badInvitation}");
         if (!string.IsNullOrWhiteSpace(Invitation) && (StatePath is null || PeerId is not null))
             throw new ValidationException("Invitation: it admits one identity key, which has to be kept; set StatePath, and omit PeerId");
+        if (!string.IsNullOrWhiteSpace(Invitation) && IsTemporary)
+            throw new ValidationException("IsTemporary: an invited member stays in the roster until an admin removes it; omit IsTemporary");
         if (NetworkSecret is { Length: 0 })
             throw new ValidationException("NetworkSecret is empty; omit it, or give the members of the network a secret that cannot be guessed");
         if (LanDiscovery == true && LanSettings.Validate(this) is { } badLan)

@@ -10,7 +10,7 @@ namespace PeerPigeon.AspNetCore;
 internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
 {
     public static IReadOnlyList<string> Names { get; } =
-        ["fleet", "ping", "memberStatus", "memberQueue", "memberQueueUsage", "memberQueueCancel", "memberQueueRetry"];
+        ["fleet", "forget", "ping", "memberStatus", "memberQueue", "memberQueueUsage", "memberQueueCancel", "memberQueueRetry"];
 
     public JObject Table() => new()
     {
@@ -19,8 +19,12 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
     };
 
     /// <summary>Runs one of <see cref="Names"/>. The field <c>member</c> selects the member.</summary>
-    public async Task<JObject> RunAsync(string name, CommandFields fields, CancellationToken stop) =>
-        name == "fleet" ? Table() : await RunAtAsync(To.Parse(fields.Text("member")), name, fields.Except("member"), stop);
+    public async Task<JObject> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
+    {
+        "fleet" => Table(),
+        "forget" => await ForgetAsync(fields.WithOnly(["member", "tag"]), stop),
+        _ => await RunAtAsync(To.Parse(fields.Text("member")), name, fields.Except("member"), stop),
+    };
 
     /// <summary>Runs one of <see cref="Names"/> that concerns a member.</summary>
     public async Task<JObject> RunAtAsync(To member, string name, CommandFields fields, CancellationToken stop) => name switch
@@ -35,6 +39,14 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
         "memberQueueRetry" => await QueueOf(member).RetryAsync(fields, stop),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a command for a member"),
     };
+
+    private async Task<JObject> ForgetAsync(CommandFields fields, CancellationToken stop)
+    {
+        if (fields.Has("member") == fields.Has("tag"))
+            throw new MeshException(MeshErrors.BadCommand, "give either 'member' or 'tag'");
+        To members = fields.OptionalText("tag") is { } tag ? MessagingFields.Tagged(tag) : To.Parse(fields.Text("member"));
+        return new JObject { ["forgotten"] = new JArray((await mesh.ForgetMembersAsync(members, stop)).Select(id => id.ToString())) };
+    }
 
     private QueueCommands QueueOf(To member) => new(mesh, time, mesh.Roster.QueueOf(member));
 }

@@ -19,6 +19,15 @@ internal sealed partial class NodeApiEndpoints
             Description = "Servers and admins have the whole table. An ordinary member of a network that is not managed keeps none.",
             Responses = [(200, typeof(FleetBody), Json)],
         },
+        new("POST", "/api/fleet/forget", "Forget absent members", async http =>
+            await OkAsync(http, await _commands.Fleet.RunAsync("forget", await BodyAsync(http), http.RequestAborted)))
+        {
+            Description = "They leave this peer's member table and its later durable messages to all, until they return. Waiting messages stay. "
+                + "A member that is present, or a managed network, gives 409.",
+            Body = typeof(ForgetRequest),
+            Responses = [(200, typeof(ForgottenBody), Json)],
+            Problems = [400, 409, 503, 507],
+        },
         new("POST", "/api/ping", "Measure the round trip to a member", async http =>
             await OkAsync(http, await _commands.Fleet.RunAsync("ping", await BodyAsync(http), http.RequestAborted)))
         {

@@ -29,6 +29,14 @@ internal sealed record FleetMemberBody(
     [property: Description("direct, relay, forwarded or self; null while it is offline.")] string? Path,
     [property: Description("The kinds of problems that it has reported. Its own status has their details.")] PeerProblemBody[] Problems);
 
+[Description("Selects the members to forget, with one of the two fields.")]
+internal sealed record ForgetRequest(
+    [property: Description("A name or id.")] string? Member = null,
+    [property: Description("All absent members with this tag, as KEY=VALUE.")] string? Tag = null);
+
+[Description("The members that were forgotten.")]
+internal sealed record ForgottenBody([property: Description("Their ids; none if no remembered member matches.")] string[] Forgotten);
+
 [Description("Selects the member to ping.")]
 internal sealed record PingRequest([property: Description("A name or id.")] string Member);
 

@@ -28,7 +28,7 @@ internal static class PigeonProgram
         ("demo", DemoCommand.Create), ("hub", HubCommand.Create), ("join", JoinCommand.Create), ("networks", NetworksCommand.Create),
         ("status", StatusCommand.Create), ("peers", PeersCommand.Create), ("send", SendCommand.Create), ("dm", DirectCommand.Create),
         ("members", MembersCommand.Create), ("pub", PublishCommand.Create), ("sub", SubscribeCommand.Create), ("ask", AskCommand.Create),
-        ("queue", QueueCommand.Create), ("ping", PingCommand.Create),
+        ("queue", QueueCommand.Create), ("ping", PingCommand.Create), ("forget", ForgetCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
         ("connect", ConnectCommand.Create), ("backup", BackupCommand.Create), ("restore", BackupCommand.CreateRestore),
         ("init", InitCommand.Create), ("invite", InviteCommand.Create), ("roles", MemberCommands.CreateRoles), ("policy", PolicyCommand.Create),

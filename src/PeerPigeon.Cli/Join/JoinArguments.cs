@@ -43,6 +43,9 @@ internal sealed record JoinArguments
     /// <summary>Null uses the setting <c>peerpigeon.node-type</c>.</summary>
     public NodeType? NodeType { get; init; }
 
+    /// <inheritdoc cref="MeshOptions.IsTemporary" />
+    public bool IsTemporary { get; init; }
+
     /// <summary>Null uses the setting <c>peerpigeon.storage.buckets</c>.</summary>
     public IReadOnlyList<string>? Buckets { get; init; }
 

@@ -51,6 +51,11 @@ internal static class JoinCommand
     private static readonly Option<int?> MinPeers = CliOptions.Number(
         "--min-peers", 0, 50, "links", $"Minimum number of links to maintain, 0 to --max-peers [default: {DefaultMinPeers}, or --max-peers if less]");
 
+    private static readonly Option<bool> Temporary = new("--temporary")
+    {
+        Description = "Let other members forget this peer once it has left, as for a container without a volume",
+    };
+
     private static readonly Option<string?> Type = new("--node-type")
     {
         Description = "server: leaves link to this peer; leaf: link to one or two servers, forward nothing and hold no records [default: node-type in --config, or member]",
@@ -145,7 +150,7 @@ internal static class JoinCommand
     {
         Verb verb = new("join", "Run a peer in a named network.")
         {
-            Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
+            Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, Temporary, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
             IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, InvitationFile, Key,
             Secret, PortOptions.Expose, PortOptions.Forward, Config, Json, Verbose,
@@ -196,6 +201,7 @@ internal static class JoinCommand
             AllowFallback = !parsed.GetValue(NoFallback),
             Unlisted = parsed.GetValue(Unlisted) ? true : null,
             NodeType = NodeTypeNames.Parse(parsed.GetValue(Type)),
+            IsTemporary = parsed.GetValue(Temporary),
             Buckets = parsed.GetResult(BucketOption.Kept) is null ? null : parsed.GetValue(BucketOption.Kept),
             MaxPeers = maxPeers,
             MinPeers = parsed.GetValue(MinPeers) ?? Math.Min(DefaultMinPeers, maxPeers),

@@ -45,6 +45,7 @@ internal static class JoinVerb
             mesh.NetworkKey = arguments.NetworkKey?.ToText();
             mesh.StatePath = arguments.StatePath;
             mesh.NodeType = arguments.NodeType;
+            mesh.IsTemporary = arguments.IsTemporary;
             mesh.Buckets = arguments.Buckets;
             mesh.MaxPeers = arguments.MaxPeers;
             mesh.MinPeers = arguments.MinPeers;

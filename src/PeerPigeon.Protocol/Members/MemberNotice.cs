@@ -21,7 +21,8 @@ public abstract record MemberNotice
     public const long MaxLease = 24L * 3600 * 1000;
 
     private static readonly JsonFieldNames Names = new(
-        "kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within", "buckets");
+        "kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within", "buckets",
+        "fallback");
 
     private MemberNotice(long incarnation, long sequence)
     {
@@ -98,10 +99,15 @@ public abstract record MemberNotice
     /// <param name="Sequence">Greater than that of its last announcement.</param>
     public sealed record Gone(long Incarnation, long Sequence) : MemberNotice(Incarnation, Sequence)
     {
+        /// <summary>Whether the member only falls back to "global", and so returns by itself.</summary>
+        internal bool IsFallback { get; init; }
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "gone");
             WriteVersion(ref output);
+            if (IsFallback)
+                output.Boolean("fallback"u8, true);
         }
     }
 
@@ -147,7 +153,10 @@ public abstract record MemberNotice
             {
                 Superseding = fields.Raw("superseding"),
             },
-            "gone" => new Gone(fields.Integer("incarnation", 0), fields.Integer("sequence", 1)),
+            "gone" => new Gone(fields.Integer("incarnation", 0), fields.Integer("sequence", 1))
+            {
+                IsFallback = fields.OptionalBoolean("fallback") == true,
+            },
             "roll-call" => new RollCall(fields.Integer("within", 1, MaxLease)),
             _ => null,
         };

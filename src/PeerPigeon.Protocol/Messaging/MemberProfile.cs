@@ -16,7 +16,7 @@ internal sealed record MemberProfile(long Run, long Version)
     private const int MaxPatterns = 512, MaxProblems = 32, MaxProblemLength = 32;
 
     private static readonly JsonFieldNames Names =
-        new("run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary");
+        new("run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary", "temporary");
 
     public static ImmutableSortedDictionary<string, string> NoTags { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -28,6 +28,9 @@ internal sealed record MemberProfile(long Run, long Version)
 
     /// <summary>Whether the member has a state directory, and so can receive durable messages.</summary>
     public bool HasState { get; init; }
+
+    /// <summary>Whether the member has declared that it is not expected back once it has left.</summary>
+    public bool IsTemporary { get; init; }
 
     /// <summary>The codes of its problems, for the member table at its servers.</summary>
     public ImmutableArray<string> Problems { get; init; } = [];
@@ -61,6 +64,7 @@ internal sealed record MemberProfile(long Run, long Version)
         ImmutableArray<string> problems = fields.Texts("problems", MaxProblems, MaxProblemLength);
         bool hasState = fields.OptionalBoolean("state") == true;
         bool isSummary = fields.OptionalBoolean("summary") == true;
+        bool isTemporary = fields.OptionalBoolean("temporary") == true;
         if (!fields.Done(out _) || (name is not null && Labels.ValidateName(name) is not null) || !tags.All(tag => tag.Contains('=')))
             return false;
         ImmutableSortedDictionary<string, string> pairs =
@@ -72,6 +76,7 @@ internal sealed record MemberProfile(long Run, long Version)
             Name = name,
             Tags = pairs,
             HasState = hasState,
+            IsTemporary = isTemporary,
             Problems = problems.RemoveAll(code => !code.All(letter => char.IsAsciiLetterLower(letter) || letter == '_')),
             IsSummary = isSummary,
             Subscriptions = Parse(topics, modes),
@@ -99,6 +104,8 @@ internal sealed record MemberProfile(long Run, long Version)
         output.Texts("problems"u8, Problems);
         if (HasState)
             output.Boolean("state"u8, true);
+        if (IsTemporary)
+            output.Boolean("temporary"u8, true);
         output.Close('}');
         return new(output.ToArray());
     }

@@ -90,14 +90,14 @@ public sealed class MemberTableTests : ChainSpec
     [Fact]
     public void Member_that_returns_with_a_new_id_takes_the_place_of_the_former_one()
     {
-        TestPeer office = Add("office"), first = Add("till");
+        TestPeer office = Add("office"), first = Add("till", mesh => mesh.StatePath = "state");
         Serve(first);
         Pass(30);
         first.Leave();
         Pass(30);
         Assert.False(EntryOf(first, office).IsOnline);
 
-        TestPeer second = Add("till");
+        TestPeer second = Add("till", mesh => mesh.StatePath = "state");
         Pass(30);
 
         Assert.Equal([office.Id, second.Id], office.Mesh.GetMemberTable().Select(member => member.PeerId));

@@ -97,11 +97,30 @@ public sealed class QueueVerbTests : IAsyncLifetime
         Assert.Contains("--node", _error, StringComparison.Ordinal);
     }
 
-    private async Task<string[]> RunAsync(int exit, params string[] arguments)
+    [Fact]
+    public async Task Forget_refuses_a_present_member_and_removes_an_absent_one()
+    {
+        await RunAsync(0, "add", "jobs", "1", "--to", "edge");
+        await RunVerbAsync(2, "forget");
+        await RunVerbAsync(2, "forget", "edge", "--tag", "role=edge");
+        await RunVerbAsync(1, "forget", "edge");
+        Assert.Contains("is present", _error, StringComparison.Ordinal);
+        Assert.Equal(["0 members forgotten"], await RunVerbAsync(0, "forget", "--tag", "role=none"));
+
+        await _peers.Second.DisconnectAsync();
+        await Polling.UntilAsync(() => _peers.First.GetMemberTable().Any(member => !member.IsOnline), TimeSpan.FromMinutes(1), "goodbye");
+
+        Assert.Equal(["1 member forgotten"], await RunVerbAsync(0, "forget", "edge"));
+        Assert.Single(_peers.First.GetMemberTable());
+    }
+
+    private Task<string[]> RunAsync(int exit, params string[] arguments) => RunVerbAsync(exit, ["queue", .. arguments]);
+
+    private async Task<string[]> RunVerbAsync(int exit, params string[] arguments)
     {
         using Screen output = new(), error = new();
         int code = await PigeonProgram.RunAsync(
-            ["queue", .. arguments],
+            arguments,
             new() { In = Stream.Null, Out = output, Error = error, Variable = name => name == "PIGEON_NODE" ? _peers.Host.Url : null });
         _error = string.Join('\n', error.Lines);
         Assert.True(code == exit, $"exit code {code}: {_error}");

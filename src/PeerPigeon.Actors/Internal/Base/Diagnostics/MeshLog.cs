@@ -380,6 +380,10 @@ public static class MeshLog
         new(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
         "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
 
+    /// <summary>An absent member was forgotten, by an operator or after <c>storage.forget-absent-after</c>.</summary>
+    public static readonly LogLine MemberForgotten = new(
+        new(1730, nameof(MemberForgotten)), LogLevel.InfoLevel, "Forgot the member {Member}, because {Reason}; messages to all leave it out");
+
     /// <summary>The receiver of durable messages is a stream that has a buffer, or may have one; logged once.</summary>
     /// <remarks>Receive them with a handler, or remove the stage. To accept the risk, set <c>AcceptDurable</c> for the source.</remarks>
     public static readonly LogLine SourceConfirmsOnDemand = new(
@@ -495,7 +499,7 @@ public static class MeshLog
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed, TooManyTopics,
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
-        AddresseesUncertain, SourceConfirmsOnDemand,
+        AddresseesUncertain, SourceConfirmsOnDemand, MemberForgotten,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,

@@ -8,6 +8,9 @@ namespace PeerPigeon.Actors.Internal.Base.Members;
 /// <remarks>A leaf sees only its servers and the members that it uses.</remarks>
 internal sealed class MemberTable
 {
+    /// <summary>How long a temporary member is remembered after it has vanished without a goodbye. It covers a restart or a short outage.</summary>
+    public static readonly TimeSpan TemporaryGracePeriod = TimeSpan.FromMinutes(5);
+
     private readonly Lock _gate = new();
     private readonly Action<string>? _save;
     private volatile Snapshot _current = new(Network: "", ImmutableSortedDictionary<PeerIdentity, MemberRecord>.Empty);

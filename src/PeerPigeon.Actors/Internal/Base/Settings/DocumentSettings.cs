@@ -47,6 +47,9 @@ public sealed record DocumentSettings
     /// <summary>The part of it that one addressee may use; 0 for no fixed quota.</summary>
     internal long QueueAddresseeBytes { get; init; }
 
+    /// <summary>How long a member may be absent until durable messages to all leave it out; zero for no limit.</summary>
+    internal TimeSpan ForgetAbsentAfter { get; init; }
+
     /// <summary>The number of waiting durable messages that are indexed in memory, for each of: outgoing, incoming and in custody.</summary>
     internal int QueueWindow { get; init; } = 8192;
 
@@ -72,6 +75,7 @@ public sealed record DocumentSettings
             QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
             QueueSenderBytes = read.Size("storage.queue-sender-bytes", 0, 1L << 40),
             QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
+            ForgetAbsentAfter = read.Days("storage.forget-absent-after", 0, 36_500),
             QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
             CancelOnWorkTimeout = read.Switch("storage.cancel-on-work-timeout"),
             Buckets = BucketSettings.Read(read, buckets),

@@ -42,6 +42,9 @@ public sealed record MeshSettings(
     /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
     internal NodeType NodeType { get; init; }
 
+    /// <inheritdoc cref="MeshOptions.IsTemporary" />
+    internal bool IsTemporary { get; init; }
+
     /// <summary>The settings of LAN discovery; null if it is off.</summary>
     internal LanSettings? Lan { get; init; }
 
@@ -160,6 +163,7 @@ public sealed record MeshSettings(
             Messaging = MessagingSettings.Read(read),
             Services = ServiceSettings.Read(read, options),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
+            IsTemporary = options.IsTemporary,
             Lan = LanSettings.Read(read, options),
             Stream = StreamSettings.Read(read),
             Scoring = ScoringSettings.Read(read),

@@ -443,7 +443,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.IsPassive = _isSuspended = true;
         _carryTo = null;
         _servers?.Review(_links.Table);
-        _members.Tell(new MembersProtocol.Depart());
+        _members.Tell(new MembersProtocol.Depart { IsFallback = true });
     }
 
     private void OnLeave(LeaveNetwork leave)

@@ -19,6 +19,10 @@ public sealed partial class PeerPigeonMesh
 
     internal QueueView QueueView => _view.Queue;
 
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<PeerId>> ForgetMembersAsync(To members, CancellationToken cancellationToken = default) =>
+        await AskQueuesAsync<PeerId[]>(new FormerAddressees.ForgetMembers(members), cancellationToken);
+
     /// <summary>The id that the state directory remembers for a name.</summary>
     internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
 

@@ -13,12 +13,13 @@ namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorClock clock)
 {
     private const string Stopped = "it was stopped", Silent = "it stopped answering", CutOff = "this peer was cut off";
-    private const string Disconnected = "this peer left the network", NoServer = "this peer lost its servers";
+    private const string Disconnected = "this peer left the network", NoServer = "this peer lost its servers", Lost = "it went out of reach";
 
     // Without a roster, nothing else shows that a member is gone for good.
     private const int MaxUnmanaged = 4096;
 
     private static readonly TimeSpan UnmanagedAge = TimeSpan.FromDays(30), SaveDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TemporaryCheck = TimeSpan.FromMinutes(1);
 
     // After a crash, the time of the last save stands for the last contact with the members that were online.
     private static readonly TimeSpan SaveInterval = TimeSpan.FromHours(1);
@@ -42,13 +43,24 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
                 records[fact.Id] = before is null ? WithPredecessorsHandlers(after, records) : after;
         }
 
-        foreach (MemberRecord record in records.Values.Where(record => record.IsOnline && !listed.Contains(record.Id)).ToArray())
-            records[record.Id] = record with { OfflineSince = Now, OfflineReason = changed.Gone.Contains(record.Id) ? Stopped : Disconnected };
+        foreach (MemberRecord record in records.Values.Where(record => !listed.Contains(record.Id)).ToArray())
+        {
+            if (record.IsOnline || changed.Stopped.Contains(record.Id))
+                records[record.Id] = record with { OfflineSince = Now, OfflineReason = ReasonOf(record.Id, changed) };
+        }
     });
 
     public void OnLeft(NetworkName network) => OnMembers(new([], Estimate: 1) { Network = network });
 
-    public void OnRosterChanged() => Update(Home, static _ => { });
+    /// <summary>Removes the records that have become obsolete.</summary>
+    public void Review() => Update(Home, static _ => { });
+
+    private static string ReasonOf(PeerId unlisted, MembersProtocol.MembersChanged changed)
+    {
+        if (changed.Stopped.Contains(unlisted))
+            return Stopped;
+        return changed.Gone.Contains(unlisted) ? Lost : Disconnected;
+    }
 
     private MemberRecord Describe(MemberFact fact, MemberRecord? before, bool hasLostServers)
     {
@@ -96,7 +108,12 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         });
         if (Table.HasUnsavedChanges && !clock.IsRunning(nameof(SaveDelay)))
             clock.Once(nameof(SaveDelay), SaveDelay, Save);
+        if (!clock.IsRunning(nameof(TemporaryCheck)) && AwaitsTemporary(Table.In(network).Values))
+            clock.Once(nameof(TemporaryCheck), TemporaryCheck, Review);
     }
+
+    private bool AwaitsTemporary(IEnumerable<MemberRecord> records) =>
+        mesh.Ports.Managed is null && records.Any(record => record is { IsOnline: false, Profile.IsTemporary: true });
 
     private IEnumerable<MemberRecord> FindObsolete(Records records)
     {
@@ -109,8 +126,21 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
 
         // A member without a state directory returns with its name, but with a new id.
         HashSet<string?> names = offline is [] ? [] : [.. records.Values.Where(record => record.IsOnline).Select(record => record.Profile?.Name)];
+
+        // Leaves keep waiting for a server while the last one is being replaced.
+        MemberRecord? lastServer = records.Values.Where(record => record.NodeType == NodeType.Server)
+            .MaxBy(record => record.OfflineSince ?? long.MaxValue);
+        IEnumerable<MemberRecord> former = offline.Where(record => record != lastServer && IsGoneForGood(record));
         return offline.Where((record, index) => record.OfflineSince < oldest || index < records.Count - MaxUnmanaged
-            || (record.Profile?.Name is { } name && names.Contains(name)));
+            || (record.Profile?.Name is { } name && names.Contains(name))).Concat(former);
+    }
+
+    private bool IsGoneForGood(MemberRecord offline)
+    {
+        if (offline.OfflineReason == Stopped)
+            return offline.Profile is { HasState: false } or { IsTemporary: true };
+        bool isOverdue = Now - offline.OfflineSince >= MemberTable.TemporaryGracePeriod.TotalMilliseconds;
+        return offline.Profile is { IsTemporary: true } && isOverdue;
     }
 
     private void Save()

@@ -53,7 +53,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             case NetworkProtocol.NetworkReset m: _members.OnLeft(m.Network); break;
             case SignalingProtocol.HubJoined m: OnHubJoined(m.Hub); Review(); break;
             case SignalingProtocol.HubLost m: OnHubLost(m); Review(); break;
-            case RosterProtocol.Changed: _members.OnRosterChanged(); PublishHubs(); Review(); break;
+            case RosterProtocol.Changed: _members.Review(); PublishHubs(); Review(); break;
             case MonitorProtocol.Review: Review(); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;

@@ -20,6 +20,7 @@ internal sealed class DurableQueues
     private readonly QueueContext _context;
     private readonly BlockedOwners _blocked;
     private readonly AddressBook _addresses;
+    private readonly FormerAddressees _former;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
     private readonly Receivers _receivers;
@@ -52,7 +53,10 @@ internal sealed class DurableQueues
             (bucket.Context, bucket.Table, bucket.Writers, bucket.Writes, bucket.Sync, bucket.Blocked);
         QueueContext context = _context = new(storage, table.Network) { Queue = view, Endpoints = endpoints };
         QueueStore documents = new(storage, table, writers, writes);
-        (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes, blocked), new(context));
+        _blocked = blocked;
+        _addresses = new(storage, table, writers, writes, blocked, new TemporaryAddressees(context));
+        _former = new(context, _addresses);
+        _receivers = new(context);
         _forwarder = new(context, _addresses.IsV030);
         _held = new(context, _forwarder, Describe);
         (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
@@ -96,6 +100,7 @@ internal sealed class DurableQueues
         _inbox.Start();
         _v030Outbox.Start();
         _v030Inbox.Start();
+        _former.Start();
         DropBlocked();
         OnMembers();
         _monitor.Publish();
@@ -127,6 +132,8 @@ internal sealed class DurableQueues
             reply(_isStarted && _context.Mesh.HasState ? _addresses.FindKey(query.NameOrId) : "");
         else if (command is AddressBook.AddKey added)
             reply(_addresses.Introduce(added.Member, added.Key));
+        else if (command is FormerAddressees.ForgetMembers forget)
+            _former.Forget(forget.Members, reply);
         else if (command is GetReceipt or ListQueue or GetMessage or GetContent or GetQueueUsage)
             ReplyWhenStored(Read(command), reply);
         else
@@ -166,7 +173,7 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
-        _addresses.Forget(_context.IsRemoved);
+        _addresses.Remove(_context.IsRemoved);
         _held.DropObsolete();
         _forwarder.OnRosterChanged();
         _inbox.OnRosterChanged();

@@ -126,6 +126,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             Name = network.OwnName,
             Tags = tags,
             HasState = !network.IsFallback && network.Context.Mesh.HasState,
+            IsTemporary = !network.IsFallback && network.Context.Mesh.Settings.IsTemporary,
             Problems = network.IsFallback ? [] : _snapshot!.Problems,
         };
     }

@@ -12,7 +12,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 {
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly List<IActorRef> _listeners = [];
-    private readonly SortedSet<PeerId> _gone = [];
+    private readonly SortedSet<PeerId> _gone = [], _stopped = [];
     private long _publishedVersion;
     private int _reportedEstimate;
     private MembersChanged? _published;
@@ -97,6 +97,10 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         {
             View.Evict(member);
             _gone.Add(member.Announcement.Id);
+
+            // An uplink gives no reason, but it passes on the suspicion that precedes a failure.
+            if (member.Suspicion is null)
+                AddStopped(member.Announcement.Id);
         }
     }
 
@@ -125,6 +129,9 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 
     public void AddGone(IEnumerable<PeerId> peers) => _gone.UnionWith(peers);
 
+    /// <summary>Records that a member which is gone has said goodbye.</summary>
+    public void AddStopped(PeerId peer) => _stopped.Add(peer);
+
     public void RemoveGone(PeerId peer) => _gone.Remove(peer);
 
     /// <summary>Schedules a notification if the view has changed. The delay coalesces a burst of changes.</summary>
@@ -146,6 +153,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         Changed?.Invoke();
         _published = Describe();
         _gone.Clear();
+        _stopped.Clear();
         _publishedVersion = View.Version;
         foreach (IActorRef listener in _listeners)
             listener.Tell(_published);
@@ -161,6 +169,6 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     private MembersChanged Describe() => new(ProveServers(View.Members()), Estimate)
     {
         Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Clock = clock,
-        HasUnlisted = HasUnlisted,
+        HasUnlisted = HasUnlisted, Stopped = [.. _stopped.Where(_gone.Contains)],
     };
 }

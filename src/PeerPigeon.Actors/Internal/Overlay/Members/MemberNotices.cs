@@ -193,6 +193,8 @@ internal sealed class MemberNotices(
         if (!members.View.Gone(peer, gone, isProven, received.Frame.ToJson()))
             return;
         members.AddGone([peer]);
+        if (!gone.IsFallback)
+            members.AddStopped(peer);
         leaves.OnGone([peer]);
     }
 

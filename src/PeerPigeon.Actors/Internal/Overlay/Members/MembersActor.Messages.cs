@@ -36,7 +36,11 @@ public static partial class MembersProtocol
     internal sealed record Expect(int? Members, NetworkCountsData? Counts = null) : IDeadLetterSuppression;
 
     /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
-    public sealed record Depart : IDeadLetterSuppression;
+    public sealed record Depart : IDeadLetterSuppression
+    {
+        /// <inheritdoc cref="MemberNotice.Gone.IsFallback" />
+        internal bool IsFallback { get; init; }
+    }
 
     /// <summary>Reply to <see cref="Depart"/>: the leave notice, if any, has been sent to the router.</summary>
     public sealed record Departed : IDeadLetterSuppression;
@@ -60,6 +64,9 @@ public static partial class MembersProtocol
         /// Members of the previous notification that left or are presumed gone. Excludes those that were only evicted from the view.
         /// </summary>
         public ImmutableArray<PeerId> Gone { get; init; } = [];
+
+        /// <summary>Those of <see cref="Gone"/> that said goodbye, as opposed to failing or falling back.</summary>
+        internal ImmutableArray<PeerId> Stopped { get; init; } = [];
 
         /// <inheritdoc cref="MemberList.Directory" />
         internal DirectoryState Directory { get; init; } = DirectoryState.Complete;

@@ -109,7 +109,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
-            case Depart: OnDepart(); break;
+            case Depart m: OnDepart(m); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case ProfileProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
@@ -323,9 +323,9 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             _own.MayHaveMerged();
     }
 
-    private void OnDepart()
+    private void OnDepart(Depart depart)
     {
-        _own.Depart(hasNeighbours: _neighbours.Count > 0);
+        _own.Depart(hasNeighbours: _neighbours.Count > 0, depart.IsFallback);
         _lost.Clear();
         Sender.Tell(new Departed());
     }

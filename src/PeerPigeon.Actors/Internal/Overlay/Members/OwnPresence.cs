@@ -158,10 +158,15 @@ internal sealed class OwnPresence(
 
     /// <summary>Floods a leave notice and stops announcing.</summary>
     /// <param name="hasNeighbours">Whether there are neighbours to send the notice to.</param>
-    public void Depart(bool hasNeighbours)
+    /// <param name="isFallback">Whether this peer only falls back.</param>
+    public void Depart(bool hasNeighbours, bool isFallback)
     {
         if (hasNeighbours && _sequence > 0 && !IsAway)
-            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Gone(_incarnation, ++_sequence).ToJson()));
+        {
+            var notice = new MemberNotice.Gone(_incarnation, ++_sequence) { IsFallback = isFallback };
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson()));
+        }
+
         IsAway = true;
         _frame = default;
         _plan.Stop();

@@ -29,6 +29,7 @@ internal static class RoomOptions
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
         target.NodeType = given.NodeType ?? target.NodeType;
+        target.IsTemporary |= given.IsTemporary;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
         if (given.MaxPeers != Unset.MaxPeers)
             target.MaxPeers = given.MaxPeers;

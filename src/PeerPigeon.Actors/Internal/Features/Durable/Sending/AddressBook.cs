@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
@@ -9,12 +8,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Remembers the id, public key and tags behind each name, in local notes. A name is pinned to the first id seen.</summary>
-internal sealed class AddressBook(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, BlockedOwners blocked)
+internal sealed partial class AddressBook(
+    StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, BlockedOwners blocked, TemporaryAddressees temporary)
 {
     private const string Label = QueueKey.Prefix + "names";
 
-    // Beyond this, only names that the application uses are added. Evicting would let a flood of names erase a pin.
-    private const int MaxObserved = 4096;
+    // Beyond these, only names that the application uses are added. Evicting would let a flood of names erase a pin.
+    private const int MaxAddressees = 4096, MaxEntries = 4 * MaxAddressees;
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
     private readonly Dictionary<PeerIdentity, bool> _isV030 = [];
@@ -22,6 +22,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private ImmutableArray<MemberFact> _observedMembers = [];
     private Dictionary<PeerIdentity, MemberFact>? _present;
     private long _revision;
+
+    /// <summary>The stored entries, by the item of their note.</summary>
+    public IReadOnlyDictionary<string, Address> Entries => Addresses;
+
+    public TemporaryAddressees Temporary => temporary;
 
     // Keyed by the stored form of the name, which is a keyed hash in a private network.
     private Dictionary<string, Address> Addresses => field ??= Load();
@@ -34,6 +39,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private IEnumerable<EntryHead> Notes => table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At);
 
     private MeshContext Mesh => context.Mesh;
+
+    private bool HasRoom => Addresses.Count < MaxAddressees
+        || (Addresses.Count < MaxEntries && Addresses.Values.Count(address => address.IsAddressee) < MaxAddressees);
 
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
@@ -53,23 +61,38 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         {
             MemberFact member = claims.First();
             (PeerId id, bool isV030, string tags) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsV030(member), TextOf(member.Profile!.Tags));
-            if (before.GetValueOrDefault(claims.Key) == (id, isV030, tags) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
+            bool isUnchanged = before.GetValueOrDefault(claims.Key) == (id, isV030, tags) && temporary.Contains(id) == IsTemporary(member);
+            if (isUnchanged || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
                 continue;
             Address? known = Find(claims.Key);
             if (known?.Tags != tags)
                 Retag(id, tags);
-            if (known is not null || (Addresses.Count < MaxObserved && (!isManaged || member.Profile.Tags.Count > 0)))
-                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isV030) { Tags = tags });
+            bool isTemporary = IsTemporary(member);
+            bool isWanted = isManaged ? member.Profile.Tags.Count > 0 : !isTemporary;
+            if (known is null && !(isWanted && HasRoom))
+                continue;
+            Save(claims.Key, new Address(id, key, HasState: true, known?.Pinned ?? id, isV030)
+            {
+                Tags = tags, IsTemporary = isTemporary, IsForgotten = isTemporary && known is { IsAddressee: false },
+            });
         }
 
         // The same member may also be known by its id, or by a former name.
-        foreach ((string item, Address known) in Addresses
-            .Where(entry => entry.Value.IsV030 && Present.TryGetValue(entry.Value.Id, out MemberFact? member) && !IsV030(member)).ToArray())
-            SaveItem(item, known with { IsV030 = false });
+        foreach ((string item, Address known) in Addresses.ToArray())
+        {
+            Address current = Present.TryGetValue(known.Id, out MemberFact? member) ? Refresh(known, member) : known;
+            if (current != known)
+                SaveItem(item, current);
+        }
+
+        temporary.Observe(Members.Where(IsTemporary).Select(DescribeTemporary).OfType<Address>(), HasCeased);
+
+        bool HasCeased(PeerId id) => Present.GetValueOrDefault(id) is { Profile.IsTemporary: false }
+            || context.Transport.Network.Directory?.Stopped.Any(id.SameBytes) == true;
     }
 
-    /// <summary>Forgets the members that were removed from a managed network.</summary>
-    public void Forget(Func<PeerId, bool> isRemoved)
+    /// <summary>Erases the entries of the members that were removed from a managed network.</summary>
+    public void Remove(Func<PeerId, bool> isRemoved)
     {
         HashSet<string> items = [.. Addresses.Where(entry => isRemoved(entry.Value.Id)).Select(entry => entry.Key)];
         if (items.Count == 0)
@@ -101,7 +124,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             return (member.Id, member.Admission.Statement.SubjectKeyText);
         string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
         Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
-        Address? found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null);
+        Address? found = FindPresent(to) ?? known ?? temporary.FindOnly(to) ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null);
         if (found is null)
             throw LegacyAddressee.Explain(to, context.Transport.Network.Links) ?? NeverSeen(to);
         if (!found.HasState)
@@ -134,14 +157,19 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         {
             // An entry by id without tags is that of a replaced machine, or repeats an entry by name.
             foreach ((string item, Address known) in Addresses
+                .Where(entry => entry.Value.IsAddressee)
                 .Where(entry => (entry.Value.Tags is not null || entry.Key != ItemOf($"{entry.Value.Id}")) && Matches(entry.Value.Id, entry.Value))
                 .ToArray())
             {
                 if (known.Pinned != known.Id && !acceptsChange)
                     throw NameChanged($"the name of the selected member {context.View.LabelOf(known.Id)}", known.Pinned, known.Id);
                 SaveItem(item, known with { Pinned = known.Id });
-                found[known.Id] = known.Key;
+                if (!known.IsTemporary)
+                    found[known.Id] = known.Key;
             }
+
+            foreach (Address known in temporary.All.Where(known => Matches(known.Id, known)))
+                found[known.Id] = known.Key;
 
             foreach (MemberFact member in Members.Where(member => member is { IsProven: true, Profile.HasState: true } && Matches(member.Id, null)))
             {
@@ -152,10 +180,14 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
         return found.Count > 0 ? [.. found.Select(member => (member.Key, member.Value)).OrderBy(member => member.Key)] : throw new MeshException(
             MeshErrors.UnknownPeer,
-            $"this peer has never seen another {to} with a state directory in '{table.Network}'; check the spelling, or run both at the same time once");
+            $"this peer has never seen another {to} with a state directory in '{table.Network}', or has forgotten it; "
+            + "check the spelling, or run both at the same time once");
 
         bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self) && !blocked.Blocks(id)
-            && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
+            && to.Matches(id, name: null, TagsOf(id, known), roles);
+
+        IReadOnlyDictionary<string, string> TagsOf(PeerId id, Address? known) =>
+            Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : Address.ParseTags(known?.Tags);
     }
 
     /// <summary>Whether the tags of a managed network's member are stored. Unlike the member table, they are part of a backup.</summary>
@@ -177,12 +209,21 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public ILookup<PeerId, string> FindNames() =>
         Addresses.Values.Where(address => address.Name is not null).ToLookup(address => address.Id, address => address.Name!);
 
+    /// <summary>Whether an id is in the member list, or is this peer's own.</summary>
+    public bool IsListed(PeerId id) => id.SameBytes(Mesh.Self) || Members.Any(member => member.Id.SameBytes(id));
+
+    public bool HasKeyOf(PeerId id) =>
+        id.SameBytes(Mesh.Self) || temporary.Contains(id) || (FindById(id)?.Key ?? writes.FindPublicKey(id)) is not null;
+
+    /// <summary>Whether the last change of an entry is only in memory, because the store refused it.</summary>
+    public bool IsUnsaved(string item) => _unsaved.Contains(item);
+
     public PeerId? FindLastSeen(string name) => Find(name)?.Id;
 
-    /// <summary>The public key of a member, for a leaf; empty if it is unknown, or if the name has changed its id.</summary>
+    /// <summary>The public key of a member, for a leaf; empty if it is unknown or temporary, or if the name has changed its id.</summary>
     public string FindKey(string nameOrId) =>
         (Find(nameOrId) ?? (PeerId.TryParse(nameOrId, out PeerId id) ? FindById(id) : null)) is { HasState: true, IsV030: false } known
-        && known.Id == known.Pinned ? known.Key : "";
+        && !known.IsTemporary && known.Id == known.Pinned ? known.Key : "";
 
     /// <summary>Pins a name to the key that a server remembers for it, unless this peer has seen the name itself.</summary>
     /// <returns>False if the key is invalid, or not that of the id.</returns>
@@ -196,12 +237,41 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         return true;
     }
 
+    /// <summary>Changes an entry at once, and calls back with null when it is on the disk, or with the error.</summary>
+    public void SaveItem(string item, Address address, Action<MeshProtocol.Refused?>? then = null)
+    {
+        if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
+        {
+            then?.Invoke(null);
+            return;
+        }
+
+        Addresses[item] = address;
+        try
+        {
+            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+                DhtKey.Plain(table.Network, Label), address.ToJson(), Mesh.Self, time: ++_revision, kind: DocumentKind.Note, item: item));
+            writers.Entries.Write(Label, [note], deleted: [], OnWritten);
+        }
+        catch (MeshException error)
+        {
+            OnWritten(new MeshProtocol.Refused(error.Code, error.Message));
+        }
+
+        void OnWritten(MeshProtocol.Refused? refused)
+        {
+            if (refused is not null)
+                _unsaved.Add(item);      // the store is full; the next use of the name tries again
+            then?.Invoke(refused);
+        }
+    }
+
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
     private MeshException NeverSeen(To to) => new(
         MeshErrors.UnknownPeer,
-        $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
+        $"this peer has never seen a {to} with a state directory in '{table.Network}', or it was temporary and has left; check the spelling, or "
         + (Mesh.Settings.NodeType == NodeType.Leaf ? "let it run once together with a server of this leaf" : "run both at the same time once"));
 
     private static MeshException NameChanged(string name, PeerId pinned, PeerId seen) => new(
@@ -210,9 +280,6 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         + "if that is expected, enqueue once with CallOptions.AcceptChangedId, or address the member by its id");
 
     private static string TextOf(IReadOnlyDictionary<string, string> tags) => string.Join('\n', tags.Select(tag => $"{tag.Key}={tag.Value}"));
-
-    private static Dictionary<string, string> TagsOf(string? text) => (text ?? "").Split('\n').Select(line => line.Split('=', 2))
-        .Where(tag => tag.Length == 2).DistinctBy(tag => tag[0]).ToDictionary(tag => tag[0], tag => tag[1], StringComparer.Ordinal);
 
     private static bool IsV030(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
 
@@ -244,8 +311,24 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             MeshErrors.NoHandler, $"the {to} cannot receive durable messages; upgrade it, and start it without PeerId or --peer-id");
     }
 
-    private Address? Describe(PeerId id, bool hasState) =>
-        writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) : null;
+    private bool IsTemporary(MemberFact? member) =>
+        Mesh.Ports.Managed is null && member is { IsProven: true, Profile: { HasState: true, IsTemporary: true } };
+
+    private Address? Describe(PeerId id, bool hasState) => writes.FindPublicKey(id) is { } key
+        ? new Address(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) { IsTemporary = IsTemporary(Present.GetValueOrDefault(id)) }
+        : null;
+
+    private Address? DescribeTemporary(MemberFact member) =>
+        Describe(member.Id, hasState: true) is { } address ? address with { Name = member.Profile!.Name, Tags = TextOf(member.Profile.Tags) } : null;
+
+    private Address Refresh(Address known, MemberFact present)
+    {
+        bool isTemporary = present.Profile is null ? known.IsTemporary : IsTemporary(present);
+        return known with
+        {
+            IsV030 = known.IsV030 && IsV030(present), IsTemporary = isTemporary, IsForgotten = known.IsForgotten && isTemporary, Absence = null,
+        };
+    }
 
     // A member that has changed its name has several entries.
     private void Retag(PeerId id, string tags)
@@ -262,41 +345,14 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         SaveItem(ItemOf(name), address with { Name = name == address.Id.ToString() ? null : Labels.NormalizeName(name) });
     }
 
-    private void SaveItem(string item, Address address)
-    {
-        if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
-            return;
-        Addresses[item] = address;
-        RawJson value = RawJson.From(new JArray(
-            address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030, new JValue(address.Tags),
-            new JValue(address.Name)));
-        try
-        {
-            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                DhtKey.Plain(table.Network, Label), value, Mesh.Self, time: ++_revision, kind: DocumentKind.Note, item: item));
-            writers.Entries.Write(Label, [note], deleted: [], refused => _ = refused is not null && _unsaved.Add(item));
-        }
-        catch (MeshException)
-        {
-            _unsaved.Add(item);      // the store is full; the next use of the name tries again
-        }
-    }
-
     private Dictionary<string, Address> Load()
     {
         Dictionary<string, Address> addresses = new(StringComparer.Ordinal);
         foreach (EntryHead note in Notes)
         {
             _revision = Math.Max(_revision, note.Time);
-            if (table.Cache.Find(note)?.Entry.Value.ToToken() is JArray { Count: >= 4 } row)
-            {
-                addresses[note.Item] = new(
-                    PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), row.Count < 5 || (bool)row[4])
-                {
-                    Tags = row.Count > 5 ? (string?)row[5] : null,
-                    Name = row.Count > 6 ? (string?)row[6] : null,
-                };
-            }
+            if (table.Cache.Find(note) is { } found && Address.Read(found.Entry.Value) is { } address)
+                addresses[note.Item] = address;
         }
 
         return addresses;
@@ -307,14 +363,4 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     /// <summary>Answered with the result of <see cref="Introduce"/>.</summary>
     public sealed record AddKey(To Member, string Key) : StorageProtocol.IQueueCommand;
-
-    /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
-    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030)
-    {
-        /// <summary>One line for each tag, as <c>key=value</c>; null if the member was not seen under this name or id.</summary>
-        public string? Tags { get; init; }
-
-        /// <summary>Null in an entry by id, and in one of an earlier version.</summary>
-        public string? Name { get; init; }
-    }
 }

@@ -141,7 +141,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     {
         (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived =
             earlier.Parts.Any(part => part is { HasBody: true, CanBeRevived: false }) ? []
-            : [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, AddresseeOf(part)))];
+            : [.. earlier.Parts.Where(MayRevive).Select(part => (part, AddresseeOf(part)))];
         if (revived.Length == 0)
         {
             outbox.ReplyWithDuplicate(() => Table.FindFanOut(earlier.Id) == earlier ? Describe(earlier) : null, reply);
@@ -166,6 +166,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
     private (PeerId Id, string Key) AddresseeOf(OutgoingMessage part) => outbox.Successions.FindAccepted(part)
         ?? outbox.Successions.Resolve(context.FindFormer(part.Key.To) is { } former ? To.Name(former.Name) : part.To, acceptsChange: false);
+
+    // The key of a temporary member that has left is not kept, which must not stop the other parts from being revived.
+    private bool MayRevive(OutgoingMessage part) => part.CanBeRevived && (context.Managed is not null || addresses.HasKeyOf(part.Key.To));
 
     private byte[] Seal(FanOut fanOut, MessageContent content) =>
         context.Cipher.Seal(fanOut.Key, context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);

@@ -38,6 +38,9 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>False while this peer is offline, although it may still list members.</summary>
     public bool HasLinks => memory.Links.Entries.Count > 0;
 
+    /// <summary>Whether this peer would see a running member of its home network, so that the time for which one is absent counts.</summary>
+    public bool CanObserve => HasLinks || context.View.Status is { Connected: true, IsInFallbackMode: false };
+
     /// <inheritdoc cref="Base.Sending.LinkQueues.IsCongested" />
     public bool IsCongested => context.Mesh.Sending.Queues.IsCongested;
 
