@@ -31,7 +31,7 @@ spec:
             matchLabels: { app: pigeon-hub }
       containers:
         - name: hub
-          image: peerpigeon/pigeon:latest # replace with your image: docs/deployment.md#run-it-in-a-container
+          image: peerpigeon/pigeon:latest # replace with your image: docs/reference/publishing.md#run-pigeon-in-a-container
           args:
             - hub
             - --listen=http://0.0.0.0:3000
