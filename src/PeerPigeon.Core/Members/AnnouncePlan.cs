@@ -101,7 +101,7 @@ public sealed class AnnouncePlan
         // Single members return from outages all day, and must not add up to a merge.
         if (now - _countingSince > _rules.Frequent.PauseFor(members))
             (_countingSince, _unknownMembers) = (now, 0);
-        if (++_unknownMembers < Math.Max(1, members / 16))
+        if (++_unknownMembers < Math.Max(2, members / 16))
             return;
         _unknownMembers = 0;
         MayHaveMerged(members, now);

@@ -1,3 +1,4 @@
+using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
@@ -34,6 +35,38 @@ public sealed class QuietNetworkTests : MessagingSpec
 
         // A roll call alone would bring each member eleven announcements of over 1 kB.
         Assert.InRange((World.Links.Counters.BytesDelivered - before) / shops.Length, 1, 20_000);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Restart_of_the_leader_makes_no_other_member_announce_itself(bool isClean)
+    {
+        TestPeer leader = AddShops(12).MinBy(shop => shop.Id)!;
+        HashSet<PeerId> announcers = RecordAnnouncers();
+
+        if (isClean)
+            leader.Leave();
+        else
+            leader.Crash(isNoticed: false);
+        Pass(240);
+        leader.Start();
+        Pass(120);
+
+        Assert.Equal([leader.Id], announcers);
+        Assert.All(World.Peers, shop => Assert.Equal(11, shop.Mesh.FindMembers(Shops).Count));
+    }
+
+    [Fact]
+    public void Outage_of_one_line_makes_no_other_member_announce_itself()
+    {
+        TestPeer cutOff = AddShops(12)[5];
+        HashSet<PeerId> announcers = RecordAnnouncers();
+
+        using (World.Disconnect(cutOff))
+            Pass(240);
+        Pass(180);
+
+        Assert.Equal([cutOff.Id], announcers);
+        Assert.All(World.Peers, shop => Assert.Equal(11, shop.Mesh.FindMembers(Shops).Count));
     }
 
     [Fact]
@@ -102,6 +135,20 @@ public sealed class QuietNetworkTests : MessagingSpec
 
     private int Count(TestPeer peer, TimeSpan timeout) =>
         World.Run(() => peer.Mesh.AskAllAsync<string>(Shops, "work", 1, new CallOptions { Timeout = timeout }).CountAsync().AsTask());
+
+    private HashSet<PeerId> RecordAnnouncers()
+    {
+        HashSet<PeerId> announcers = [];
+        World.Links.Tap = (link, sent) =>
+        {
+            if (!DataFrameCodec.TryDecode(sent.Payload, ProtocolLimits.Default, out DataFrame? frame, out _)
+                || frame.Gossip is not { Subtype: Subtypes.Member } gossip)
+                return;
+            if (MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive)
+                announcers.Add(gossip.From);
+        };
+        return announcers;
+    }
 
     private TestPeer[] AddShops(int count)
     {

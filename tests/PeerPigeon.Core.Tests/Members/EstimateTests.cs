@@ -91,7 +91,10 @@ public sealed class EstimateTests
     {
         AnnouncePlan plan = Speaking();
         plan.Announce(10, Given.At(60));
+        DateTimeOffset? due = plan.Due;
 
+        plan.HeardStranger(10, Given.At(62));
+        Assert.Equal(due, plan.Due);
         plan.HeardStranger(10, Given.At(62));
         Assert.InRange(plan.Due!.Value, Given.At(62), Given.At(64));
         plan.Announce(10, plan.Due.Value);

@@ -338,7 +338,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private void OnBeacon(NetworkRouterProtocol.BeaconHeard received)
     {
         if (_topology.OnBeacon(received))
-            _members.Tell(new MembersProtocol.MayHaveMerged());
+            _members.Tell(new MembersProtocol.MayHaveMerged { Leader = _topology.State.Component.Leader });
     }
 
     private void OnSignal(TakeSignal signal)

@@ -19,7 +19,11 @@ public static partial class MembersProtocol
     public sealed record Told(PeerId Peer, LinkControl Control) : IDeadLetterSuppression;
 
     /// <summary>The leader of our component changed, so the component may have merged with another.</summary>
-    public sealed record MayHaveMerged : IDeadLetterSuppression;
+    public sealed record MayHaveMerged : IDeadLetterSuppression
+    {
+        /// <summary>The new leader.</summary>
+        internal PeerId Leader { get; init; }
+    }
 
     /// <summary>Reports a member that does not respond. It becomes suspected, and refutes that if it is alive.</summary>
     public sealed record Doubt(PeerId Peer) : IDeadLetterSuppression;

@@ -108,8 +108,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LeftHub: break;
             case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
-            case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart m: OnDepart(m); break;
+            case MayHaveMerged m: OnNewLeader(m.Leader); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case ProfileProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
@@ -314,11 +314,15 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             _lost.AddUnresponsive(peer);
     }
 
-    // On a congested line, late beacons look like one merge after another.
-    private void OnMayHaveMerged()
+    private void OnNewLeader(PeerId leader)
     {
+        // A leader that was reachable before succeeds one that has failed or left, or has just joined. Neither is a merge.
+        if (leader.SameBytes(_mesh.Self) || _members.View.Find(leader)?.IsSound(_clock.Now.ToCore()) == true)
+            return;
+
+        // On a congested line, late beacons look like one merge after another.
         if (_queues.IsCongested)
-            _clock.Once(nameof(OnMayHaveMerged), LinkQueues.MaxWait, OnMayHaveMerged);
+            _clock.Once(nameof(OnNewLeader), LinkQueues.MaxWait, () => OnNewLeader(leader));
         else
             _own.MayHaveMerged();
     }
