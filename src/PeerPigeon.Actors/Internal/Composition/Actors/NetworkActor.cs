@@ -271,7 +271,10 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals.OnLinkClosed(closed.Peer);
         _meshActor.Tell(new PeerGone(_network, closed.Peer, closed.Kind, closed.Reason) { Links = _links.Table });
         _topology.Lost(closed.Peer, closed.OnPurpose);
-        if (closed.LeftNetwork)
+
+        // The offer of a peer that has left and returned comes through the hub, so it can overtake the goodbye on its old link.
+        bool hasReturned = _topology.State.Attempts.GetValueOrDefault(closed.Peer) is { IsOffer: false };
+        if (closed.LeftNetwork && !hasReturned)
             _decisions.Perform(_topology.LeftNetwork(closed.Peer));
         else
             _lan?.Reintroduce();
@@ -280,6 +283,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private void OnHandshakeFailed(RemotePeerProtocol.HandshakeFailed failed)
     {
+        // The actor has been given another handshake since, which retiring it would end without the peer's knowledge.
+        if (failed.Command != _peers.Find(failed.Peer)?.Handshakes)
+            return;
         _peers.IntroduceNamed(failed.Try, _topology.IsKnown);
         _signals.NotifyFailed(failed.Peer, failed.Reason);
         if (failed.Reason == LinkReasons.SameComponent)

@@ -22,13 +22,17 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     /// <summary>Raised when a handshake ends without a link.</summary>
     public event Action? Stopped;
 
+    /// <summary>The number of the latest command, also if an earlier handshake continues in its place.</summary>
+    public int Command { private get; set; }
+
     public bool IsCurrent(int number) => number == _current?.Number;
 
     public void Offer(MakeOffer command)
     {
+        Command = command.Number;
         if (mesh.LinkAfter(command.FailedKind, command.Capabilities) is not { } transport)
         {
-            network.Tell(new HandshakeFailed(remote.Id, "no kind of link in common", []));
+            network.Tell(Failure("no kind of link in common", []));
             return;
         }
 
@@ -46,6 +50,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     /// </summary>
     public void Answer(TakeOffer command)
     {
+        Command = command.Number;
         if (_current?.RemoteOffer == command.Offer)
             return;
         Supersede(command.Capabilities);
@@ -76,7 +81,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         {
             if (refusal.Reason == MeshErrors.KeyMissing && mesh.Ports.Key is null)
                 network.Tell(new KeyMissed(remote.Id));
-            HandshakeFailed failed = new(remote.Id, refusal.Reason, refusal.Try);
+            HandshakeFailed failed = Failure(refusal.Reason, refusal.Try);
             network.Tell(refusal.Reason == DirectLinkTransport.UnreachableReason
                 ? failed with { Kind = _current.Kind, Diagnosis = DirectLinkTransport.Diagnose("the other peer cannot call this one, and does not listen") }
                 : failed);
@@ -123,10 +128,12 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     {
         if (_current is null)
             return;
-        HandshakeFailed failed = new(remote.Id, reason, []);
+        HandshakeFailed failed = Failure(reason, []);
         network.Tell(isUnreachable ? Diagnosed(failed) : failed);
         End(reason);
     }
+
+    private HandshakeFailed Failure(string reason, ImmutableArray<PeerId> tryInstead) => new(remote.Id, reason, tryInstead) { Command = Command };
 
     private HandshakeFailed Diagnosed(HandshakeFailed failed) => failed with
     {

@@ -29,10 +29,17 @@ public static class RemotePeerProtocol
     {
         /// <summary>The kind of link that failed last with this peer; null if none did.</summary>
         internal string? FailedKind { get; init; }
+
+        /// <inheritdoc cref="HandshakeFailed.Command" />
+        internal int Number { get; init; }
     }
 
     /// <summary>Accepts the remote peer's offer and answers it.</summary>
-    public sealed record TakeOffer(ILinkTransport Transport, RawJson Offer, PeerId Component, ImmutableArray<string> Capabilities) : ICommand;
+    public sealed record TakeOffer(ILinkTransport Transport, RawJson Offer, PeerId Component, ImmutableArray<string> Capabilities) : ICommand
+    {
+        /// <inheritdoc cref="HandshakeFailed.Command" />
+        internal int Number { get; init; }
+    }
 
     /// <summary>An answer or a candidate arrived through the hub.</summary>
     public sealed record TakeSignal(SignalKind Kind, RawJson Data) : ICommand;
@@ -168,6 +175,9 @@ public static class RemotePeerProtocol
 
         /// <summary>The kind of link that was tried; null without a <see cref="Diagnosis"/>.</summary>
         internal string? Kind { get; init; }
+
+        /// <summary>The number of the command that asked for the handshake. A failure can cross the next such command.</summary>
+        internal int Command { get; init; }
     }
 
     /// <summary>The neighbour knows a key for this peer's id, and drops this peer's unsigned frames.</summary>

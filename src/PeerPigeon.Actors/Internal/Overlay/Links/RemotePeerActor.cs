@@ -96,7 +96,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case SendInFlow m: _output.Send(m.Flow, m.Frame, m.Classes); break;
             case SendBulk m: _output.SendBulk(m.Utf8); break;
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
-            case MakeOffer when _gate is { IsTransferring: true }: break;
+            case MakeOffer m when _gate is { IsTransferring: true }: _handshakes.Command = m.Number; break;
             case MakeOffer m: _handshakes.Offer(m); break;
             case TakeOffer m: _handshakes.Answer(m); break;
             case TakeSignal m: _probes.OnSignal(); _handshakes.OnSignal(m); break;

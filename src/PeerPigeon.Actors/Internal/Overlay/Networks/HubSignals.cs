@@ -222,7 +222,7 @@ internal sealed class HubSignals(
         if (effects[0] is TopologyEffect.Accept)
         {
             RemotePeer remote = peers.GetOrAdd(peer);
-            remote.Actor.Tell(new RemotePeerProtocol.TakeOffer(transport, offer, topology.State.Component.Leader, remote.Capabilities));
+            remote.Begin(new RemotePeerProtocol.TakeOffer(transport, offer, topology.State.Component.Leader, remote.Capabilities));
         }
         else if (effects[0] is TopologyEffect.Refuse refusal)
             Refuse(peer, refusal, hints.IsNative ? offer : null);

@@ -63,7 +63,7 @@ internal sealed class LinkDecisions(
         {
             case TopologyEffect.Offer offer:
                 RemotePeer remote = peers.GetOrAdd(offer.Peer);
-                remote.Actor.Tell(new RemotePeerProtocol.MakeOffer(offer.Need, topology.State.Component.Leader, remote.Capabilities)
+                remote.Begin(new RemotePeerProtocol.MakeOffer(offer.Need, topology.State.Component.Leader, remote.Capabilities)
                 {
                     FailedKind = failures.FailedKind(offer.Peer),
                 });

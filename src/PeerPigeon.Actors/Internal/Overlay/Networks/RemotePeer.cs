@@ -18,12 +18,19 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
     /// <summary>The peer's agent string; null until its hello arrives.</summary>
     public string? Agent { get; set; }
 
+    /// <summary>The number of handshakes that its actor was asked for.</summary>
+    public int Handshakes { get; private set; }
+
     /// <summary>Whether it is a native peer.</summary>
     public bool IsNative => Capabilities.Contains(Protocol.Capabilities.Topology);
 
     /// <summary>Whether a peer with these capabilities lacks support for membership or for routed frames.</summary>
     public static bool IsPartial(ImmutableArray<string> capabilities) =>
         !(capabilities.Contains(Protocol.Capabilities.Members) && capabilities.Contains(Protocol.Capabilities.Routing));
+
+    public void Begin(RemotePeerProtocol.MakeOffer offer) => actor.Tell(offer with { Number = ++Handshakes });
+
+    public void Begin(RemotePeerProtocol.TakeOffer offer) => actor.Tell(offer with { Number = ++Handshakes });
 
     /// <summary>Checks whether the neighbour still responds, if it supports probes.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
