@@ -23,6 +23,15 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     /// <summary>Whether it is a neighbour, whose liveness follows from its link.</summary>
     public bool IsLinked { get; set; }
 
+    /// <summary>Whether the hub has reported the end of its session, and no new one.</summary>
+    public bool HasLeftHub { get; set; }
+
+    /// <summary>Whether this peer has lost a link to it, or found that link silent, since its last announcement.</summary>
+    public bool HasFailedLink { get; set; }
+
+    /// <summary>Whether a neighbour has reported, since its last announcement, that it has left the hub and does not answer.</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>Whether it has a place in the directory, and so is never evicted.</summary>
     public bool IsInDirectory { get; set; }
 
@@ -49,7 +58,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     public DateTimeOffset AnnouncedAt { get; private set; } = StartOf(announcement, expiresAt);
 
     /// <summary>Whether this peer can vouch for the member to a neighbour.</summary>
-    public bool IsSound(DateTimeOffset now) => IsConfirmed && Suspicion is null && ExpiresAt > now;
+    public bool IsSound(DateTimeOffset now) => this is { IsConfirmed: true, IsSilent: false, Suspicion: null } && ExpiresAt > now;
 
     /// <summary>Replaces the profile, because the roster has changed the member's roles.</summary>
     public void SetProfile(MemberProfile profile) => (Announcement, _fact) = (Announcement with { Profile = profile }, null);
@@ -70,6 +79,8 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
             || !(announcement.Profile?.IsSameVersion(Announcement.Profile) ?? Announcement.Profile is null);
         (_cutOffAt, AnnouncedAt) = (null, StartOf(announcement, expiresAt));
         (Announcement, ExpiresAt, Suspicion, _fact) = (announcement, expiresAt, null, null);
+        HasFailedLink = false;
+        IsSilent = false;
         return isChanged;
     }
 

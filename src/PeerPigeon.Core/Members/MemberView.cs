@@ -180,10 +180,8 @@ public sealed class MemberView
             }
 
             gone.Add(member.Announcement.Id);
-
-            // A peer that was cut off has no evidence against the member, and must accept its announcement again.
-            if (!_unproven.Remove(member) && _ring.Remove(member) && member.IsConfirmed)
-                _departures.Add(member.Position, member.Known, member.Announcement);
+            if (!_unproven.Remove(member))
+                DeclareGone(member);
         }
 
         return gone.DrainToImmutable();
@@ -202,6 +200,16 @@ public sealed class MemberView
 
     /// <inheritdoc cref="MemberRing.IsNear" />
     internal bool IsNear(PeerId peer) => _ring.IsNear(RingPosition.OfPeer(peer));
+
+    /// <summary>Removes a verified member that is presumed to have failed.</summary>
+    internal void DeclareGone(MemberEntry member)
+    {
+        Evict(member);
+
+        // A peer that was cut off has no evidence against the member, and must accept its announcement again.
+        if (member.IsConfirmed)
+            _departures.Add(member.Position, member.Known, member.Announcement);
+    }
 
     /// <summary>Removes a member without a tombstone, because it is not known to be gone.</summary>
     internal void Evict(MemberEntry member) => Changed(_ring.Remove(member));

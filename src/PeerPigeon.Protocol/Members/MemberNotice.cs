@@ -22,7 +22,7 @@ public abstract record MemberNotice
 
     private static readonly JsonFieldNames Names = new(
         "kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within", "buckets",
-        "fallback");
+        "fallback", "leftHub");
 
     private MemberNotice(long incarnation, long sequence)
     {
@@ -84,6 +84,12 @@ public abstract record MemberNotice
         /// </summary>
         internal RawJson Superseding { get; init; }
 
+        /// <summary>Whether the member has left the hub and does not answer the origin, so that another may take over its name.</summary>
+        internal bool HasLeftHub { get; init; }
+
+        /// <summary>Reads only <see cref="HasLeftHub"/> from the content of any notice.</summary>
+        internal static bool ReportsLeftHub(RawJson content) => content.TryGetMember("leftHub", out RawJson value) && value.Kind == RawJsonKind.True;
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "suspect");
@@ -91,6 +97,10 @@ public abstract record MemberNotice
             WriteVersion(ref output);
             if (!Superseding.IsAbsent)
                 output.Value("superseding"u8, Superseding);
+            if (!HasLeftHub)
+                return;
+            output.Name("leftHub"u8);
+            output.Boolean(true);
         }
     }
 
@@ -152,6 +162,7 @@ public abstract record MemberNotice
             "suspect" => new Suspect(fields.Peer("peer"), fields.Integer("incarnation", 0), fields.Integer("sequence", 1))
             {
                 Superseding = fields.Raw("superseding"),
+                HasLeftHub = fields.IsTrue("leftHub"),
             },
             "gone" => new Gone(fields.Integer("incarnation", 0), fields.Integer("sequence", 1))
             {

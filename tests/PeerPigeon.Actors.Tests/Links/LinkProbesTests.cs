@@ -42,6 +42,23 @@ public sealed class LinkProbesTests
     }
 
     [Fact]
+    public void Silence_of_a_neighbour_that_has_left_the_hub_is_measured_from_its_last_frame()
+    {
+        var reports = 0;
+        _probes.Overdue += () => reports++;
+        _probes.Probe(hasLeftHub: true);
+        _bench.Clock.Advance(Timeout / 8);
+
+        _probes.OnReceived();
+        _bench.Clock.Advance(Timeout / 8);
+        Assert.Equal(0, reports);
+        _bench.Clock.Advance(Timeout / 8);
+
+        Assert.Equal(1, reports);
+        Assert.Empty(_bench.Ends);
+    }
+
+    [Fact]
     public void Probe_waits_three_round_trips_of_a_slow_link()
     {
         _link.RoundTrip = Timeout;

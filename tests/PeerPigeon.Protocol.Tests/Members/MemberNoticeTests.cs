@@ -66,6 +66,16 @@ public sealed class MemberNoticeTests
     }
 
     [Fact]
+    public void Suspicion_says_that_the_member_has_left_the_hub()
+    {
+        var report = new MemberNotice.Suspect(Golden.PeerA, 1, 7) { HasLeftHub = true };
+
+        Assert.Equal($$"""{"kind":"suspect","peer":"{{Golden.PeerA}}","incarnation":1,"sequence":7,"leftHub":true}""", report.ToJson().ToString());
+        Assert.True(MemberNotice.TryRead(report.ToJson(), out MemberNotice? read, out _));
+        Assert.Equal(report, read);
+    }
+
+    [Fact]
     public void Unknown_kind_is_not_an_error()
     {
         Assert.True(MemberNotice.TryRead(Json("""{"kind":"moved","to":"elsewhere"}"""), out MemberNotice? notice, out _));

@@ -151,6 +151,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case RemotePeerProtocol.HandshakeFailed m: OnHandshakeFailed(m); break;
             case RemotePeerProtocol.HelloHeard m: OnHello(m); break;
             case RemotePeerProtocol.KeyMissed: _meshActor.Tell(new KeyMissed()); break;
+            case RemotePeerProtocol.ProbeOverdue m: _members.Tell(m); break;
             case RemotePeerProtocol.HandoverHeard m: OnHandover(m); break;
             case RemotePeerProtocol.RecordsHeard m: _dht.Forward(new DhtProtocol.NeighbourSaid(m.Peer, m.Message)); break;
             case RemotePeerProtocol.BinaryHeard m: _meshActor.Tell(new BinaryArrived(_network, m.Peer, m.Bytes, m.Frame)); break;

@@ -33,6 +33,10 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private int _pathChanges;
     private long _progress;
     private bool _isPresumedDead;
+    private bool _reportsSilence;
+
+    /// <summary>Raised, well before the link closes, when a neighbour that has left the hub is late with its answer.</summary>
+    public event Action? Overdue;
 
     /// <summary>Starts a probe, unless one is in progress.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
@@ -45,10 +49,19 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
         _allowsSlowLine = allowsSlowLine && (_allowsSlowLine || !_isProbing);
         if (remote.Link is not null && !_isProbing)
             Start();
+        if (hasLeftHub && _isProbing && clock.Now >= _slowUntil)
+            AwaitSilence();
     }
 
     /// <summary>Records that a frame of any kind has arrived.</summary>
-    public void OnReceived() => _hasReceived = true;
+    public void OnReceived()
+    {
+        _hasReceived = true;
+
+        // The last frames of a killed process can arrive after the hub's notice.
+        if (_reportsSilence)
+            AwaitSilence();
+    }
 
     /// <summary>A signal of the neighbour arrived. If its hub session ended, it has a new one, as after a change of address.</summary>
     public void OnSignal() => _isPresumedDead = false;
@@ -66,6 +79,8 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     {
         _isProbing = _isPresumedDead = false;
         clock.Cancel("probe");
+        _reportsSilence = false;
+        clock.Cancel("overdue");
     }
 
     private void Start()
@@ -86,7 +101,15 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     {
         _pathChanges = (remote.Link as IRoamingLink)?.PathChanges ?? 0;
         _progress = output.Progress;
-        clock.Once("probe", remote.Link?.RoundTrip * RoundTrips is { } slow && slow > timeout ? slow : timeout, OnExpired);
+        clock.Once("probe", AllowRoundTrips(timeout), OnExpired);
+    }
+
+    private TimeSpan AllowRoundTrips(TimeSpan wait) => remote.Link?.RoundTrip * RoundTrips is { } slow && slow > wait ? slow : wait;
+
+    private void AwaitSilence()
+    {
+        _reportsSilence = true;
+        clock.Once("overdue", AllowRoundTrips(timeout / 4), () => Overdue?.Invoke());
     }
 
     // A link that moves to another path delivers the ping and its answer late. If it finds no path, it closes by itself.

@@ -183,6 +183,9 @@ public static class RemotePeerProtocol
     /// <summary>The neighbour knows a key for this peer's id, and drops this peer's unsigned frames.</summary>
     public sealed record KeyMissed(PeerId Peer) : IEvent;
 
+    /// <summary>The neighbour has left the hub, and is late with its answer to a probe.</summary>
+    internal sealed record ProbeOverdue(PeerId Peer) : IEvent;
+
     /// <summary>The neighbour has sent a hello with its agent, capabilities and number of links.</summary>
     public sealed record HelloHeard(PeerId Peer, string Agent, ImmutableArray<string> Capabilities, int Links) : IEvent;
 

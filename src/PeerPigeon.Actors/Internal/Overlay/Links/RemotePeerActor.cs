@@ -61,6 +61,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _handshakes = new(mesh, _remote, Self, parent, _log);
         _output = new(mesh, _remote, router, clock, EndLink);
         _probes = new(mesh.Settings.Link.ProbeTimeout, _remote, _output, clock, EndLink);
+        _probes.Overdue += () => parent.Tell(new ProbeOverdue(peer), self);
         _lag = new(_output.SendControl, clock, _output.OnBehind);
         _roundTrip = new(_output, clock);
         _output.Sent += OnSent;

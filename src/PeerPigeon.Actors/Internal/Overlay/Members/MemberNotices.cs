@@ -15,8 +15,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
-    Contradictions contradictions, ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router, IActorRef network,
-    IActorClock clock)
+    Contradictions contradictions, NameTakeovers takeovers, ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router,
+    IActorRef network, IActorClock clock)
 {
     // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
@@ -227,7 +227,7 @@ internal sealed class MemberNotices(
 
     private void Suspect(MemberNotice.Suspect suspect, GossipFrame frame, MonotonicTime now)
     {
-        SuspicionVerdict verdict = members.View.Suspect(suspect, frame.From, now.ToCore());
+        SuspicionVerdict verdict = suspect.HasLeftHub ? takeovers.Receive(suspect) : members.View.Suspect(suspect, frame.From, now.ToCore());
         if (verdict == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
         if (verdict is SuspicionVerdict.Linked or SuspicionVerdict.Noted)

@@ -34,6 +34,9 @@ public static partial class MembersProtocol
     /// <summary>The hub reports that a peer's session has ended.</summary>
     internal sealed record LeftHub(PeerId Peer) : IDeadLetterSuppression;
 
+    /// <summary>The hub has introduced a peer, which therefore has a session.</summary>
+    internal sealed record AtHub(PeerId Peer) : IDeadLetterSuppression;
+
     /// <summary>What the hub knows of the network.</summary>
     /// <param name="Members">See <see cref="DirectoryProgress.Expected"/>.</param>
     /// <param name="Counts">Its latest counts, with the members that are in fallback; null if it has sent none.</param>

@@ -36,6 +36,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly MemberList _members;
     private readonly OwnPresence _own;
     private readonly LostMembers _lost;
+    private readonly NameTakeovers _takeovers;
     private readonly MemberLinks _neighbours;
     private readonly LinkQueues _queues;
     private readonly RollCalls _rollCalls;
@@ -77,6 +78,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _own = new(mesh, own, random, _members, _health, profiles, router, _clock, buckets);
         _rollCalls = new(mesh, _members, _own, _queues, random, router, _clock);
         _lost = new(mesh, _members, _rollCalls, random, router, _clock);
+        _takeovers = new(settings.Rules, _members, _own, _neighbours, _queues, router, _clock);
         _progress = new(_members, _neighbours, _clock);
         Contradictions contradictions = new(_members, _queues, random, router, _clock);
         _digests = new(mesh, _members, _own, _rollCalls, contradictions, random, _clock);
@@ -85,12 +87,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
         _notices = new(
-            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, profiles, managed, _queues, router, Context.Parent,
-            _clock);
+            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, _takeovers, profiles, managed, _queues, router,
+            Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
         _members.Changed += _sync.OnChanged;
         _progress.Completed += _leaves.OnDirectoryComplete;
         _rollCalls.Started += _leaves.OnRollCall;
+        _takeovers.Replaced += OnReplaced;
     }
 
     /// <inheritdoc />
@@ -104,8 +107,9 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LinkUp or LinkDown: OnLinks(_links.Apply(message), _links); break;
             case Resume: OnLinks(_links, LinkTable.Empty); break;
             case Doubt m: OnUnresponsive(m.Peer); break;
-            case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
-            case LeftHub: break;
+            case LeftHub m: OnLeftHub(m.Peer); break;
+            case AtHub m: _takeovers.OnAtHub(m.Peer); break;
+            case RemotePeerProtocol.ProbeOverdue m: _takeovers.OnLinkFailed(m.Peer); break;
             case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case Depart m: OnDepart(m); break;
@@ -119,6 +123,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             default: Unhandled(message); break;
         }
 
+        _takeovers.Review();
         _timer.Arm();
         _members.SchedulePublish();
     }
@@ -272,6 +277,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members.View.Unlinked(down.Peer);
         _sync.OnLinkDown(link);
         _leaves.OnLinkDown(link);
+        if (down.IsLost)
+            _takeovers.OnLinkFailed(down.Peer);
 
         // Among hundreds of leaves some link is always lost, which does not indicate a fault of this peer's line.
         if (down.IsLost && link.Role != LinkRole.Leaf)
@@ -304,6 +311,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _uplinks.Need(selector);
         if (selector.Id is { } member && !_uplinks.IsServed)
             _lost.RequestAnnouncement(member.Id);
+    }
+
+    private void OnLeftHub(PeerId peer)
+    {
+        _takeovers.OnLeftHub(peer);
+        if (!_uplinks.IsServed)
+            _lost.AddOffHub(peer);
     }
 
     private void OnUnresponsive(PeerId peer)
@@ -345,8 +359,21 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _own.AnnounceIfDue();
         _lost.Check(hasNeighbours: _neighbours.Count > 0, isServed: !_own.HoldsRecords);
         ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now.ToCore());
-        _members.AddGone(gone);
         _lost.OnEnded(gone);
+        OnGone(gone);
+    }
+
+    private void OnReplaced(MemberAnnouncement member)
+    {
+        // Only a server would have noticed the leaves that failed with it.
+        if (member.Notice.Capabilities.Contains(Capabilities.Server) && !_uplinks.IsServed)
+            _rollCalls.Schedule();
+        OnGone([member.Id]);
+    }
+
+    private void OnGone(ImmutableArray<PeerId> gone)
+    {
+        _members.AddGone(gone);
         _leaves.OnGone(gone);
         _uplinks.OnEnded(gone);
         foreach (PeerId member in gone)

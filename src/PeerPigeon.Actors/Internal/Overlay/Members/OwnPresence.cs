@@ -44,6 +44,9 @@ internal sealed class OwnPresence(
     /// <summary>Whether this peer signs its announcements.</summary>
     public bool IsProven => mesh.Ports.Key is not null;
 
+    /// <summary>The name that this peer claims, or null.</summary>
+    public string? Name => _profile?.Name;
+
     /// <summary>Whether the last announcement had a profile.</summary>
     public bool HasProfile { get; private set; }
 

@@ -26,6 +26,8 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
             topology.OnCount((_counts = counts).Active);
         else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
             members.Tell(new MembersProtocol.LeftHub(gone.PeerId));
+        else if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _))
+            members.Tell(new MembersProtocol.AtHub(found.PeerId));
         if (message.Kind is SignalKind.NetworkCounts or SignalKind.PeerDiscovered or SignalKind.PeerDisconnected or SignalKind.Goodbye)
             Report();
     }

@@ -47,6 +47,7 @@ internal sealed class GossipRelay
 
     // Advertise every announcement, because neighbours may score this link by what it advertises (scoring.barren-frames).
     private readonly bool _advertisesAll;
+    private MonotonicTime _pushesNoticesUntil = MonotonicTime.MinValue;
 
     /// <summary>Creates the component with an empty history.</summary>
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
@@ -104,6 +105,7 @@ internal sealed class GossipRelay
         MonotonicTime now = _clock.Now;
         var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now.ToCore(), now.ToCore());
         _missed.Add(frame, now);
+        BypassSilentMember(frame, now);
         Keep(kept);
         Forward(kept, via: null, now);
     }
@@ -166,6 +168,7 @@ internal sealed class GossipRelay
         Keep(kept);
         if (!late && awaited.Nearest != LinkSet.None)
             SwitchToShorterPath(kept, awaited.Nearest, awaited.NearestHops);
+        BypassSilentMember(frame, now);
         if (isForwarded)
             Forward(kept, via, now);
     }
@@ -326,6 +329,16 @@ internal sealed class GossipRelay
         return false;
     }
 
+    // The trees lead through a killed member until beacons have replaced them. Its report, a refutation and the announcement of its successor
+    // cannot wait a round for each repair.
+    private void BypassSilentMember(GossipFrame frame, MonotonicTime now)
+    {
+        if (frame.Subtype != Subtypes.Member || !MemberNotice.Suspect.ReportsLeftHub(frame.Content))
+            return;
+        _pushesNoticesUntil = now + _mesh.Settings.Topology.BeaconPeriod;
+        _ids.FlushAll();
+    }
+
     private void Keep(KeptFrame kept)
     {
         _kept.Add(kept);
@@ -378,6 +391,8 @@ internal sealed class GossipRelay
     /// <summary>The links that get only the frame's id.</summary>
     private LinkSet LazyFor(KeptFrame kept, string? capability, PeerId? via, MonotonicTime now)
     {
+        if (kept.Subtype == Subtypes.Member && now < _pushesNoticesUntil)
+            return default;
         if (via is not null)
         {
             return IdAdvertiser.CanWait(kept.Subtype)

@@ -87,6 +87,14 @@ internal sealed class IdAdvertiser(
         }
     }
 
+    /// <summary>Sends all batched ids, including those that could wait for the next round.</summary>
+    public void FlushAll()
+    {
+        MonotonicTime now = clock.Now;
+        foreach (Neighbour link in neighbours.All)
+            counts.CountIds(link.Flush(advertisesAll, now));
+    }
+
     private void Sync(Neighbour link)
     {
         link.RemainingSyncs--;
@@ -113,8 +121,7 @@ internal sealed class IdAdvertiser(
         _isInRound = false;
         MonotonicTime now = clock.Now;
         bool keepRunning = advertisesAll && Repeat(kept.Services, canWait: true, now);
-        foreach (Neighbour link in neighbours.All)
-            counts.CountIds(link.Flush(advertisesAll, now));
+        FlushAll();
         if (keepRunning)
             StartRound();
     }
