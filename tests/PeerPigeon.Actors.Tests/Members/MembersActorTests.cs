@@ -49,8 +49,8 @@ public sealed class MembersActorTests : IDisposable
         _bench.Advance(30);
         int before = _bench.SentNotices.Count;
 
-        _bench.Tell(new MembersProtocol.MayHaveMerged());
-        _bench.Advance(3);
+        _bench.Tell(new MembersProtocol.MayHaveMerged { Leader = _bench.Key().Id });
+        _bench.Advance(6 + 3);
 
         Assert.Equal(before + 1, _bench.SentNotices.Count);
     }

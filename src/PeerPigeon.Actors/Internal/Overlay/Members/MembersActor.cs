@@ -28,6 +28,9 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     // Refutations can take minutes to cross a congested network, and every false verdict causes further floods.
     private const int CongestedFactor = 20;
 
+    // Beacons are flooded, so those of a member that has just joined can overtake its announcement by some rounds of gossip.
+    private static readonly TimeSpan AnnouncementTime = TimeSpan.FromSeconds(6);
+
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _router;
@@ -113,7 +116,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case Depart m: OnDepart(m); break;
-            case MayHaveMerged m: OnNewLeader(m.Leader); break;
+            case MayHaveMerged m: ReviewLeader(m.Leader, AnnouncementTime); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case ProfileProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
@@ -328,15 +331,17 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             _lost.AddUnresponsive(peer);
     }
 
+    private void ReviewLeader(PeerId leader, TimeSpan after) => _clock.Once(nameof(ReviewLeader), after, () => OnNewLeader(leader));
+
     private void OnNewLeader(PeerId leader)
     {
-        // A leader that was reachable before succeeds one that has failed or left, or has just joined. Neither is a merge.
+        // A listed leader has succeeded one that is gone, or has just joined, or the member lists of two components have already merged.
         if (leader.SameBytes(_mesh.Self) || _members.View.Find(leader)?.IsSound(_clock.Now.ToCore()) == true)
             return;
 
         // On a congested line, late beacons look like one merge after another.
         if (_queues.IsCongested)
-            _clock.Once(nameof(OnNewLeader), LinkQueues.MaxWait, () => OnNewLeader(leader));
+            ReviewLeader(leader, LinkQueues.MaxWait);
         else
             _own.MayHaveMerged();
     }
