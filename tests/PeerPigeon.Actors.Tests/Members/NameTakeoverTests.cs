@@ -48,6 +48,23 @@ public sealed class NameTakeoverTests : MessagingSpec
         }
     }
 
+    [Fact, Trait("Category", "Long")]
+    public void Service_that_is_killed_while_its_announcement_spreads_is_replaced_everywhere()
+    {
+        AddCallers(20);
+        TestPeer bob = AddBob();
+        Pass(60);
+
+        for (var i = 0; i < 6; i++)
+        {
+            Serve(bob, "another");
+            Pass(0.2);
+            bob = Restart(bob, pause: 1);
+            AssertAllReach(bob);
+            Pass(15);
+        }
+    }
+
     [Theory, InlineData(NodeType.Leaf), InlineData(NodeType.Member), InlineData(NodeType.Server)]
     public void Leaves_reach_the_successor_whether_or_not_they_knew_the_predecessor(NodeType type)
     {

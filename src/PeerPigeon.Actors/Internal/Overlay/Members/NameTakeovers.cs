@@ -19,6 +19,10 @@ internal sealed class NameTakeovers(
 {
     private static readonly TimeSpan TransitTime = TimeSpan.FromMilliseconds(250);
 
+    // A report can overtake the member's last announcement, which then looks like a refutation. Keeping the report for that version instead would
+    // let a hostile member report a refutation in advance.
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromMilliseconds(500);
+
     private readonly SortedDictionary<PeerIdentity, MonotonicTime> _reportedAt = [];
 
     /// <summary>Raised for a member that was removed in favour of its successor.</summary>
@@ -45,8 +49,8 @@ internal sealed class NameTakeovers(
             return;
         var report = new MemberNotice.Suspect(known.Id, known.Incarnation, known.Sequence) { HasLeftHub = true };
         Receive(report);
-        if (links.Count > 0)
-            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, report.ToJson(), Echo: true));
+        Flood(member, report);
+        clock.Once(report, RepeatAfter, () => Flood(member, report));
     }
 
     /// <summary>Records a verified report.</summary>
@@ -60,6 +64,7 @@ internal sealed class NameTakeovers(
             return SuspicionVerdict.Known;
         member.IsSilent = true;
         _reportedAt[report.Peer] = clock.Now;
+        clock.Once(member, RefutationTime, Review);
         return member.IsLinked ? SuspicionVerdict.Linked : SuspicionVerdict.Noted;
     }
 
@@ -75,6 +80,12 @@ internal sealed class NameTakeovers(
             else
                 _reportedAt.Remove(peer);
         }
+    }
+
+    private void Flood(MemberEntry member, MemberNotice.Suspect report)
+    {
+        if (member.IsSilent && links.Count > 0)
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, report.ToJson(), Echo: true));
     }
 
     private void Review(MemberEntry member, TimeSpan age)
