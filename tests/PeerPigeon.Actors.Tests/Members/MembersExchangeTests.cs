@@ -184,13 +184,14 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void Learning_of_an_unknown_long_running_member_triggers_an_early_announcement()
+    public void Learning_of_two_unknown_long_running_members_triggers_an_early_announcement()
     {
         _bench.Link(_near);
         _bench.Advance(60);
         int said = _bench.SentNotices.Count;
         _bench.Receive(_bench.Key(), Alive(1000, 1), via: _near);
-        _bench.Advance(0.5);
+        _bench.Receive(_bench.Key(), Alive(1000, 9), via: _near);
+        _bench.Advance(3);
         Assert.Equal(said, _bench.SentNotices.Count);
 
         _bench.Receive(_bench.Key(), Alive(1000, 9), via: _near);
