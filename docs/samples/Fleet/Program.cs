@@ -5,6 +5,7 @@ using PeerPigeon.AspNetCore;
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 var settings = FleetSettings.Read(builder.Configuration);
 builder.Services.AddSingleton(settings).AddPeerPigeon(builder.Configuration);
+builder.Services.Configure<MeshOptions>(mesh => mesh.RequireManagedNetwork = true);
 if (settings.Role is Role.Office)
     builder.AddOffice(settings);
 else

@@ -70,6 +70,12 @@ public sealed class MeshOptions
     public string? Invitation { get; set; }
 
     /// <summary>
+    /// Whether the start fails unless <see cref="StatePath"/> belongs to a managed network or an <see cref="Invitation"/> is set. The default is
+    /// false. Set it for every member of a managed network: one that has lost its state directory would otherwise join an open network.
+    /// </summary>
+    public bool RequireManagedNetwork { get; set; }
+
+    /// <summary>
     /// Whether hubs omit the home network from their lists. The default is true if the mesh is strict or has a <see cref="NetworkKey"/>.
     /// </summary>
     public bool? Unlisted { get; set; }

@@ -27,6 +27,9 @@ internal sealed record JoinArguments
     /// <summary>The invitation to a managed network, or null.</summary>
     public string? Invitation { get; init; }
 
+    /// <summary>Whether the peer must not start outside a managed network.</summary>
+    public bool RequiresManaged { get; init; }
+
     /// <summary>Whether the network is managed, by the invitation or by the state directory.</summary>
     public bool IsManaged { get; init; }
 

@@ -44,6 +44,11 @@ internal static class JoinCommand
     private static readonly Option<FileInfo?> InvitationFile = CliOptions.File(
         "--invitation-file", "File with the output of `pigeon invite`, which names the hub, the managed network and this peer; needs --state");
 
+    private static readonly Option<bool> RequireManaged = new("--require-managed")
+    {
+        Description = "Refuse to start without an invitation or a managed network in --state, so that a member that has lost its state stays closed",
+    };
+
     private static readonly Option<bool> NoFallback = new("--no-fallback") { Description = "Never fall back to the global network, and stay unlisted" };
     private static readonly Option<bool> Unlisted = new("--unlisted") { Description = "Ask hubs to leave the network out of their lists" };
     private static readonly Option<int?> MaxPeers = CliOptions.Number(
@@ -152,8 +157,8 @@ internal static class JoinCommand
         {
             Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, Temporary, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
-            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, InvitationFile, Key,
-            Secret, PortOptions.Expose, PortOptions.Forward, Config, Json, Verbose,
+            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, InvitationFile,
+            RequireManaged, Key, Secret, PortOptions.Expose, PortOptions.Forward, Config, Json, Verbose,
         };
         verb.Sections = Sections();
         verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), env));
@@ -163,7 +168,10 @@ internal static class JoinCommand
     internal static JoinArguments Read(ParseResult parsed)
     {
         string? invitation = InvitationOf(parsed);
-        bool isManaged = invitation is not null || RosterFiles.ExistIn(parsed.GetValue(State) is { } state ? UserPath.ExpandHome(state) : null);
+        string? state = parsed.GetValue(State) is { } given ? UserPath.ExpandHome(given) : null;
+
+        // The mesh checks the requirement, once it has completed any interrupted restore.
+        bool isManaged = invitation is not null || RosterFiles.ExistIn(state) || parsed.GetValue(RequireManaged);
         if (isManaged && parsed.GetValue(Key) is not null)
             throw Usage.Error("join", "a managed network has keys of its own; omit --network-key-file");
         if (!isManaged && parsed.GetValue(Network) is null)
@@ -195,6 +203,7 @@ internal static class JoinCommand
             HubToken = HubTokenFile.ReaderOf("join", parsed.GetValue(HubToken)),
             Network = parsed.GetValue(Network),
             Invitation = invitation,
+            RequiresManaged = parsed.GetValue(RequireManaged),
             IsManaged = isManaged,
             Expose = PortOptions.ReadExposed(parsed, isPrivate: isManaged || parsed.GetValue(Key) is not null),
             Forward = PortOptions.ReadForwarded(parsed),
@@ -292,7 +301,7 @@ internal static class JoinCommand
             "pigeon join ws://127.0.0.1:3000 --network work --no-fallback --state ~/.pigeon/work",
             "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge --node-type leaf",
             "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key",
-            "pigeon join --invitation-file shop-31.txt --state shop      (a managed network; afterwards --state is enough)",
+            "pigeon join --invitation-file shop-31.txt --state shop --require-managed      (the invitation is needed only once)",
             "pigeon join --state office --forward 2222=shop-31/ssh      (the shop runs with --expose ssh=127.0.0.1:22)",
             "pigeon join --lan --network shop --network-key-file shop.key      (members in one LAN: no hub is needed)",
             "pigeon join ws://127.0.0.1:3000 --network gaming --json --http 8080",

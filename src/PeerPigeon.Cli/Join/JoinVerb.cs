@@ -27,6 +27,7 @@ internal static class JoinVerb
             if (arguments.Network is { } network)
                 mesh.NetworkName = network.Value;
             mesh.Invitation = arguments.Invitation;
+            mesh.RequireManagedNetwork = arguments.RequiresManaged;
             (mesh.Expose, mesh.Forward) = (arguments.Expose, arguments.Forward);
             mesh.ProgramConnects = true;
             mesh.SignalingUrl = arguments.Hub;

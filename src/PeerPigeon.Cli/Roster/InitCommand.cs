@@ -64,7 +64,7 @@ internal static class InitCommand
                 "pigeon init ws://hub.example:3000 --network chain --name office --state office",
                 "pigeon init ws://hub.example:3000 --network family --name home --state home --from-key family.key",
             ]),
-            ("Afterwards", ["Run pigeon join --state DIR --http 8080 --http-token-file FILE, and admit members with pigeon invite."]),
+            ("Afterwards", ["Run pigeon join --state DIR --require-managed --http 8080 --http-token-file FILE, and then pigeon invite."]),
             HelpWithSections.Exits,
         ];
         verb.SetAction(parsed => Guard("init", () => Init(parsed, env)));
@@ -142,7 +142,7 @@ internal static class InitCommand
         env.Out.WriteLine(Printable.Of($"the recovery key is in {keyFile}; it overrides all admins, so move it offline"));
         if (parsed.GetValue(FromKey) is not null)
             env.Out.WriteLine("each other member needs an invitation, and keeps its state directory; the key file no longer admits anyone");
-        env.Out.WriteLine("next: pigeon join --state DIR --http 8080 --http-token-file FILE, and then pigeon invite");
+        env.Out.WriteLine("next: pigeon join --state DIR --require-managed --http 8080 --http-token-file FILE, and then pigeon invite");
     }
 
     private static void Recover(ParseResult parsed, CliEnvironment env)

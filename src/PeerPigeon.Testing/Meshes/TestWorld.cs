@@ -259,6 +259,7 @@ public sealed class TestWorld : IDisposable
         RuntimeTaskScheduler process = _meshes.StartProcess(peer.Id);
         (ManagedNetwork? managed, options) =
             key is null || peer.State is null ? (null, options) : peer.State.Roster.Open(options, key, _keys, _random.Fork);
+        ManagedSetup.CheckRequirement(options, isManaged: managed is not null);
         MeshSettings settings = MeshSettings.Parse(_config, options);
         var ports = new MeshPorts
         {

@@ -28,7 +28,7 @@ public readonly record struct To
     internal string Label => MemberName ?? MemberId?.ToString()
         ?? (RequiredTag is var (key, value) ? $"{key}={value}" : RequiredRole is { } role ? RolePrefix + role : "*");
 
-    private string? RequiredRole { get; init; }
+    internal string? RequiredRole { get; private init; }
 
     private (string Key, string Value)? RequiredTag { get; init; }
 
@@ -49,7 +49,7 @@ public readonly record struct To
         ? throw new MeshException(MeshErrors.BadName, error)
         : new() { RequiredTag = (key, value) };
 
-    /// <summary>The members that have this role in a managed network. Elsewhere it selects none.</summary>
+    /// <summary>The members that have this role in a managed network. Elsewhere it selects none, and the peer reports a problem.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
     public static To Role(string role) => RosterNames.ValidateRole(role) is { } error
         ? throw new MeshException(MeshErrors.BadName, error)

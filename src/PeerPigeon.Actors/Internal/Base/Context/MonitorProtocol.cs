@@ -7,4 +7,7 @@ internal static class MonitorProtocol
 {
     /// <summary>A problem of this peer may have begun or ended.</summary>
     public sealed record Review : IDeadLetterSuppression;
+
+    /// <summary>A call has addressed a role, and this peer has no roster.</summary>
+    public sealed record RoleUnmanaged(string Role) : IDeadLetterSuppression;
 }

@@ -466,12 +466,11 @@ public static class MeshLog
     /// <remarks>None if that was intended. Otherwise remove the admin.</remarks>
     public static readonly LogLine RemoteChange = new(new(1808, nameof(RemoteChange)), LogLevel.WarningLevel, "Admin {Admin} has {Change}");
 
-    /// <summary>The options of a managed network's member name the network, and have no invitation.</summary>
-    /// <remarks>Only the state directory then says that the network is managed. It also has the name and the hubs.</remarks>
+    /// <summary>The options of a managed network's member name the network, have no invitation, and do not require a managed one.</summary>
+    /// <remarks>Only the state directory then says that the network is managed.</remarks>
     public static readonly LogLine ManagedNetworkNamed = new(
         new(1809, nameof(ManagedNetworkNamed)), LogLevel.WarningLevel,
-        "Without its state directory, this member would join an unmanaged network '{Network}'; omit NetworkName (--network), NetworkKey and the "
-        + "hub's URL, or keep its Invitation set");
+        "Without its state directory, this member would join an unmanaged network '{Network}'; set RequireManagedNetwork (--require-managed)");
 
     /// <summary>A byte stream was refused, or a connection of an exposed or forwarded port has failed; logged at a limited rate.</summary>
     /// <remarks>The reason names the remedy.</remarks>

@@ -22,6 +22,10 @@ internal static class StateRestore
         StateFileNames.Append(PeerState.LockFileName).Concat(["recovery.key", RosterFiles.RecoveryName])
             .Contains(name, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Whether a directory has a restore that <see cref="Finish"/> would complete.</summary>
+    public static bool IsPendingIn(string? directory) =>
+        directory is not null && (Directory.Exists(Path.Combine(directory, Complete)) || Directory.Exists(Path.Combine(directory, MovingIn)));
+
     /// <inheritdoc cref="IPeerPigeonMesh.RestoreAsync" />
     public static async Task<MeshBackup> RunAsync(string file, string directory, CancellationToken stop)
     {

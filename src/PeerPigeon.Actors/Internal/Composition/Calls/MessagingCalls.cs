@@ -167,6 +167,7 @@ internal sealed class MessagingCalls
         TopicPayload payload = Payload(topic, request, options);
         var lookup = new Lookup(to, topic, options.Timeout * 0.75) { IncludesAbsent = options.IncludeAbsent, IsIncremental = true };
         Found found = await CallAsync(lookup, options, cancellationToken);
+        UnmanagedRoles.Check(_view.Endpoints.Context?.Mesh, to.RequiredRole);
         var outcomes = Channel.CreateUnbounded<MemberReply<T>>();      // one for each member
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         CancellationToken stop = abandoned.Token;
@@ -274,6 +275,7 @@ internal sealed class MessagingCalls
             }
         }
 
+        UnmanagedRoles.Check(_view.Endpoints.Context?.Mesh, to.RequiredRole);
         throw new MeshException(MeshErrors.NoHandler, $"no {to} offers the service '{service}'; check the name, or expose it");
     }
 

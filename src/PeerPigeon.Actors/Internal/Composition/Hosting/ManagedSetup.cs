@@ -54,6 +54,19 @@ internal static class ManagedSetup
         return (network, effective);
     }
 
+    /// <summary>Enforces <see cref="MeshOptions.RequireManagedNetwork"/>.</summary>
+    /// <exception cref="ValidationException">It is set, and the peer has neither a roster nor an invitation.</exception>
+    public static void CheckRequirement(MeshOptions options, bool isManaged)
+    {
+        if (options.RequireManagedNetwork && !isManaged)
+            throw new ValidationException($"RequireManagedNetwork: {DescribeMissingState(options.StatePath)}");
+    }
+
+    private static string DescribeMissingState(string? statePath) => statePath is null
+        ? "a member of a managed network needs its state directory; set StatePath (--state)"
+        : $"state directory '{statePath}' has no managed network, and no invitation is given; check the path and its volume, restore a backup, "
+            + "or ask an admin for an invitation (`pigeon invite --replace`)";
+
     /// <summary>Creates a network whose only member and admin is this peer.</summary>
     /// <param name="options">Its name, hubs and, to adopt a private network, that network's key.</param>
     /// <param name="store">An empty store.</param>

@@ -118,6 +118,9 @@ internal sealed partial class MeshHost
         Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
         RoomOptions.ChooseNetwork(options);
         options.Validate();
+
+        // Before the directory is opened, which would create a key where a volume has failed to mount. An interrupted restore may bring the roster.
+        ManagedSetup.CheckRequirement(options, options.IsManaged || StateRestore.IsPendingIn(options.StatePath));
         PeerId given = options.PeerId is null ? default : PeerId.Parse(options.PeerId);
 
         // A room starts at once, so it neither takes a directory over nor gives one up.
@@ -128,10 +131,11 @@ internal sealed partial class MeshHost
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
             PeerId self = key?.Id ?? given;
             RosterFiles? files = state is null ? null : new(options.StatePath!);
-            bool isNamed = options.GivenNetworkName is not null && string.IsNullOrWhiteSpace(options.Invitation);
+            bool isNamed = options is { GivenNetworkName: not null, RequireManagedNetwork: false } && string.IsNullOrWhiteSpace(options.Invitation);
             (ManagedNetwork? managed, options) = files is null
                 ? (null, options)
                 : ManagedSetup.Open(options, files, state!.Key, new EcdsaSignatureVerifier(), new SecureRandom());
+            ManagedSetup.CheckRequirement(options, isManaged: managed is not null);
             if (managed is null && state is not null)
                 options = EffectiveMeshOptions.WithSavedHub(options, state.Preferences);
             EffectiveMeshOptions.RequireKnownNetwork(options, state);

@@ -86,6 +86,7 @@ internal static class MisspeltOptions
     {
         nameof(options.NetworkKey),
         nameof(options.Invitation),
+        nameof(options.RequireManagedNetwork),
         options.NetworkSecret is null ? nameof(options.NetworkSecret) : null,
         options.GivenNetworkName is null ? nameof(options.NetworkName) : null,
         options.GivenAllowGlobalFallback is null ? nameof(options.AllowGlobalFallback) : null,

@@ -14,6 +14,9 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     // Long enough for a hub or a server to restart.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30), RivalLifetime = TimeSpan.FromMinutes(10);
 
+    // A single mistyped command must not leave a problem until the next restart.
+    private static readonly TimeSpan RoleProblemLifetime = TimeSpan.FromMinutes(10);
+
     // Nothing signals that a clock was set or that disk space was freed. The disk can also be filled by other programs.
     private static readonly TimeSpan OpenProblemCheck = TimeSpan.FromSeconds(30), IdleCheck = TimeSpan.FromHours(1);
 
@@ -54,6 +57,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             case SignalingProtocol.HubJoined m: OnHubJoined(m.Hub); Review(); break;
             case SignalingProtocol.HubLost m: OnHubLost(m); Review(); break;
             case RosterProtocol.Changed: _members.Review(); PublishHubs(); Review(); break;
+            case MonitorProtocol.RoleUnmanaged m: OnRoleUnmanaged(m.Role); Review(); break;
             case MonitorProtocol.Review: Review(); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -80,6 +84,12 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             return;
         _problems.IsRivalled = true;
         _clock.Once(nameof(RivalLifetime), RivalLifetime, () => _problems.IsRivalled = false);
+    }
+
+    private void OnRoleUnmanaged(string role)
+    {
+        _problems.UnmanagedRole = role;
+        _clock.Once(nameof(RoleProblemLifetime), RoleProblemLifetime, () => _problems.UnmanagedRole = null);
     }
 
     private void PublishHubs()

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
@@ -19,6 +20,9 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
 
     /// <summary>Whether the hub has lately been connected to another process with this peer's id.</summary>
     public volatile bool IsRivalled;
+
+    /// <summary>A role that a call has lately addressed, although this peer has no roster.</summary>
+    public volatile string? UnmanagedRole;
 
     /// <summary>Whether the network has signed hubs, and this peer is connected to another.</summary>
     public bool IsAtReserve => view.Managed?.Roster.Hubs is [_, ..] signed && view.Status is { Connected: true, SignalingUrl: { } hub }
@@ -82,7 +86,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
     private IEnumerable<Problem> OfRoster()
     {
         if (view.Managed is not { Roster: var roster } network)
-            return [];
+            return UnmanagedRole is { } role ? [ProblemCodes.From(Problem.Roster, UnmanagedRoles.Explain(role))] : [];
         string?[] own =
         [
             network.Admission.Reason,

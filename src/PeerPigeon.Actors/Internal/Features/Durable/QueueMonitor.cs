@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
 
@@ -49,7 +50,7 @@ internal sealed class QueueMonitor
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Elapsed - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
-        string?[] warnings = [OutgoingWarning(), StrandedWarning(), held, BlockedTopics.WarningOf(usage.Blocked), _work.Warning];
+        string?[] warnings = [OutgoingWarning(), StrandedWarning(), RoleWarning(), held, BlockedTopics.WarningOf(usage.Blocked), _work.Warning];
         _context.Queue.Warnings = [.. warnings.OfType<string>()];
         if (held is not null && !_wasHolding)
             MeshLog.MessagesHeld.To(_context.Log, held);
@@ -94,6 +95,14 @@ internal sealed class QueueMonitor
         ? $"{queue[QueueState.Waiting]} durable messages wait for a machine whose name '{queue.Name}' now has another id; if it was replaced, "
             + "enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)"
         : null;
+
+    private string? RoleWarning()
+    {
+        if (_context.Managed is not null)
+            return null;
+        To work = _outbox.Table.Addressees.FirstOrDefault(queue => queue.Key.RequiredRole is not null && queue.Value[QueueState.Waiting] > 0).Key;
+        return work.RequiredRole is { } role ? $"durable messages are waiting, but {UnmanagedRoles.Explain(role)}" : null;
+    }
 
     private static QueueDepth[] Sorted(IEnumerable<QueueDepth> depths) =>
         [.. depths.OrderByDescending(depth => depth.Bytes).ThenBy(depth => depth.Member, StringComparer.Ordinal)];

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
@@ -15,6 +16,8 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
     /// <summary>Explains why <see cref="ServiceDirectory.Select"/> found no member, or several where one is needed.</summary>
     public MeshException Explain(To to, string? topic)
     {
+        if (to.RequiredRole is { } role && network.Access is null)
+            return new(topic is null ? MeshErrors.UnknownPeer : MeshErrors.NoHandler, UnmanagedRoles.Explain(role));
         PeerId[] matching = [.. directory.Members.Where(member => member.IsPresent && member.Matches(to)).Select(member => member.Id)];
         if (matching.Length > 1 && (to.IsSingle || topic is null))
         {

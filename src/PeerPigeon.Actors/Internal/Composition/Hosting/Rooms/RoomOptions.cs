@@ -21,6 +21,7 @@ internal static class RoomOptions
         target.NetworkSecret = given.NetworkSecret ?? target.NetworkSecret;
         target.NetworkKey = given.NetworkKey ?? target.NetworkKey;
         target.Invitation = given.Invitation ?? target.Invitation;
+        target.RequireManagedNetwork |= given.RequireManagedNetwork;
         target.Unlisted = given.Unlisted ?? target.Unlisted;
         target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
         target.AutoConnect &= given.AutoConnect;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
@@ -25,6 +26,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return;
         }
 
+        UnmanagedRoles.Check(context.Mesh, call.To.RequiredRole);
         try
         {
             Store(call, reply);
