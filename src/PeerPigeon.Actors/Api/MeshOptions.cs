@@ -96,7 +96,7 @@ public sealed class MeshOptions
     /// <summary>The access token for the hub. The default is null. It is never logged.</summary>
     /// <remarks>
     /// It is sent only to <see cref="SignalingUrl"/> and <see cref="SignalingUrls"/>. If neither is set, it is sent to every hub that the mesh is
-    /// asked to connect to.
+    /// asked to connect to. In a managed network, the hubs that an admin signs get it too, unless that would take it out of TLS.
     /// </remarks>
     public string? HubToken { get; set; }
 

@@ -51,6 +51,12 @@ internal static class HubAddress
         ? new UriBuilder(hub) { Query = $"{hub.Query.TrimStart('?')}&{Token}={Uri.EscapeDataString(token)}".TrimStart('&') }.Uri
         : hub;
 
+    public static bool IsSecure(Uri hub) => hub.Scheme is "wss" or "https";
+
+    /// <summary>TLS and plaintext count as different origins, because an eavesdropper would get the token.</summary>
+    public static bool IsSameOrigin(Uri one, Uri other) =>
+        one.IdnHost.Equals(other.IdnHost, StringComparison.OrdinalIgnoreCase) && one.Port == other.Port && IsSecure(one) == IsSecure(other);
+
     // The query is kept, because it may hold credentials for a proxy.
     private static Uri PageOf(Uri hub, string path, string page) => new UriBuilder(WebSocketUpgrade.WithScheme(hub, secure: "https", plain: "http"))
     {

@@ -82,8 +82,12 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     {
         ArgumentNullException.ThrowIfNull(hubs);
         ArgumentNullException.ThrowIfNull(token);
-        return new WithTokens(this, new(hubs, token));
+        return WithTokenFor(hub => hubs.Count == 0 || hubs.Any(owner => HubAddress.IsSameOrigin(owner, hub)), token);
     }
+
+    /// <summary>Like <see cref="WithToken"/>, for hubs that change while the peer runs.</summary>
+    internal ISignalingConnector WithTokenFor(Func<Uri, bool> mayReceive, Func<CancellationToken, ValueTask<string?>> token) =>
+        new WithTokens(this, new HubTokenSource(mayReceive, token));
 
     Task<SocketChannel> IRelayConnector.ConnectToRelayAsync(Uri hub, PeerId self, CancellationToken stop) =>
         ConnectToRelayAsync(hub, self, null, stop);

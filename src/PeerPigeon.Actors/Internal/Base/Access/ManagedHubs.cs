@@ -18,6 +18,9 @@ internal sealed class ManagedHubs(ManagedNetwork network, IRosterStore store)
     /// <summary>Hubs for this run only, which follow the member's own.</summary>
     public ImmutableArray<Uri> Additional { get; set; } = [];
 
+    /// <summary>Whether the options have a token or its provider.</summary>
+    public bool HasTokenOption { get; set; }
+
     /// <summary>The hubs that this peer has joined, the latest first.</summary>
     public ImmutableArray<Uri> Reserve { get; set; } = [];
 
@@ -25,20 +28,32 @@ internal sealed class ManagedHubs(ManagedNetwork network, IRosterStore store)
     public ImmutableArray<Uri> All => [.. Signed.Concat(_own).Concat(Additional).Concat(Reserve).DistinctBy(HubAddress.WithoutToken)];
 
     /// <summary>The hubs for an invitation. They include former hubs, where a new server meets the members that have missed a move.</summary>
+    /// <remarks>A newcomer sends its token to all of them, so a hub that gets none from this peer is left out until it has worked.</remarks>
     public IEnumerable<Uri> ForNewcomers => network.Roster.Hubs.IsEmpty
         ? _own.Concat(Additional).DistinctBy(HubAddress.WithoutToken)
-        : Signed.Concat(Reserve).Concat(_own).DistinctBy(HubAddress.WithoutToken).Take(network.Roster.Hubs.Length + MaxReserve);
+        : Signed.Where(hub => !WithholdsToken(hub) || Reserve.Contains(hub)).Concat(Reserve).Concat(_own)
+            .DistinctBy(HubAddress.WithoutToken).Take(network.Roster.Hubs.Length + MaxReserve);
 
-    private IEnumerable<Uri> Signed => network.Roster.Hubs.Select(hub => LanSettings.HasToken(hub) ? hub
-        : _own.Concat(Additional).FirstOrDefault(own => HubAddress.WithoutToken(own) == hub) ?? InheritToken(hub, _own));
+    private bool HasToken => HasTokenOption || _own.Any(LanSettings.HasToken);
+
+    private IEnumerable<Uri> Signed => network.Roster.Hubs.Select(WithUrlToken);
+
+    /// <summary>Whether a hub gets the token of the options. A peer without any hub gives it to the one that its application names.</summary>
+    public bool MayReceiveToken(Uri hub)
+    {
+        ImmutableArray<Uri> known = All;
+        return known.IsEmpty || (known.Any(one => HubAddress.IsSameOrigin(one, hub)) && !IsDowngrade(hub));
+    }
+
+    /// <summary>Whether this peer has a token, and keeps it from a hub for lack of TLS.</summary>
+    public bool WithholdsToken(Uri hub) => IsDowngrade(hub) && !LanSettings.HasToken(hub) && HasToken;
 
     /// <summary>Gives a signed hub the token of the hubs that it replaces, unless that would take the token out of TLS.</summary>
     public static Uri InheritToken(Uri hub, IEnumerable<Uri> own)
     {
-        string? token = own.Where(one => IsSecure(hub) || !IsSecure(one)).Select(HubAddress.TokenOf).FirstOrDefault(found => found is not null);
+        string? token = own.Where(one => HubAddress.IsSecure(hub) || !HubAddress.IsSecure(one))
+            .Select(HubAddress.TokenOf).FirstOrDefault(found => found is not null);
         return token is null ? hub : HubAddress.WithToken(hub, token);
-
-        static bool IsSecure(Uri url) => url.Scheme is "wss" or "https";
     }
 
     /// <summary>Remembers a hub that has accepted this peer. One that the application has chosen comes first at the next start.</summary>
@@ -61,5 +76,22 @@ internal sealed class ManagedHubs(ManagedNetwork network, IRosterStore store)
     {
         lock (_saving)
             store.WriteProfile(new SavedProfile(network.Profile with { Hubs = _own }, network.Admission.Invitation) { Reserve = Reserve }.ToJson());
+    }
+
+    private Uri WithUrlToken(Uri signed)
+    {
+        if (LanSettings.HasToken(signed))
+            return signed;
+        if (_own.Concat(Additional).FirstOrDefault(own => HubAddress.WithoutToken(own) == signed) is { } same)
+            return same;
+        return IsDowngrade(signed) ? signed : InheritToken(signed, _own);
+    }
+
+    // A plain address that this peer has only learned, although it uses TLS elsewhere. One that its operator has named is a deliberate choice.
+    private bool IsDowngrade(Uri hub)
+    {
+        Uri[] named = [.. network.Profile.Hubs, .. Additional];
+        bool usesTls = named.Concat(Reserve).Any(HubAddress.IsSecure);
+        return usesTls && !HubAddress.IsSecure(hub) && !named.Any(one => HubAddress.IsSameOrigin(one, hub));
     }
 }

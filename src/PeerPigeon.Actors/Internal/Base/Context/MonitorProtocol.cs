@@ -8,6 +8,9 @@ internal static class MonitorProtocol
     /// <summary>A problem of this peer may have begun or ended.</summary>
     public sealed record Review : IDeadLetterSuppression;
 
+    /// <summary>A hub that is preferred to the present one cannot be reached.</summary>
+    public sealed record ProbeFailed(Uri Hub, string Reason) : IDeadLetterSuppression;
+
     /// <summary>A call has addressed a role, and this peer has no roster.</summary>
     public sealed record RoleUnmanaged(string Role) : IDeadLetterSuppression;
 }

@@ -45,6 +45,7 @@ internal static class ManagedSetup
         profile = options.Hubs.IsEmpty || addsHubs ? profile : profile with { Hubs = options.Hubs };
         MeshOptions effective = Apply(profile, options);
         ManagedNetwork network = new(profile, store, key, verifier, random) { HubToken = options.HubToken };
+        network.Hubs.HasTokenOption = options.HubToken is not null || options.HubTokenProvider is not null;
         (network.Hubs.Additional, network.Hubs.Reserve) = (addsHubs ? options.Hubs : [], [.. reserve]);
         (effective.SignalingUrl, effective.SignalingUrls) = (network.Hubs.All.FirstOrDefault(), network.Hubs.All);
         Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.HasUsed(key.Id, any.Statement) ? any : null;

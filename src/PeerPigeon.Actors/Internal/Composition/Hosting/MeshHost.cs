@@ -315,7 +315,7 @@ internal sealed partial class MeshHost
         ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
         WebRtcLinkTransport? webRtc = links.OfType<WebRtcLinkTransport>().FirstOrDefault();
         _view.Overlay.PublishDtls(webRtc?.Dtls);
-        ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
+        ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options, _view.Managed?.Hubs));
         NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
         Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
         if (settings.Lan is not null)

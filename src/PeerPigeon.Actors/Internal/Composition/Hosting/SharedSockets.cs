@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -44,10 +45,13 @@ internal sealed class SharedSockets : IExtension
     public ImmutableArray<string> StunServers { get; private set; } = [];
 
     /// <summary>The client for hubs, with the token of a mesh that has one.</summary>
-    public ISignalingConnector SignalingOf(MeshOptions options) =>
-        options.HubTokenProvider is { } provider ? Signaling.WithToken(options.Hubs, provider)
-        : options.HubToken is { } token ? Signaling.WithToken(options.Hubs, _ => new(token))
-        : Signaling;
+    public ISignalingConnector SignalingOf(MeshOptions options, ManagedHubs? managed)
+    {
+        Func<CancellationToken, ValueTask<string?>>? read = options.HubToken is { } token ? _ => new(token) : options.HubTokenProvider;
+        if (read is null)
+            return Signaling;
+        return managed is null ? Signaling.WithToken(options.Hubs, read) : Signaling.WithTokenFor(managed.MayReceiveToken, read);
+    }
 
     /// <summary>Creates the NAT traversal that applies a hub's STUN servers and relay to the links of one mesh. The caller disposes it.</summary>
     /// <param name="self">The peer id of the mesh.</param>

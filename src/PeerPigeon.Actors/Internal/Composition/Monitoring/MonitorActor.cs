@@ -5,6 +5,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Monitoring;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
@@ -57,6 +58,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             case SignalingProtocol.HubJoined m: OnHubJoined(m.Hub); Review(); break;
             case SignalingProtocol.HubLost m: OnHubLost(m); Review(); break;
             case RosterProtocol.Changed: _members.Review(); PublishHubs(); Review(); break;
+            case MonitorProtocol.ProbeFailed m: OnProbeFailed(m); break;
             case MonitorProtocol.RoleUnmanaged m: OnRoleUnmanaged(m.Role); Review(); break;
             case MonitorProtocol.Review: Review(); break;
             case ActorClock.Due m: m.Call(); break;
@@ -66,6 +68,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
 
     private void OnHubJoined(Uri hub)
     {
+        _problems.HubFailures.Forget(hub);
         try
         {
             _mesh.Ports.Managed?.Hubs.OnJoined(_view.HubTokens.Restore(hub));
@@ -80,10 +83,18 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
 
     private void OnHubLost(SignalingProtocol.HubLost lost)
     {
+        _problems.HubFailures.Record(lost.Hub, lost.Reason);
         if (!lost.IsRivalled)
             return;
         _problems.IsRivalled = true;
         _clock.Once(nameof(RivalLifetime), RivalLifetime, () => _problems.IsRivalled = false);
+    }
+
+    private void OnProbeFailed(MonitorProtocol.ProbeFailed probe)
+    {
+        bool isFirst = _problems.HubFailures.Record(probe.Hub, probe.Reason);
+        if (isFirst)
+            MeshLog.HubLost.To(_log, HubAddress.Redact(probe.Hub), probe.Reason);
     }
 
     private void OnRoleUnmanaged(string role)

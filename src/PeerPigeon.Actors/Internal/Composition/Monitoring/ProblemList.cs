@@ -24,6 +24,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
     /// <summary>A role that a call has lately addressed, although this peer has no roster.</summary>
     public volatile string? UnmanagedRole;
 
+    public HubFailures HubFailures { get; } = new();
+
     /// <summary>Whether the network has signed hubs, and this peer is connected to another.</summary>
     public bool IsAtReserve => view.Managed?.Roster.Hubs is [_, ..] signed && view.Status is { Connected: true, SignalingUrl: { } hub }
         && !signed.Any(one => HubAddress.WithoutToken(one) == hub);
@@ -32,16 +34,25 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
 
     private IEnumerable<Problem> OfConnection()
     {
+        Uri? signed = view.Managed?.Roster.Hubs.FirstOrDefault();
         if (LacksHub && view.Status is { Connected: false, SignalingUrl: { } hub })
-            yield return ProblemCodes.Describe(Problem.NoHub) with { Detail = $"no hub can be reached, the last tried being {HubAddress.Redact(hub)}" };
-        else if (LacksHub && IsAtReserve)
-            yield return ProblemCodes.Describe(Problem.NoHub) with { Detail = "none of the signed hubs can be reached, so a former one is in use" };
+            yield return NoHub("no hub can be reached, such as", signed ?? hub);
+        else if (LacksHub && IsAtReserve && signed is not null)
+            yield return NoHub("a former hub is in use, because none of the signed ones can be reached, such as", signed);
         if (LacksServer && view.Overlay.AwaitsServer)
             yield return ProblemCodes.Describe(Problem.NoServer);
         else if (mesh.Settings.NodeType == NodeType.Server && FindUnreachableServer() is { } other)
             yield return new(Problem.NoServer, $"no link opens to the server {other.PeerId}: {other.Cause}", other.Remedy);
         if (IsRivalled)
             yield return ProblemCodes.Describe(Problem.Cloned) with { Detail = "another process is connected to the hub with this peer's id" };
+    }
+
+    private Problem NoHub(string detail, Uri hub)
+    {
+        Problem problem = ProblemCodes.Describe(Problem.NoHub) with { Detail = $"{detail} {HubFailures.Describe(hub)}" };
+        return view.Managed?.Hubs.WithholdsToken(hub) == true
+            ? problem with { Remedy = "this peer's token is used with TLS, so that hub does not get it: sign a wss:// address, or name it in --hub" }
+            : problem;
     }
 
     private UnreachablePeer? FindUnreachableServer() => view.Status.UnreachablePeers.FirstOrDefault(peer =>

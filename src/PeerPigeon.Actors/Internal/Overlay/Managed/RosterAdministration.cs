@@ -230,7 +230,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     private ImmutableArray<Uri> HubsFor(bool includesToken)
     {
         ImmutableArray<Uri> hubs = [.. network.Hubs.ForNewcomers.Select(hub => !includesToken ? HubAddress.WithoutToken(hub)
-            : network.HubToken is { } token ? HubAddress.WithToken(hub, token)
+            : network.HubToken is { } token && network.Hubs.MayReceiveToken(hub) ? HubAddress.WithToken(hub, token)
             : hub)];
         return !includesToken || hubs.Any(LanSettings.HasToken) ? hubs : throw new MeshException(
             MeshErrors.BadCommand, "this admin has no fixed hub token that an invitation could include; issue it without one");

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Transport;
 
@@ -53,13 +54,14 @@ public sealed partial class SignalingActor
         _probing = new();
         _mesh.Ports.Signaling.ConnectAsync(_hubs.Better[index], _mesh.Self, _probing.Token).PipeTo(
             Self, useConfigureAwait: true, success: connection => new ProbeResult(attempt, hubs, index, connection),
-            failure: _ => new ProbeResult(attempt, hubs, index, null));
+            failure: error => new ProbeResult(attempt, hubs, index, Connection: null, Innermost(error)));
     }
 
     private void OnProbed(ProbeResult probe, HubSession session)
     {
         if (probe.Connection is not { } connection)
         {
+            _mesh.Monitor?.Tell(new MonitorProtocol.ProbeFailed(probe.Hubs.Better[probe.Index], probe.Failure));
             ProbeBetter(probe.Index + 1);
             return;
         }
@@ -75,7 +77,8 @@ public sealed partial class SignalingActor
     }
 
     /// <summary>The result of a probe; the connection is null if that hub is down.</summary>
-    private sealed record ProbeResult(int Attempt, HubChoice Hubs, int Index, ISignalingConnection? Connection) : IDeadLetterSuppression;
+    private sealed record ProbeResult(int Attempt, HubChoice Hubs, int Index, ISignalingConnection? Connection, string Failure = "")
+        : IDeadLetterSuppression;
 
     private sealed class ProbeBetterHubs : IDeadLetterSuppression
     {
