@@ -24,15 +24,18 @@ internal static class PrivateFiles
     /// <param name="path">The file.</param>
     /// <param name="mode"><see cref="FileMode.Create"/> or <see cref="FileMode.CreateNew"/>.</param>
     /// <param name="preallocatedBytes">Disk space to allocate on Unix. Windows allocates it when the length is set.</param>
-    /// <param name="inherits">False for a file that gets its own access list on Windows, because it can be outside a state directory.</param>
+    /// <param name="inherits">False for a file that can be outside a state directory, and so takes no access list or owner from there.</param>
     public static FileStream Create(string path, FileMode mode, long preallocatedBytes = 0, bool inherits = true)
     {
         if (!OperatingSystem.IsWindows())
         {
-            return new(path, new FileStreamOptions
+            FileStream created = new(path, new FileStreamOptions
             {
                 Mode = mode, Access = FileAccess.Write, UnixCreateMode = OwnerReadWrite, PreallocationSize = preallocatedBytes,
             });
+            if (inherits)
+                DirectoryOwner.HandOver(created.SafeFileHandle, path);
+            return created;
         }
 
         FileInfo file = new(path);
@@ -68,9 +71,15 @@ internal static class PrivateFiles
     public static void CreateSubdirectory(string path)
     {
         if (OperatingSystem.IsWindows())
+        {
             Directory.CreateDirectory(path);
-        else
+        }
+        else if (!Directory.Exists(path))
+        {
             CreateDirectory(path);
+            using SafeFileHandle created = OpenOnUnix(path);
+            DirectoryOwner.HandOver(created, path);
+        }
     }
 
     /// <summary>Whether ordinary users can read the logs that SQLite creates in a directory. On Unix, they get the mode of the database.</summary>
@@ -147,7 +156,7 @@ internal static class PrivateFiles
         }
     }
 
-    private static SafeFileHandle OpenOnUnix(string path)
+    internal static SafeFileHandle OpenOnUnix(string path)
     {
         int closeOnExec = OperatingSystem.IsLinux() ? 0x8_0000 : OperatingSystem.IsMacOS() ? 0x100_0000 : 0;
         return new(OpenReadOnly(path, closeOnExec), ownsHandle: true);

@@ -1,5 +1,7 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Doctor;
@@ -17,7 +19,8 @@ internal static class StateChecks
         try
         {
             PrivateFiles.CreateDirectory(path);
-            string probe = Path.Combine(path, $".pigeon-doctor-{Environment.ProcessId}");
+            DirectoryOwner.RefuseLinks(path, StateExclusion.IsStateEntry);
+            string probe = Path.Combine(path, $".pigeon-doctor-{Path.GetRandomFileName()}");
             using (FileStream file = new(probe, FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose))
             {
                 file.Write(new byte[4096]);
@@ -72,10 +75,18 @@ internal static class StateChecks
             return Finding.Error("state", $"the key in '{path}' cannot be loaded", refused.Message);
         }
 
+        if (DirectoryOwner.FindFilesOfRoot(path, IsNeededByPeer).FirstOrDefault() is { } file)
+        {
+            return Finding.Warning(
+                "state", $"'{file}' belongs to root, so the directory's owner cannot run this peer", $"run chown -R --reference='{path}' '{path}'");
+        }
+
         return PrivateFiles.IsExposed(path)
             ? Finding.Warning("state", $"ordinary users can read state directory '{path}'", "limit it to the peer's account, SYSTEM and Administrators")
             : Finding.Ok("state", $"state directory '{path}' can be written");
     }
+
+    private static bool IsNeededByPeer(string name) => StateRestore.IsStateFile(name) && name != ManagedSetup.RecoveryKeyName;
 
     private static List<Finding> CheckDatabase(string file, Func<string, string?> findDamage)
     {

@@ -49,6 +49,7 @@ internal static class BackupCommand
             ("The directory",
             [
                 "Its former state moves to DIR/before-restore-N, and its other files stay. Run this as the user that runs the peer.",
+                "On Linux, root can run it too: the files then belong to the owner of DIR, so create DIR for that user first.",
                 "The restored peer has the id of the original, so never run both.",
             ]),
             ("With --json", [$"One restored line: {Fields}"]),

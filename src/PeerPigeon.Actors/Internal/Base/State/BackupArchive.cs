@@ -13,6 +13,8 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// <summary>The format of a backup: a tar archive of a manifest and the state files, and then a block with the SHA-256 of that.</summary>
 internal static class BackupArchive
 {
+    public const string Compressed = "it is compressed";
+
     private const string ManifestName = "peerpigeon-backup.json";
     private const int Version = 1, BlockBytes = 512, MaxManifestBytes = 4 << 20, BufferBytes = 1 << 16;
 
@@ -53,6 +55,13 @@ internal static class BackupArchive
         await destination.WriteAsync(TrailerOf(hash.Hash!), stop);
         await destination.FlushAsync(stop);
     }
+
+    /// <summary>Whether a file that begins with these bytes looks like a backup.</summary>
+    public static bool IsBackup(ReadOnlySpan<byte> start) => start.StartsWith(Encoding.ASCII.GetBytes(ManifestName));
+
+    /// <summary>Whether these bytes begin a file of gzip, zip, zstd, xz or bzip2.</summary>
+    public static bool IsCompressed(ReadOnlySpan<byte> start) =>
+        start is [0x1f, 0x8b, ..] or [0x50, 0x4b, 3, 4, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..] or [0xfd, 0x37, 0x7a, 0x58, ..] or [0x42, 0x5a, 0x68, ..];
 
     /// <summary>Reads the manifest without verifying the file; null unless it begins like a backup that this version can read.</summary>
     public static async Task<MeshBackup?> PeekAsync(FileStream file, CancellationToken stop)
@@ -124,8 +133,8 @@ internal static class BackupArchive
         var start = new byte[BlockBytes];
         file.Position = 0;
         int read = await file.ReadAtLeastAsync(start, BlockBytes, throwOnEndOfStream: false, stop);
-        if (!start.AsSpan(0, read).StartsWith(Encoding.ASCII.GetBytes(ManifestName)))
-            throw new InvalidDataException("it is not a backup of a state directory");
+        if (!IsBackup(start.AsSpan(0, read)))
+            throw new InvalidDataException(IsCompressed(start) ? Compressed : "it is not a backup of a state directory");
         file.Position = 0;
         try
         {

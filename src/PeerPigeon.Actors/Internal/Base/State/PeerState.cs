@@ -180,10 +180,12 @@ public sealed class PeerState : IDisposable
         try
         {
             PrivateFiles.CreateDirectory(directory);
+            DirectoryOwner.RefuseLinks(directory, StateExclusion.IsStateEntry);
             FileStream? file = null;
             PrivateFiles.RetryOnWindows(
                 () => file = new(Path.Combine(directory, LockFileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
-            return file!;
+            DirectoryOwner.HandOver(file!.SafeFileHandle, file.Name);
+            return file;
         }
         catch (UnauthorizedAccessException error)
         {

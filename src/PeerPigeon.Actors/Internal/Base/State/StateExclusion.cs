@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text;
 
 namespace PeerPigeon.Actors.Internal.Base.State;
@@ -18,6 +19,10 @@ internal static class StateExclusion
 
     /// <summary>Whether the application was built with the package's targets, which exclude state directories.</summary>
     public static bool IsExcludedFromBuild => AppContext.TryGetSwitch("PeerPigeon.BuildExcludesState", out bool isSet) && isSet;
+
+    /// <summary>Whether a peer or a restore creates a file or subdirectory of this name.</summary>
+    public static bool IsStateEntry(string name) =>
+        name == GitIgnoreName || StatePatterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern.AsSpan().Trim('/'), name));
 
     /// <summary>Writes a <c>.gitignore</c> unless there is one. The caller holds the directory's lock.</summary>
     public static void AddGitIgnore(string directory)

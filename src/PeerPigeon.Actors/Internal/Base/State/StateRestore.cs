@@ -31,7 +31,7 @@ internal static class StateRestore
     {
         try
         {
-            await using FileStream source = File.OpenRead(file);
+            await using FileStream source = OpenBackup(file);
             MeshBackup backup = await BackupArchive.VerifyAsync(source, stop);
             await using FileStream exclusive = PeerState.Lock(directory);
             await StageAsync(source, directory, stop);
@@ -40,7 +40,8 @@ internal static class StateRestore
         }
         catch (InvalidDataException error)
         {
-            throw new InvalidDataException($"nothing was restored from '{file}': {error.Message}; use another backup", error);
+            string remedy = error.Message == BackupArchive.Compressed ? "decompress it first" : "use another backup";
+            throw new InvalidDataException($"nothing was restored from '{file}': {error.Message}; {remedy}", error);
         }
         catch (UnauthorizedAccessException error)
         {
@@ -86,6 +87,19 @@ internal static class StateRestore
         return kept;
 
         string PathOf(string name) => Path.Combine(directory, name);
+    }
+
+    private static FileStream OpenBackup(string file)
+    {
+        try
+        {
+            return File.OpenRead(file);
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException(
+                $"the account '{Environment.UserName}' cannot read the backup '{file}'; give it a copy, or on Linux restore as root", error);
+        }
     }
 
     private static async Task StageAsync(FileStream source, string directory, CancellationToken stop)
