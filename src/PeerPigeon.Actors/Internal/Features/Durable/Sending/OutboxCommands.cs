@@ -9,6 +9,9 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     // A retry reads and rewrites each body, so a backlog is retried in several commits.
     private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
 
+    // A large backlog takes a while to expire. With the grace period, the limit stays below the minute for which an admin waits.
+    private static readonly TimeSpan ExpiryPoll = TimeSpan.FromSeconds(1), MaxExpiryTime = TimeSpan.FromSeconds(10);
+
     /// <exception cref="MeshException">The id is unknown.</exception>
     public QueueState Cancel(string messageId)
     {
@@ -33,8 +36,50 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     }
 
     /// <summary>Retries messages in their original order. One that cannot be retried does not stop the others, but fails the call.</summary>
-    /// <exception cref="MeshException">The id is not that of a failed message.</exception>
+    /// <remarks>
+    /// After a start, overdue messages still wait for late receipts. The call waits with them, so that it neither misses them nor repeats one
+    /// that has been handled.
+    /// </remarks>
     public void Retry(RetryMessages command, Action<object> reply)
+    {
+        try
+        {
+            if (outbox.Window.GraceLeft is { } left && left > -MaxExpiryTime && SelectWaiting(command).Any(IsOverdue))
+                context.Clock.Once(reply, left > ExpiryPoll ? left : ExpiryPoll, () => Retry(command, reply));
+            else
+                RetryFailed(command, reply);
+        }
+        catch (Exception error) when (error is MeshException or IOException)
+        {
+            reply(RefusalOf(error));
+        }
+    }
+
+    private static MeshProtocol.Refused RefusalOf(Exception error) => new((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message);
+
+    private bool IsOverdue(OutgoingMessage message) => message.State == QueueState.Waiting && context.ExpiryOf(message.Expires) <= context.Now;
+
+    // The messages that the command would select once they have expired.
+    private IEnumerable<OutgoingMessage> SelectWaiting(RetryMessages command)
+    {
+        if (command.MessageId is { } id)
+        {
+            if (reports.FindFanOut(id) is { } fanOut)
+                return fanOut.Parts;
+            return reports.Find(id).Message is { } found ? [found] : [];
+        }
+
+        FailedQuery query = command.Query;
+        if (query.State is not (null or QueueState.Expired))
+            return [];
+        IEnumerable<OutgoingMessage> spilled = outbox.Window.After(id: null, first => reports.Matches(first, query.To)).SelectMany(queue => queue);
+        return outbox.Table.After(id: null).Concat(spilled).Where(message => Matches(message, query));
+    }
+
+    private bool Matches(OutgoingMessage message, FailedQuery query) =>
+        reports.Matches(message, query.To) && (query.Topic is null || Topics.Matches(query.Topic, message.Topic));
+
+    private void RetryFailed(RetryMessages command, Action<object> reply)
     {
         Queue<OutgoingMessage> left = new(Select(command.MessageId, command.Query));
         int moved = command.Query is { To.MemberName: { } name, State: null, Topic: null } ? outbox.Successions.Follow(name) : 0;
@@ -62,7 +107,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
             }
             catch (Exception error) when (error is MeshException or IOException)
             {
-                (skipped, first) = (skipped + 1, first ?? new((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message));
+                skipped++;
+                first ??= RefusalOf(error);
             }
         }
 
@@ -74,11 +120,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     private OutgoingMessage[] Select(string? messageId, FailedQuery query)
     {
         if (messageId is null)
-        {
-            return [.. outbox.Table.Failed.Where(message => (query.State ?? message.State) == message.State && reports.Matches(message, query.To)
-                && (query.Topic is null || Topics.Matches(query.Topic, message.Topic)))];
-        }
-
+            return [.. outbox.Table.Failed.Where(message => (query.State ?? message.State) == message.State && Matches(message, query))];
         if (reports.FindFanOut(messageId) is { } fanOut)
             return fanOut.Parts.Where(part => part.IsFailed).ToArray() is { Length: > 0 } failed ? failed : throw NotFailed(fanOut.State);
         return reports.Find(messageId) switch

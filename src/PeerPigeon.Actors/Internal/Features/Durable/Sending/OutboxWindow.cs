@@ -26,6 +26,7 @@ internal sealed class OutboxWindow(
     private readonly Dictionary<long, (OutgoingMessage Message, bool IsOld)> _pinned = [];
     private readonly TwoGenerationDictionary<string, string> _texts = new(1024);
     private long _graceEnd;
+    private MonotonicTime? _loadedAt;
     private int _active;
     private bool _isSettled;
 
@@ -34,6 +35,9 @@ internal sealed class OutboxWindow(
 
     /// <summary>The number of deduplication keys of spilled messages.</summary>
     public int Keys => _spilled.Sum(lane => lane.Tail.Keys);
+
+    /// <summary>The time until overdue messages of an earlier run expire. It is negative afterwards, and null if none was loaded.</summary>
+    public TimeSpan? GraceLeft => _loadedAt + TimeSpan.FromMilliseconds(ReceiptGrace) - context.Clock.Now;
 
     /// <summary>Returns one instance for equal topics, names and public keys.</summary>
     public string Intern(string text)
@@ -46,6 +50,7 @@ internal sealed class OutboxWindow(
     /// <summary>Spills a message of an earlier run at once, before <see cref="Start"/>.</summary>
     public void Load(OutgoingMessage message)
     {
+        _loadedAt = context.Clock.Now;
         table.Add(message);
         Spill(LaneOf(message), message, isOld: true);
     }
@@ -64,6 +69,8 @@ internal sealed class OutboxWindow(
     public void Send(OutgoingMessage message, bool isOld)
     {
         context.Endpoints.ExpectReceipts();
+        if (isOld)
+            _loadedAt = context.Clock.Now;
         Lane lane = LaneOf(message);
         bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position || !HasRoom(lane));
         if (!spills || IsPinned(message))
