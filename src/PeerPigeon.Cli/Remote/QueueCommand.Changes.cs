@@ -88,8 +88,8 @@ internal static partial class QueueCommand
             ]),
         NodeVerb.Sub(
             "queue", "cancel", "Cancel waiting messages. The exit code is 1 if one had already finished in another way.", env,
-            CancelAsync, [Ids], [CancelledTopic, MemberOption.Option, RoleOrMemberRole],
-            ["pigeon queue cancel ID", "pigeon queue cancel ID --member shop-31", "pigeon queue cancel --topic reports --role shop"],
+            CancelAsync, [Ids], [CancelledTopic, MemberOption.Option, MemberRole, MemberRoleAlias],
+            ["pigeon queue cancel ID", "pigeon queue cancel ID --member shop-31", "pigeon queue cancel --topic reports --member-role shop"],
             ["One message-changed line for each: messageId, state."], RoleHelp),
         NodeVerb.Sub(
             "queue", "retry", "Enqueue dead, rejected or expired messages again, in order: by id, those of one addressee, or all.", env, RetryAsync,
@@ -97,7 +97,7 @@ internal static partial class QueueCommand
             [Member, Tag, Role, AnyWorker, All, Incoming, From, RetriedState, OfTopic, NewExpiresIn, NoExpiry, MemberOption.Option, MemberRole],
             [
                 "pigeon queue retry ID", "pigeon queue retry --all --topic sales --expires-in 604800", "pigeon queue retry --all --member shop-31",
-                "pigeon queue retry --all --role shop      (with --all, --role means --member-role)",
+                "pigeon queue retry --all --member-role shop",
             ],
             ["One message-changed line for each id: messageId, state. For a selection, one retried line: count."], RoleHelp),
         NodeVerb.Sub(
@@ -235,6 +235,8 @@ internal static partial class QueueCommand
             env.WriteEvent(result.Event, result.Lines[0]);
         else
             env.Out.WriteLine(result.Summary);
+        if (Count(result.Lines[0], "count") == 0)
+            HintAtMemberRole(Name, parsed, env);
 
         async Task<MemberResult> RetryAtAsync(string api)
         {

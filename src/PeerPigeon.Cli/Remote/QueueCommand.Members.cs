@@ -13,12 +13,13 @@ internal static partial class QueueCommand
 {
     private const int MaxConcurrentMembers = 16;
 
-    private const string RoleMeaning = "At an admin of a managed network: run it at every member with this role";
+    private static readonly Option<string?> MemberRole = new("--member-role")
+    {
+        Description = "At an admin of a managed network: run it at every member with this role", HelpName = "ROLE",
+    };
 
-    // Where --role already selects a work queue, the members' role needs another name.
-    private static readonly Option<string?> MemberRole = new("--member-role") { Description = RoleMeaning, HelpName = "ROLE" };
-
-    private static readonly Option<string?> RoleOrMemberRole = new("--role", "--member-role") { Description = RoleMeaning, HelpName = "ROLE" };
+    // Kept for scripts, but not shown, because --role selects a work queue in the other subcommands.
+    private static readonly Option<string?> MemberRoleAlias = new("--role") { Hidden = true, HelpName = "ROLE" };
 
     private static readonly Option<string?> UnsupportedMember = new("--member", "--member-role") { Hidden = true };
 
@@ -34,7 +35,7 @@ internal static partial class QueueCommand
         command.Options.Add(UnsupportedMember);
         command.Validators.Add(result =>
         {
-            if (Array.Exists([MemberOption.Option, RoleOrMemberRole, UnsupportedMember], option => result.GetResult(option) is not null))
+            if (Array.Exists([MemberOption.Option, MemberRole, MemberRoleAlias, UnsupportedMember], option => result.GetResult(option) is not null))
                 result.AddError($"another member's messages can only be listed, retried and cancelled; run {command.Name} at that member");
         });
     }
@@ -42,9 +43,19 @@ internal static partial class QueueCommand
     /// <summary>The role whose members are to run the verb, or null.</summary>
     private static string? ReadMemberRole(string verb, ParseResult parsed, string? alias = null)
     {
-        string[] roles = [.. new[] { parsed.GetValue(MemberRole), parsed.GetValue(RoleOrMemberRole), alias }.OfType<string>()];
+        string[] roles = [.. new[] { parsed.GetValue(MemberRole), parsed.GetValue(MemberRoleAlias), alias }.OfType<string>()];
         return roles.Length + (parsed.GetValue(MemberOption.Option) is null ? 0 : 1) <= 1 ? roles.FirstOrDefault()
             : throw Usage.Error(verb, "give either one member with --member, or one role of members");
+    }
+
+    /// <summary>Explains an empty result for <c>--role</c>, which is easily taken for <c>--member-role</c>.</summary>
+    private static void HintAtMemberRole(string verb, ParseResult parsed, CliEnvironment env)
+    {
+        if (parsed.GetValue(Role) is not { } role || parsed.GetValue(MemberOption.Option) is not null)
+            return;
+        env.Error.WriteLine(
+            $"pigeon {verb}: --role selects this peer's own work for '{CliOptions.Shown(role)}', and none matches; "
+            + "for the queues of the members with that role, use --member-role");
     }
 
     /// <summary>Runs an operation at every member of a role, and prints the results in the order of the members' names.</summary>

@@ -55,7 +55,8 @@ internal static partial class QueueCommand
         Verb verb = new("queue", "Show the depth of a running peer's queues, or send and manage its durable messages.")
         {
             MemberOption.Option,
-            RoleOrMemberRole,
+            MemberRole,
+            MemberRoleAlias,
             NodeUrl.Option,
             NodeUrl.Json,
             NodeVerb.Sub(
@@ -76,7 +77,7 @@ internal static partial class QueueCommand
         foreach (Command local in verb.Subcommands.Where(command => !command.Options.Contains(MemberOption.Option)))
             RefuseOtherMembers(local);
         verb.Sections = NodeVerb.Help(
-            ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting", "pigeon queue --role shop"],
+            ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting", "pigeon queue --member-role shop"],
             ("Without a verb",
             [
                 "outgoing  this peer's messages, by addressee; outcomes are counted since the peer started",
@@ -174,6 +175,8 @@ internal static partial class QueueCommand
         });
         if (count == 0 && !parsed.GetValue(NodeUrl.Json))
             env.Out.WriteLine("no messages");
+        if (count == 0)
+            HintAtMemberRole("queue list", parsed, env);
         if (hasMore)
             env.Error.WriteLine("pigeon queue list: more messages follow; raise or omit --limit");
     }

@@ -87,6 +87,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Matches($"^{id} +office +sales +dead .*jam", (await RunAsync(0, "queue list --member shop-1"))[1]);
         Assert.Equal(["shop-1: 1 message", "shop-2: 0 messages"], (await RunAsync(0, "queue list --member-role shop")).Where(IsResult));
         Assert.Equal(["no messages"], await RunAsync(0, "queue list --role shop"));      // still the office's own work queue
+        Assert.EndsWith("use --member-role", _error, StringComparison.Ordinal);
         Assert.Equal("shop-1: 0 waiting, 1 failed, 0 incoming, 0 blocked topics", (await RunAsync(0, "queue --role shop"))[0]);
         await RunAsync(1, "queue list --member shop-1 --content --json");
         Assert.EndsWith("(forbidden)", _error, StringComparison.Ordinal);
