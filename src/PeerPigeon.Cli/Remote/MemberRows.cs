@@ -24,13 +24,19 @@ internal sealed record MemberRows(JObject[] Rows, JObject? Roster)
         JObject status = await node.GetAsync("api/status");
         // During a fallback, the listed members belong to the global network, and the table to the home network.
         JObject[] entries = NodeJson.Raw(list["networkName"]) == NodeJson.Raw(status["originalNetworkName"]) ? await ReadTableAsync(node) : [];
-        JObject[] listed = [.. NodeJson.Objects(list["members"])];
+
+        // A member that has just been removed stays in the current list for a moment.
+        HashSet<PeerId?> admitted = [.. NodeJson.Objects(roster?["members"]).Select(IdOf)];
+        JObject[] listed = [.. NodeJson.Objects(list["members"]).Where(member => roster is null || admitted.Contains(IdOf(member)))];
         (ILookup<PeerId?, JObject> current, ILookup<PeerId?, JObject> table) = (listed.ToLookup(IdOf), entries.ToLookup(IdOf));
-        IEnumerable<JObject> rows = roster is not null ? NodeJson.Objects(roster["members"]).Select(WithRoster)
+        IEnumerable<JObject> rows = roster is not null ? NodeJson.Objects(roster["members"]).Select(WithRoster).Concat(Vacant())
             : listed.Concat(entries.Where(entry => !NodeJson.Flag(entry["online"]) && !current.Contains(IdOf(entry))))
                 .Select(member => RowOf(IdOf(member)))
                 .OrderBy(row => NodeJson.Raw(row["name"]) is null).ThenBy(row => NodeJson.Raw(row["name"]), StringComparer.OrdinalIgnoreCase);
         return new([.. rows], roster);
+
+        // The table also has the names that await a replacement.
+        IEnumerable<JObject> Vacant() => entries.Where(entry => !NodeJson.Flag(entry["online"])).Select(IdOf).Except(admitted).Select(RowOf);
 
         JObject WithRoster(JObject member)
         {

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
-using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Roster;
 
@@ -18,6 +20,11 @@ internal static class InviteCommand
     private static readonly Option<bool> Replace = new("--replace")
     {
         Description = "Remove the member that has this name at once; without --role, the newcomer gets its roles",
+    };
+
+    private static readonly Option<bool> IfOffline = new("--if-offline")
+    {
+        Description = "With --replace: change nothing, and exit with 1, if that member answers a ping",
     };
 
     private static readonly Option<bool> IncludeHubToken = new("--include-hub-token")
@@ -37,12 +44,13 @@ internal static class InviteCommand
     {
         Verb verb = new("invite", "Print an invitation to a managed network, or list or withdraw them.")
         {
-            Name, MemberCommands.Roles, ExpiresIn, Replace, MemberCommands.Force, IncludeHubToken, List, Withdraw, NodeUrl.Option, NodeUrl.Json,
+            Name, MemberCommands.Roles, ExpiresIn, Replace, IfOffline, MemberCommands.Force, IncludeHubToken, List, Withdraw,
+            NodeUrl.Option, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [
                 "pigeon invite --name shop-31 --role shop --node http://127.0.0.1:8080 > shop-31.txt",
-                "pigeon invite --name shop-31 --replace > shop-31.txt      (a new machine for that shop)",
+                "pigeon invite --name shop-31 --replace --if-offline > shop-31.txt      (a new machine for that shop)",
                 "pigeon invite --list", "pigeon invite --withdraw shop-31",
             ],
             ("Security",
@@ -50,6 +58,7 @@ internal static class InviteCommand
                 "The first peer to use the invitation becomes that member, so send it as you would a password.",
                 "The node must be running when it is used. It needs the role admin, and --http-token-file.",
             ]),
+            ("On a terminal", ["--replace asks before it removes a member that is online, except with --force or --json."]),
             ("With --json", ["One invited line: invitation, notice. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));
         verb.SetAction((parsed, _) =>
         {
@@ -59,6 +68,8 @@ internal static class InviteCommand
             if ((isIssuing, lists, withdraws) is not ((true, false, false) or (false, true, false) or (false, false, true))
                 || (hasDetails && !isIssuing))
                 throw Usage.Error("invite", "give --name NAME with its options, or --list, or --withdraw NAME");
+            if (parsed.GetValue(IfOffline) && !parsed.GetValue(Replace))
+                throw Usage.Error("invite", "--if-offline requires --replace");
             return NodeVerb.RunAsync("invite", parsed, env, node => isIssuing ? IssueAsync(node, parsed, env)
                 : lists ? ListAsync(node, parsed, env)
                 : MemberCommands.ChangeAsync(node, "withdraw", new() { ["invitation"] = parsed.GetValue(Withdraw) }, "withdrawn", parsed, env));
@@ -77,6 +88,8 @@ internal static class InviteCommand
         };
         MemberCommands.WithFlags(request, parsed, (MemberCommands.Force, "force"), (IncludeHubToken, "includeHubToken"));
         await MemberCommands.WarnOfUnknownRolesAsync("invite", node, parsed, env);
+        if (parsed.GetValue(Replace))
+            await CheckReplacedAsync(node, parsed, env);
         JObject invited = await node.PostAsync("api/roster/invite", request, ("invitation", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("invited", invited);
@@ -84,6 +97,41 @@ internal static class InviteCommand
             env.Out.WriteLine(NodeJson.Text(invited["invitation"]));
         if (NodeJson.Raw(invited["notice"]) is not null)
             await env.Error.WriteLineAsync($"pigeon invite: {NodeJson.Text(invited["notice"])}");
+    }
+
+    // A mistyped name would remove a healthy member for good.
+    private static async Task CheckReplacedAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        bool asks = Confirmation.IsPossible(env) && !parsed.GetValue(MemberCommands.Force) && !parsed.GetValue(NodeUrl.Json);
+        if (!asks && !parsed.GetValue(IfOffline))
+            return;
+        string name = parsed.GetValue(Name)!;
+        if (await DescribeUnlessOfflineAsync(node, name) is not { } state)
+            return;
+        string finding = $"member '{CliOptions.Shown(name)}' {state}";
+        if (parsed.GetValue(IfOffline))
+            throw new CliException(ExitCodes.Failed, $"pigeon invite: nothing was changed, because {finding}; check the name, or omit --if-offline");
+        await Confirmation.RequireAsync("invite", $"{finding}. Remove it for good?", env, node.Stopping);
+    }
+
+    // The member list would not do: it keeps a machine that has lost power for about a minute.
+    private static async Task<string?> DescribeUnlessOfflineAsync(NodeClient node, string name)
+    {
+        try
+        {
+            await node.PostAsync("api/ping", new JObject { ["member"] = name });
+            return "is online";
+        }
+        catch (CliException silent) when (silent.ErrorCode is MeshErrors.UnknownPeer or MeshErrors.PeerUnreachable)
+        {
+            JObject status = await node.GetAsync("api/status");
+            bool lacksHub = NodeJson.Raw(status["signalingUrl"]) is not null && !NodeJson.Flag(status["connected"]);
+            return lacksHub ? "may be online (this admin has no hub at which to find it)" : null;
+        }
+        catch (CliException unclear) when (unclear.ErrorCode is { } code and not MeshErrors.BadName)
+        {
+            return $"may be online (its ping fails with {CliOptions.Shown(code)})";
+        }
     }
 
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

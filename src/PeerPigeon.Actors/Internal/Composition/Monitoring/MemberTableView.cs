@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshClock clock)
 {
     private const string NeverSeen = "this peer has never seen it";
+    private const string AwaitsReplacement = "it awaits its replacement";
 
     /// <summary>All members, including this peer: the offline ones first, then those with problems, and each group by name.</summary>
     public ImmutableArray<MeshMembers.Entry> Read()
@@ -30,9 +31,14 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshCloc
             Agent = MeshContext.Agent,
             IsOnline = true, LastSeen = time, Path = MeshMembers.Entry.SelfPath, Problems = view.Problems?.Read() ?? [],
         };
+
+        // Without these, a fleet in which a shop has no machine would look healthy. Their ids are removed, and so have no roles.
+        IEnumerable<MeshMembers.Entry> vacant = (roster?.Former.AwaitingSuccessor ?? [])
+            .Where(former => !former.Id.SameBytes(mesh.Self))
+            .Select(former => new MeshMembers.Entry(former.Id) { Name = former.Name, OfflineReason = AwaitsReplacement });
         return
         [
-            .. others.Where(member => !member.SameBytes(mesh.Self)).Select(Describe).Append(self)
+            .. others.Where(member => !member.SameBytes(mesh.Self)).Select(Describe).Concat(vacant).Append(self)
                 .OrderBy(entry => (entry.IsOnline, entry.Problems.IsEmpty)).ThenBy(entry => entry.Name, StringComparer.Ordinal),
         ];
 

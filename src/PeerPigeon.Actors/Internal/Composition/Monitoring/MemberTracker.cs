@@ -13,7 +13,8 @@ namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorClock clock)
 {
     private const string Stopped = "it was stopped", Silent = "it stopped answering", CutOff = "this peer was cut off";
-    private const string Disconnected = "this peer left the network", NoServer = "this peer lost its servers", Lost = "it went out of reach";
+    private const string NoServer = "this peer lost its servers", Lost = "it went out of reach";
+    private const string Disconnected = "it has not been seen since this peer restarted or disconnected";
 
     // Without a roster, nothing else shows that a member is gone for good.
     private const int MaxUnmanaged = 4096;
