@@ -9,7 +9,7 @@ internal static class Faults
     public static (string Code, string Message) Describe(Exception fault) => fault switch
     {
         MeshException known => (known.Code, known.Message),
-        OperationCanceledException => (MeshErrors.NotConnected, "the peer is shutting down; the command was cancelled"),
+        OperationCanceledException => (MeshErrors.NotConnected, "the peer is shutting down; the command was cancelled, but may have taken effect"),
         OutOfMemoryException => (MeshErrors.Internal, $"the command ran out of memory (OutOfMemoryException); {HeapGuard.Remedy}"),
         _ => (MeshErrors.Internal, Printable.Of($"{fault.GetType().Name}: {fault.Message}")),
     };

@@ -34,6 +34,7 @@ internal sealed class LineReader
 
     public async Task<InputLine> ReadAsync(CancellationToken stop)
     {
+        long searched = 0;
         while (true)
         {
             ReadResult read;
@@ -47,30 +48,37 @@ internal sealed class LineReader
             }
 
             ReadOnlySequence<byte> bytes = read.Buffer;
-            if (bytes.PositionOf((byte)'\n') is { } end)
+            SequencePosition? lineEnd = bytes.Slice(searched).PositionOf((byte)'\n');
+            if (_skipping)
+            {
+                _skipping = lineEnd is null && !read.IsCompleted;
+                _input.AdvanceTo(lineEnd is { } skipped ? bytes.GetPosition(1, skipped) : bytes.End);
+                continue;
+            }
+
+            if (lineEnd is { } end)
                 return Take(bytes.Slice(0, end), bytes.GetPosition(1, end));
             if (read.IsCompleted)
                 return bytes.IsEmpty ? new(LineKind.End, []) : Take(bytes, bytes.End);
 
             // Allow for the terminator: a line of the maximum length may still end in \r\n.
-            if (_skipping || bytes.Length > MaxBytes + 1)
+            if (bytes.Length > MaxBytes + 1)
             {
+                // Reported before its end, which may never come.
                 _skipping = true;
                 _input.AdvanceTo(bytes.End);
+                return new(LineKind.TooLong, []);
             }
-            else
-            {
-                _input.AdvanceTo(bytes.Start, bytes.End);
-            }
+
+            searched = bytes.Length;
+            _input.AdvanceTo(bytes.Start, bytes.End);
         }
     }
 
     private InputLine Take(ReadOnlySequence<byte> line, SequencePosition next)
     {
-        bool tooLong = _skipping;
-        _skipping = false;
-        byte[] utf8 = tooLong || line.Length > MaxBytes + 1 ? [] : line.ToArray();
-        tooLong |= line.Length > MaxBytes + 1;
+        bool tooLong = line.Length > MaxBytes + 1;
+        byte[] utf8 = tooLong ? [] : line.ToArray();
         _input.AdvanceTo(next);
         if (utf8 is [.., (byte)'\r'])
             utf8 = utf8[..^1];

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Shell;
@@ -29,6 +30,9 @@ internal static class BackupFile
         ["time"] = time.ToUnixTimeMilliseconds(),
         ["alone"] = !hasCompared,
     };
+
+    /// <summary>Whether an item is a shared document or a part of a collection, as opposed to a document with an owner.</summary>
+    public static bool IsShared(JObject item) => NodeJson.Raw(item["space"]) is null or "shared";
 
     /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
     /// <param name="path">The requested file.</param>
@@ -134,8 +138,14 @@ internal static class BackupFile
         try
         {
             FileStream stream = file.Open(FileMode.Open, FileAccess.Read, FileShare.Read);
-            Span<byte> start = stackalloc byte[4];
+            Span<byte> start = stackalloc byte[32];
             start = start[..stream.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+            if (DescribeOtherFormat(start) is { } other)
+            {
+                stream.Dispose();
+                throw Bad(file, other);
+            }
+
             foreach (Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode])
             {
                 if (!start.StartsWith(encoding.Preamble))
@@ -151,6 +161,13 @@ internal static class BackupFile
         {
             throw Bad(file, $"it is not a readable, seekable file ({Printable.Of(error.Message.TrimEnd('.'))})");
         }
+    }
+
+    private static string? DescribeOtherFormat(ReadOnlySpan<byte> start)
+    {
+        if (BackupArchive.IsBackup(start))
+            return "it is a backup of a state directory (use pigeon restore)";
+        return BackupArchive.IsCompressed(start) ? "it is compressed (decompress it first)" : null;
     }
 
     private static JObject? Parse(string text)

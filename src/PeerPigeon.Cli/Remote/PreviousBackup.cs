@@ -31,6 +31,9 @@ internal sealed class PreviousBackup
     /// <summary>Whether the new export lacks a document that the file's peer owned.</summary>
     public bool LosesOwned => _lost.Values.Any(item => item is { IsMissing: true, IsOwned: true });
 
+    /// <summary>Whether the file has shared data that the new export has not repeated.</summary>
+    public bool LosesShared => _lost.Values.Any(item => !item.IsOwned);
+
     /// <summary>The buckets in which the new export lacks an item, or has another value.</summary>
     public IEnumerable<string> ChangedBuckets =>
         _lost.Values.Select(item => item.Bucket).Concat(IsUnreadable ? ["default"] : []).Distinct(StringComparer.Ordinal);
@@ -45,7 +48,7 @@ internal sealed class PreviousBackup
             await foreach (JObject item in BackupFile.ReadAsync(file, previous.OnHeader, stop))
             {
                 previous._lost[IdentityOf(item)] =
-                    (HashOf(item["value"]!), NodeJson.Raw(item["bucket"]) ?? "default", NodeJson.Raw(item["space"]) is not (null or "shared"), true);
+                    (HashOf(item["value"]!), NodeJson.Raw(item["bucket"]) ?? "default", !BackupFile.IsShared(item), true);
             }
         }
         catch (Exception error) when (error is CliException or IOException)

@@ -54,8 +54,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <summary>Exports the store. If the result is in doubt, an existing file is kept (docs/reference/files.md).</summary>
     /// <param name="path">The file to write.</param>
     /// <param name="only">The bucket to export; null for all that the peer keeps.</param>
+    /// <param name="ownedOnly">Whether to leave out shared documents and collections.</param>
     /// <returns>The number of items, the file that has them, if any, and the reason why that is not the requested file.</returns>
-    public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only)
+    public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only, bool ownedOnly)
     {
         if (File.Exists(path) && BackupTarget.FindFault(Path.GetFullPath(path)) is { } fault)
             throw new CliException(ExitCodes.UsageError, $"pigeon store export: '{CliOptions.Shown(path)}' {fault}; choose another file");
@@ -66,13 +67,20 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             throw new CliException(ExitCodes.Failed, $"pigeon store export: bucket '{CliOptions.Shown(only)}' is empty on this peer; check its name");
         List<(string? Name, JToken? Shares)> buckets = BucketsOf(store, only);
         PreviousBackup previous = await PreviousBackup.ReadAsync(path, node.Stopping);
+        if (ownedOnly && previous.LosesShared)
+        {
+            throw new CliException(
+                ExitCodes.Failed, $"pigeon store export: '{CliOptions.Shown(path)}' has shared data, which --owned-only omits; choose another file");
+        }
+
         string[] names = [.. buckets.Select(bucket => bucket.Name ?? "default")];
         string? uncompared = Array.Find(names, bucket => !HasCompared(store, bucket));
         (string? target, string? doubt) = (path, null);
         int written = await BackupFile.WriteAsync(
             path, BackupFile.HeaderOf(source, time.GetUtcNow(), buckets.Exists(bucket => bucket.Name is not null), hasCompared: uncompared is null),
             buckets.ToAsyncEnumerable()
-                .SelectMany(bucket => ItemsAsync(source.Peer, bucket.Name, bucket.Shares).Select(item => previous.Compare(In(bucket.Name, item)))),
+                .SelectMany(bucket => ItemsAsync(source.Peer, bucket.Name, bucket.Shares, ownedOnly)
+                    .Select(item => previous.Compare(In(bucket.Name, item)))),
             ChooseTargetAsync);
         return (written, target, doubt);
 
@@ -83,7 +91,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
                 return target = count > 0 ? $"{path}.unverified" : null;
             if (names.Select(GapIn).FirstOrDefault(gap => gap is not null) is { } gap)
                 warn($"the export may lack data, because {gap}");
-            KeepPrevious(path, previous, uncompared);
+            KeepPrevious(path, previous, uncompared, ownedOnly, isRemoved: uncompared is not null && await IsRemovedAsync());
             return path;
         }
 
@@ -113,8 +121,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     /// <param name="file">The export.</param>
     /// <param name="into">The bucket for all items; null for the buckets in the file.</param>
+    /// <param name="confirm">Called with an example before shared data is overwritten, and throws to prevent that; null not to ask.</param>
     /// <returns>How many documents, fields, elements and counters were written.</returns>
-    public async Task<int> ImportAsync(FileInfo file, string? into)
+    public async Task<int> ImportAsync(FileInfo file, string? into, Func<string, Task>? confirm)
     {
         // Files of version 0.4.0 and earlier do not say when they were written.
         long asOf = new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeMilliseconds();
@@ -129,8 +138,11 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         if (buckets.Any(bucket => bucket is not null))
             RequireBuckets(store);
         BackupSource destination = await SourceAsync();
+        IAsyncEnumerable<JObject> content = BackupFile.ReadAsync(file, onHeader: null, node.Stopping).Select(item => In(into, item));
+        if (confirm is not null && await new ImportPreview(node).FindOverwrittenAsync(content) is { } overwritten)
+            await confirm(overwritten);
         var count = 0;
-        await foreach (JObject[] items in BackupFile.ReadAsync(file, onHeader: null, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))
+        await foreach (JObject[] items in content.Chunk(Concurrency))
         {
             await RequireSourceAsync(destination);
 
@@ -157,7 +169,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
 
-    private static string BucketQuery(string? bucket) => bucket is null ? "" : $"&bucket={Escaped(bucket)}";
+    public static string BucketQuery(string? bucket) => bucket is null ? "" : $"&bucket={Escaped(bucket)}";
 
     private static JObject In(string? bucket, JObject item)
     {
@@ -196,7 +208,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     }
 
     // Renames the existing file, with a warning, if the new export may not supersede it.
-    private void KeepPrevious(string path, PreviousBackup previous, string? uncompared)
+    private void KeepPrevious(string path, PreviousBackup previous, string? uncompared, bool ownedOnly, bool isRemoved)
     {
         if (previous.IsUnreadable)
             warn($"the existing file is not an intact export{MoveTo(StateFiles.FreeName($"{path}.previous"))}");
@@ -204,7 +216,10 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         {
             // The last compared export has a name of its own, so that later uncompared exports never replace it.
             string kept = MoveTo(path + (previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared"));
-            warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{kept}");
+            if (!isRemoved)
+                warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{kept}");
+            else if (!ownedOnly || kept.Length > 0)
+                warn($"the peer has been removed, so its shared data may be outdated (--owned-only omits it){kept}");
         }
         else if (previous.LosesMostItems && File.Exists(path))
         {
@@ -220,6 +235,14 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             PrivateFiles.Move(path, target, overwrite: true);
             return $"; the previous file is kept as '{Printable.Of(target)}'";
         }
+    }
+
+    private async Task<bool> IsRemovedAsync()
+    {
+        // A peer outside a managed network refuses the request.
+        JObject? roster = null;
+        await RefusalOfAsync(async () => roster = await node.GetAsync("api/roster"));
+        return NodeJson.Raw(roster?["admission"]) == "removed";
     }
 
     private async Task<BackupSource> SourceAsync()
@@ -252,9 +275,10 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
-    private async IAsyncEnumerable<JObject> ItemsAsync(string self, string? bucket, JToken? shares)
+    private async IAsyncEnumerable<JObject> ItemsAsync(string self, string? bucket, JToken? shares, bool ownedOnly)
     {
-        foreach (string space in (string[])["shared", "private", "public", "frozen"])
+        string[] owned = ["private", "public", "frozen"];
+        foreach (string space in ownedOnly ? owned : owned.Prepend("shared"))
         {
             await foreach (string name in NamesAsync(bucket, space))
             {
@@ -265,6 +289,8 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             }
         }
 
+        if (ownedOnly)
+            yield break;
         foreach (JObject share in NodeJson.Objects(shares).Where(share => NodeJson.Raw(share["kind"]) is "map" or "set" or "counter"))
         {
             string kind = (string)share["kind"]!;

@@ -3,6 +3,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
@@ -16,6 +17,13 @@ internal static partial class StoreCommand
 
     private static readonly Option<string?> ExportedBucket = BucketOption.One("Export only this bucket [default: all buckets that the peer keeps]");
     private static readonly Option<string?> ImportBucket = BucketOption.One("Write everything into this bucket [default: the buckets in the file]");
+
+    private static readonly Option<bool> OwnedOnly = new("--owned-only")
+    {
+        Description = "Export only this peer's own documents, so that an import leaves the network's shared data as it is",
+    };
+
+    private static readonly Option<bool> ForceImport = new("--force") { Description = "On a terminal, overwrite shared data without asking" };
 
     private static IEnumerable<Verb> MaintenanceVerbs(CliEnvironment env) =>
     [
@@ -33,7 +41,8 @@ internal static partial class StoreCommand
             ("Remaining entries", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
         Sub(
             "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
-            ExportAsync, [ExportFile], [ExportedBucket], ["pigeon store export backup.jsonl"],
+            ExportAsync, [ExportFile], [ExportedBucket, OwnedOnly],
+            ["pigeon store export backup.jsonl", "pigeon store export till.export --owned-only      (for the replacement of this machine)"],
             ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped, file (null: none was written)."],
             (
                 "Existing file",
@@ -44,13 +53,14 @@ internal static partial class StoreCommand
                 ]),
             ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
         Sub(
-            "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile], [ImportBucket],
-            ["pigeon store import backup.jsonl"],
+            "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile],
+            [ImportBucket, ForceImport], ["pigeon store import backup.jsonl"],
             ["One skipped line for each refused or expired item (name, reason), then one imported line: count, skipped."],
             (
                 "Existing data",
                 [
                     "Documents and fields of the same name are replaced, and counters are set to the file's values; nothing is deleted.",
+                    "On a terminal, the command asks first if shared data has other values than the file, except with --force or --json.",
                     "Items that were deleted since the export return. Edits that this peer has not received yet still apply when they arrive.",
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),
@@ -93,7 +103,7 @@ internal static partial class StoreCommand
     {
         StoreBackup backup = BackupOf(node, parsed, env);
         string path = UserPath.Of(parsed.GetValue(ExportFile)!);
-        (int count, string? file, string? doubt) = await backup.ExportAsync(path, parsed.GetValue(ExportedBucket));
+        (int count, string? file, string? doubt) = await backup.ExportAsync(path, parsed.GetValue(ExportedBucket), parsed.GetValue(OwnedOnly));
         Report("exported", new() { ["count"] = count, ["skipped"] = backup.Skipped, ["file"] = file }, parsed, env);
         if (doubt is not null)
             throw new CliException(
@@ -105,9 +115,16 @@ internal static partial class StoreCommand
     private static async Task ImportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        int count = await backup.ImportAsync(parsed.GetValue(ImportFile)!, parsed.GetValue(ImportBucket));
+        bool asks = Confirmation.IsPossible(env) && !parsed.GetValue(ForceImport) && !parsed.GetValue(NodeUrl.Json);
+        int count = await backup.ImportAsync(parsed.GetValue(ImportFile)!, parsed.GetValue(ImportBucket), asks ? ConfirmAsync : null);
         Report("imported", new() { ["count"] = count, ["skipped"] = backup.Skipped }, parsed, env);
         RequireAll("imported", backup);
+
+        Task ConfirmAsync(string example) => Confirmation.RequireAsync(
+            "store import",
+            $"the network's shared data differs from the file and may be newer, such as {example}. An export with --owned-only would keep it. "
+            + "Overwrite it for all members, and bring deleted items back?",
+            env, node.Stopping);
     }
 
     private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, CliEnvironment env) => new(node, env.Time, (name, reason) =>

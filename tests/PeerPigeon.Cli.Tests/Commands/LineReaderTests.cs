@@ -27,6 +27,10 @@ public class LineReaderTests
     public async Task Line_split_across_reads_is_reassembled() =>
         Assert.Equal(["12345678", "x", "(end)"], await ReadAsync("12345678\nx\n", pieces: true));
 
+    [Fact]
+    public async Task Long_line_is_reported_once_also_if_it_never_ends() =>
+        Assert.Equal(["(too long)", "x", "(too long)", "(end)"], await ReadAsync("1234567890123456789012345\nx\n1234567890123", pieces: true));
+
     private static async Task<List<string>> ReadAsync(string input, bool pieces = false)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(input);

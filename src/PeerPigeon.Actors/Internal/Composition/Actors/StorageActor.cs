@@ -293,6 +293,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void OnRosterChanged()
     {
         ManagedNetwork managed = _context.Mesh.Ports.Managed!;
+        ForEachStore(store => store.Sync.CatchUp.GiveUpIfRemoved());
         bool hasNewKeys = managed.HasCompared && managed.KeyCount > _keysAtStart;
         _keysAtStart = managed.HasCompared ? null : _keysAtStart;
         if (_context.Memory.AwaitsKeys ? managed.HasCompared : hasNewKeys && HasUnreadable())

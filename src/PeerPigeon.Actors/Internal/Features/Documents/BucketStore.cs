@@ -54,7 +54,7 @@ internal sealed class BucketStore
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, agreed, HasV020Members);
         Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
-        CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
+        CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock, mesh.Ports.Managed?.Admission);
         _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
         (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, expiryClock, clock));

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
@@ -9,7 +10,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="bucket">Exposes the state.</param>
 /// <param name="timeout">How long to wait without progress.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan timeout, IActorClock clock)
+/// <param name="admission">Null outside a managed network.</param>
+internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan timeout, IActorClock clock, OwnAdmission? admission)
 {
     private readonly List<IActorRef> _waiting = [];
 
@@ -32,6 +34,14 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
         OnProgress();
         if (memory.IsAlone)
             OnAlone();
+        GiveUpIfRemoved();
+    }
+
+    /// <summary>Ends the wait of a removed member, with which no other one compares.</summary>
+    public void GiveUpIfRemoved()
+    {
+        if (admission?.State == MeshRoster.Admission.Removed)
+            Reach(CatchUpState.TimedOut);
     }
 
     /// <summary>Restarts the timeout, because entries arrived and more may follow.</summary>
