@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Docs.Tests;
 
@@ -40,7 +39,7 @@ internal sealed class Runbook(string heading, RunbookFleet fleet)
     private async Task CheckAsync(string machine, string command, string[] expected)
     {
         string[] words = command.Split(' ');
-        bool onlyReads = words is [_, "doctor" or "members" or "ping" or "status", ..] or [_, "queue", "list" or "--role", ..];
+        bool onlyReads = words is [_, "doctor" or "members" or "ping" or "status", ..] or [_, "queue", "list" or "--member-role", ..];
         int expectedCode = expected.Any(text => text.StartsWith($"pigeon {words[1]}:", StringComparison.Ordinal)) ? 1 : 0;
         string[] arguments = [.. words.Select((word, index) => IsPath(index) ? fleet.PathOf(word) : word)];
         var waited = Stopwatch.StartNew();
@@ -57,7 +56,8 @@ internal sealed class Runbook(string heading, RunbookFleet fleet)
 
         // All tests share one working directory, so paths are made absolute.
         bool IsPath(int index) =>
-            words[..index] is ["cp", ..] or [_, "backup" or "restore"] or [.., ">" or "--recovery-key"] or [_, not "queue", .., "--state"];
+            words[..index] is ["cp", ..] or [_, "backup" or "restore"] or [.., ">" or "--recovery-key"] or [_, not "queue", .., "--state"]
+                or [_, "store", "export" or "import"] or [.., "--hub-token-file"];
     }
 
     private async Task<(int Code, string Output)> RunAsync(string machine, string[] words)
@@ -69,14 +69,9 @@ internal sealed class Runbook(string heading, RunbookFleet fleet)
         }
 
         Assert.Equal("pigeon", words[0]);
-        using Screen output = new(), error = new();
-        int code = await PigeonProgram.RunAsync([.. words.Skip(1).TakeWhile(word => word != ">")], new()
-        {
-            In = Stream.Null, Out = output, Error = error,
-            Variable = name => name switch { "PIGEON_NODE" => fleet.UrlOf(machine), "PIGEON_TOKEN" => RunbookFleet.Token, _ => null },
-        });
+        (int code, string output, string error) = await fleet.RunAsync(machine, [.. words.Skip(1).TakeWhile(word => word != ">")]);
         if (words is [.., ">", string file])
-            await File.WriteAllLinesAsync(file, output.Lines);
-        return (code, string.Join('\n', output.Lines.Concat(error.Lines)));
+            await File.WriteAllTextAsync(file, output);
+        return (code, $"{output}\n{error}");
     }
 }

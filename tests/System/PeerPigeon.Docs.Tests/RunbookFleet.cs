@@ -1,20 +1,24 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
 
 namespace PeerPigeon.Docs.Tests;
 
 /// <summary>The machines of a <see cref="Runbook"/>: hubs and services on loopback, with real state directories. The office is the server.</summary>
+/// <remarks>As in production, hubs need a token, and a <see cref="ServiceAccount"/> owns the state directories.</remarks>
 internal sealed class RunbookFleet
 {
-    public const string Token = "0123456789abcdef0123";
-
     public static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
+
+    private const string Token = "0123456789abcdef0123", HubToken = "fedcba9876543210fedc";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("pigeon-runbook-");
     private readonly Dictionary<string, ApiHost> _running = [];
@@ -33,14 +37,36 @@ internal sealed class RunbookFleet
 
     public string PathOf(string name) => Path.Combine(_directory.FullName, name);
 
-    /// <summary>The latest URL of a machine, which an operator's shell also has while the service is stopped.</summary>
-    public string UrlOf(string machine) => _urls[machine];
+    /// <summary>Runs <c>pigeon</c> in an operator's shell, which has the machine's latest URL also while the service is stopped.</summary>
+    /// <param name="machine">The machine.</param>
+    /// <param name="arguments">The arguments.</param>
+    /// <param name="typed">The input at a terminal; null in a script.</param>
+    public async Task<(int Code, string Output, string Error)> RunAsync(string machine, string[] arguments, string? typed = null)
+    {
+        using Screen output = new(), error = new();
+        using MemoryStream input = new(Encoding.UTF8.GetBytes(typed ?? ""));
+        int code = await PigeonProgram.RunAsync(arguments, new CliEnvironment
+        {
+            In = input, Out = output, Error = error, InIsTerminal = typed is not null, ErrorIsTerminal = typed is not null,
+            Variable = name => name switch { "PIGEON_NODE" => _urls[machine], "PIGEON_TOKEN" => Token, _ => null },
+        });
+        return (code, string.Join('\n', output.Lines), string.Join('\n', error.Lines));
+    }
+
+    /// <summary>Creates a machine's state directory unless it exists, as systemd does.</summary>
+    public string PrepareState(string machine)
+    {
+        string directory = Directory.CreateDirectory(PathOf($"state/{machine}")).FullName;
+        ServiceAccount.Give(directory);
+        return directory;
+    }
 
     public async Task CreateAsync()
     {
+        await File.WriteAllTextAsync(PathOf("hub.token"), HubToken);
         Uri hub = await StartHubAsync("hub");
         MeshRoster.CreateNetwork(
-            new() { StatePath = PathOf("state/office"), NetworkName = "chain", Name = "office", SignalingUrl = hub }, PathOf("recovery.key"));
+            new() { StatePath = PrepareState("office"), NetworkName = "chain", Name = "office", SignalingUrl = hub }, PathOf("recovery.key"));
         await StartAsync("office");
         await AdmitAsync("shop-1", "shop");
     }
@@ -54,7 +80,7 @@ internal sealed class RunbookFleet
     public async Task<Uri> StartHubAsync(string name)
     {
         _running[name] = await ApiHost.StartAsync(
-            static services => services.AddAkka("hub", static akka => Configure(akka).WithPeerPigeonHub()),
+            static services => services.AddPeerPigeonHubTokens(HubToken).AddAkka("hub", static akka => Configure(akka).WithPeerPigeonHub()),
             static routes => routes.MapPeerPigeonHub(HubEndpointExtensions.AnyPath));
         string url = $"ws://{new Uri(_running[name].Url).Authority}";
         Placeholders[$"ws://{name}.example:3000"] = url;
@@ -73,12 +99,17 @@ internal sealed class RunbookFleet
     /// <summary>Starts a version of the service that reads every message as <typeparamref name="T"/>.</summary>
     public async Task StartAsync<T>(string name, string? invitation = null)
     {
+        string state = PrepareState(name);
+        ServiceAccount.AssertOwnsAll(state);
         _running[name] = await ApiHost.StartAsync(
             services => services
                 .AddMeshHandler("*", (TopicMessage<T> message) => Handled.Enqueue($"{name}: {message.Value}"))
                 .AddAkka(name, akka => Configure(akka).WithPeerPigeon(mesh =>
                 {
-                    (mesh.StatePath, mesh.Invitation) = (PathOf($"state/{name}"), invitation);
+                    mesh.StatePath = state;
+                    mesh.Invitation = invitation;
+                    mesh.RequireManagedNetwork = true;
+                    mesh.HubToken = HubToken;
                     mesh.NodeType = name == "office" ? NodeType.Server : NodeType.Leaf;
                 })),
             static routes => routes.MapPeerPigeonApi(new() { Token = Token }));

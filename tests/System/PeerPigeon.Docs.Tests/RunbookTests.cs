@@ -23,9 +23,12 @@ public sealed class RunbookTests : IAsyncLifetime
     {
         Runbook runbook = new("A shop is down", _fleet);
         await Shop.DisconnectAsync();
-        await ExpireAsync(Shop, "office", "expired sale");
         await SellAsync("waiting sale");
+        EnqueuedMessage sale = await Shop.EnqueueAsync(To.Name("office"), "notes", "expired sale", TimeSpan.FromSeconds(5));
         await _fleet.StopAsync("shop-1");
+
+        // The sale has to expire while the shop is off.
+        await UntilAsync(() => DateTimeOffset.UtcNow > sale.ExpiresAt);
         await ExpireAsync(Office, "shop-1", "expired command");
         await CommandAsync("waiting command");
 
@@ -65,18 +68,27 @@ public sealed class RunbookTests : IAsyncLifetime
     {
         Runbook runbook = new("A dead till", _fleet);
         PeerId dead = Shop.PeerId;
+        await SetPriceAsync("8.99");
+        await AssertPriceAsync("8.99");
+        await Shop.Storage.StoreAsync("float", "150");
+        await Shop.BackUpAsync(_fleet.PathOf("stale.backup"));
         await LoseDiskAsync();
         await SetPriceAsync("9.99");
         await CommandAsync("command");
 
         await runbook.NextAsync();
         await _fleet.StartAsync("shop-1", await File.ReadAllTextAsync(_fleet.PathOf("shop-1.txt")));
-        await runbook.FinishAsync();
+        await runbook.NextAsync();
+        await IPeerPigeonMesh.RestoreAsync(_fleet.PathOf("stale.backup"), _fleet.PrepareState("old-till"));
+        await _fleet.StartAsync("old-till");
+        await runbook.NextAsync("old-till");
+        await runbook.FinishAsync("shop-1");
 
         await SellAsync("sale");
         await AssertHandledAsync("office: sale", "shop-1: command");
         await AssertPriceAsync("9.99");
         Assert.Equal("shop", Assert.Single(Shop.Roster.Roles));
+        Assert.Equal("150", await Shop.Storage.GetAsync<string>("float"));
         Assert.NotEqual(dead, Shop.PeerId);
     }
 
@@ -199,5 +211,6 @@ public sealed class RunbookTests : IAsyncLifetime
     {
         await _fleet.StopAsync("shop-1");
         Directory.Delete(_fleet.PathOf("state/shop-1"), recursive: true);
+        _fleet.PrepareState("shop-1");
     }
 }
