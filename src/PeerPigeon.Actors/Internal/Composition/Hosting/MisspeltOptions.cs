@@ -76,7 +76,7 @@ internal static class MisspeltOptions
         _ when child.Path.Equals($"PeerPigeon:{child.Key}", StringComparison.OrdinalIgnoreCase) => true,
         nameof(MeshOptions.Invitation) => false,
         nameof(MeshOptions.NetworkKey) => child.Key.EndsWith("File", StringComparison.OrdinalIgnoreCase),
-        _ => bool.TryParse(child.Value, out _) == (option == nameof(MeshOptions.AllowGlobalFallback)),
+        _ => bool.TryParse(child.Value, out _) == (typeof(MeshOptions).GetProperty(option)!.PropertyType == typeof(bool)),
     };
 
     private static ValidationException Refusal(IConfigurationSection child, string option) =>
