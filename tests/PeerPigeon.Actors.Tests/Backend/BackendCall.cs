@@ -2,7 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests.Backend;
 
-/// <summary>The ways to send. The first four run at the full rate.</summary>
+/// <summary>The ways to send to a member that need not be a neighbour. The first four run at the full rate.</summary>
 internal enum Way
 {
     AskAny,
@@ -19,6 +19,8 @@ internal enum Way
     DurableToAll,
     Document,
     Record,
+    ByteStream,
+    File,
 }
 
 /// <summary>One call to the service, and the guarantee that it has.</summary>
@@ -51,7 +53,9 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
         Way.DurableByName => mesh.EnqueueAsync(To.Name(Addressee.Name), "task", Number, Lifetime),
         Way.DurableToAll => mesh.EnqueueAllAsync(Service, "task", Number, Lifetime),
         Way.Document => mesh.Storage.StoreAsync($"order-{Number}", Number, new StoreOptions { Space = DocumentSpace.Shared }),
-        _ => mesh.Dht.PutAsync($"order-{Number}", Number),
+        Way.Record => mesh.Dht.PutAsync($"order-{Number}", Number),
+        Way.ByteStream => EchoAsync(mesh),
+        _ => SendFileAsync(mesh),
     };
 
     /// <summary>Describes how the guarantee was broken; null if it holds.</summary>
@@ -62,8 +66,9 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
         int runs = processes.Sum(process => process.CountOf(Number));
         bool mayFail = Way switch
         {
-            Way.AskAny or Way.AskTopicOwner or Way.PublishToGroup => metKill,
-            Way.AskByName or Way.DirectMessage => !WasRunning(Addressee),
+            Way.AskAny or Way.AskTopicOwner or Way.PublishToGroup or Way.ByteStream => metKill,
+            Way.AskByName => !WasRunning(Addressee) || processes.Any(StillClaimsName),
+            Way.DirectMessage or Way.File => !WasRunning(Addressee),
             _ => false,
         };
         if (!outcome.IsCompletedSuccessfully)
@@ -91,12 +96,30 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
     private bool CouldServe(Replica process, BackendPlan plan) =>
         Way is not (Way.AskTopicOwner or Way.Publish or Way.PublishToGroup or Way.WorkForTopicOwner) || plan.Owns(process.Slot, Topic);
 
+    // A successor takes over a name only when its predecessor has left the hub, which a machine without power does not do.
+    private bool StillClaimsName(Replica process) =>
+        process.HasLostPower && Addressee.Succeeds(process) && At < process.StoppedAt + Detection;
+
     private bool WasRunning(Replica process) => At >= process.StartedAt + Joining && !(At > process.StoppedAt - Transit);
 
     private string? CheckEach(Replica[] able) => able
         .Where(process => process.CountOf(Number) > 1 || (process.CountOf(Number) == 0 && WasRunning(process)))
         .Select(process => $"{process} got it {process.CountOf(Number)} times")
         .FirstOrDefault();
+
+    private async Task EchoAsync(IPeerPigeonMesh mesh)
+    {
+        await using ServiceStream stream = await mesh.OpenAsync(Service, "echo");
+        await stream.WriteAsync(BitConverter.GetBytes(Number));
+        stream.CompleteWrites();
+        Assert.Equal(Number, await Replica.ReadNumberAsync(stream));
+    }
+
+    private async Task SendFileAsync(IPeerPigeonMesh mesh)
+    {
+        using MemoryStream content = new(BitConverter.GetBytes(Number));
+        await mesh.SendStreamAsync(Addressee.Peer.Id, content, new StreamOptions { Confirm = true });
+    }
 
     private async Task<bool> IsStoredAsync(IPeerPigeonMesh mesh) => Way == Way.Document
         ? await mesh.Storage.GetAsync($"order-{Number}", new DocumentOptions { Space = DocumentSpace.Shared }) is not null

@@ -17,6 +17,8 @@ internal sealed class Replica
         Name = peer.Mesh.GetStatus().Name!;
         StartedAt = peer.Time.GetUtcNow();
         peer.Mesh.MessageReceived += (_, message) => Record(int.Parse($"{message.Content}", CultureInfo.InvariantCulture));
+        peer.Mesh.StreamReceived += (sender, file) => _ = ReceiveAsync(file);
+        peer.Mesh.Accept("echo", EchoAsync);
         Handle("quote");
         Handle("task");
         foreach (int topic in Enumerable.Range(0, plan.Topics).Where(topic => plan.Owns(slot, topic)))
@@ -40,6 +42,18 @@ internal sealed class Replica
 
     public bool WasKilled { get; private set; }
 
+    public bool HasLostPower { get; private set; }
+
+    public static async Task<int> ReadNumberAsync(Stream stream)
+    {
+        using MemoryStream bytes = new();
+        await stream.CopyToAsync(bytes);
+        return BitConverter.ToInt32(bytes.ToArray());
+    }
+
+    /// <summary>Whether it has the name of another process, but a new id.</summary>
+    public bool Succeeds(Replica other) => other.Name == Name && other.Peer != Peer;
+
     public int CountOf(int number) => _received.GetValueOrDefault(number);
 
     public void Stop()
@@ -52,6 +66,7 @@ internal sealed class Replica
     {
         StoppedAt = Peer.Time.GetUtcNow();
         WasKilled = true;
+        HasLostPower = !isNoticed;
         Peer.Crash(isNoticed);
     }
 
@@ -65,6 +80,20 @@ internal sealed class Replica
         Record(number);
         return number;
     });
+
+    private async Task EchoAsync(ServiceStream stream, MeshMember caller, CancellationToken cancel)
+    {
+        int number = await ReadNumberAsync(stream);
+        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);
+        Record(number);
+        await stream.WriteAsync(BitConverter.GetBytes(number), cancel);
+    }
+
+    private async Task ReceiveAsync(MeshStream file)
+    {
+        await foreach (ReadOnlyMemory<byte> chunk in file.ReadAllAsync())
+            Record(BitConverter.ToInt32(chunk.Span));
+    }
 
     private void Read(string topic, ReceiveOptions options) => _ = Peer.Begin(async () =>
     {
