@@ -34,6 +34,8 @@ internal static class LinkEvents
             return state;
 
         state = Handshakes.ResetBackoff(state, rules, now);
+        if (!onPurpose)
+            state = AllowFormerNeighbours(state, peer);
         ImmutableSortedDictionary<PeerId, KnownPeer> known = state.Known.TryGetValue(peer, out KnownPeer? entry)
             ? state.Known.SetItem(peer, entry with
             {
@@ -66,7 +68,7 @@ internal static class LinkEvents
             Attempts = state.Attempts.Remove(peer),
             Handovers = state.Handovers.Remove(peer),
         };
-        return (next, effects);
+        return (AllowFormerNeighbours(next, peer), effects);
     }
 
     public static TopologyState OnLinkCount(TopologyState state, PeerId peer, int links, bool isPartial)
@@ -101,5 +103,16 @@ internal static class LinkEvents
         }
 
         return state;
+    }
+
+    // Links that were shed while more peers ran are needed again. With a single link, one more stop would cut this peer off during their pause.
+    private static TopologyState AllowFormerNeighbours(TopologyState state, PeerId gone)
+    {
+        if (state.Links.Remove(gone).Count != 1)
+            return state;
+        IEnumerable<KeyValuePair<PeerId, KnownPeer>> allowed = state.Known
+            .Where(known => known.Value is { Traits.IsOurs: true, Failures: 0, IsAbsent: false })
+            .Select(known => KeyValuePair.Create(known.Key, known.Value with { RetryAt = known.Value.LastHeard }));
+        return state with { Known = state.Known.SetItems(allowed) };
     }
 }

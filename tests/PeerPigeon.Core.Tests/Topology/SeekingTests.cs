@@ -87,6 +87,25 @@ public sealed class SeekingTests
         Assert.Equal(1, Offers(state, Given.At(5)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Shed_link_is_offered_again_when_a_departure_leaves_a_single_link(bool saysGoodbye)
+    {
+        PeerId shed = Given.Peer(1), gone = Given.Peer(2);
+        TopologyState state = Nobody;
+        for (var peer = 1; peer <= 3; peer++)
+            state = Topology.Opened(state.Knowing(peer), Given.Peer(peer), Given.Start);
+        state = Topology.Lost(state, shed, onPurpose: true, Given.Rules, Given.Start);
+        Assert.Equal(0, Offers(state, Given.At(5)));
+
+        state = Topology.Lost(state, gone, onPurpose: saysGoodbye, Given.Rules, Given.At(5));
+        if (saysGoodbye)
+            state = Topology.LeftNetwork(state, gone).Next;
+
+        Assert.Equal(1, Offers(state, Given.At(5)));
+    }
+
     private static int Offers(TopologyState state, DateTimeOffset now) =>
         Topology.Decide(state, Given.Rules, new SeededRandom(1), now).Effects.OfType<TopologyEffect.Offer>().Count(
             offer => offer.Need != LinkNeed.Merge);
