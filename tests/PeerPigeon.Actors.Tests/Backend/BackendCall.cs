@@ -31,8 +31,8 @@ internal enum Way
 /// <param name="At">When it was made.</param>
 internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addressee, DateTimeOffset At)
 {
-    // A message takes some milliseconds, a new process needs its links, and a process that dies silently is noticed late.
-    private static readonly TimeSpan Transit = TimeSpan.FromSeconds(1), Joining = TimeSpan.FromSeconds(3), Detection = TimeSpan.FromMinutes(1);
+    // A message takes some milliseconds, a process must announce itself once it is linked, and a process that dies silently is noticed late.
+    private static readonly TimeSpan Transit = TimeSpan.FromSeconds(1), Joining = TimeSpan.FromSeconds(2), Detection = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
     private static readonly To Service = To.Tag("role", "api");
 
@@ -100,7 +100,7 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
     private bool StillClaimsName(Replica process) =>
         process.HasLostPower && Addressee.Succeeds(process) && At < process.StoppedAt + Detection;
 
-    private bool WasRunning(Replica process) => At >= process.StartedAt + Joining && !(At > process.StoppedAt - Transit);
+    private bool WasRunning(Replica process) => At >= process.LinkedAt + Joining && !(At > process.StoppedAt - Transit);
 
     private string? CheckEach(Replica[] able) => able
         .Where(process => process.CountOf(Number) > 1 || (process.CountOf(Number) == 0 && WasRunning(process)))

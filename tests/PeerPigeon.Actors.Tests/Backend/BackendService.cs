@@ -114,7 +114,11 @@ internal sealed class BackendService : IDisposable
         _processes.Add(new Replica(peer, stopped.Slot, Plan));
     }
 
-    private void AwaitReadiness() => _world.Advance(TimeSpan.FromSeconds(4 + (2 * _random.NextDouble())));
+    private void AwaitReadiness()
+    {
+        _world.Advance(TimeSpan.FromSeconds(4 + (2 * _random.NextDouble())));
+        Assert.DoesNotContain(_processes, process => process.LinkedAt is null);
+    }
 
     private Replica AddReplica(int slot)
     {

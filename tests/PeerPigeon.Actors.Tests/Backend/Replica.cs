@@ -15,7 +15,7 @@ internal sealed class Replica
         Peer = peer;
         Slot = slot;
         Name = peer.Mesh.GetStatus().Name!;
-        StartedAt = peer.Time.GetUtcNow();
+        peer.Mesh.PeerConnected += (_, _) => LinkedAt ??= peer.Time.GetUtcNow();
         peer.Mesh.MessageReceived += (_, message) => Record(int.Parse($"{message.Content}", CultureInfo.InvariantCulture));
         peer.Mesh.StreamReceived += (sender, file) => _ = ReceiveAsync(file);
         peer.Mesh.Accept("echo", EchoAsync);
@@ -36,7 +36,7 @@ internal sealed class Replica
 
     public string Name { get; }
 
-    public DateTimeOffset StartedAt { get; }
+    public DateTimeOffset? LinkedAt { get; private set; }
 
     public DateTimeOffset? StoppedAt { get; private set; }
 
@@ -70,7 +70,7 @@ internal sealed class Replica
         Peer.Crash(isNoticed);
     }
 
-    public override string ToString() => $"{Name} ({StartedAt:HH:mm:ss.fff} to {StoppedAt:HH:mm:ss.fff}{(WasKilled ? ", killed" : "")})";
+    public override string ToString() => $"{Name} ({LinkedAt:HH:mm:ss.fff} to {StoppedAt:HH:mm:ss.fff}{(WasKilled ? ", killed" : "")})";
 
     private void Record(int number) => _received[number] = CountOf(number) + 1;
 

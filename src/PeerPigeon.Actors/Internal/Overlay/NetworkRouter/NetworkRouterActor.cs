@@ -259,6 +259,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnMembers(MembersProtocol.MembersChanged list)
     {
         (_dispatcher.Members, _members.List) = (list.Members, list);
+        _gossip.OnMembers(list.Estimate);
         _direct.OnMembers();
     }
 

@@ -84,6 +84,9 @@ internal sealed class GossipRelay
     /// <summary>Starts lazy gossip with a neighbour.</summary>
     public void Begin(Neighbour link) => _ids.Begin(link);
 
+    /// <summary>Records the estimated number of members.</summary>
+    public void OnMembers(int estimate) => _ids.Members = estimate;
+
     /// <summary>Resumes after the network was suspended. Broadcasts sent in the meantime are not requested.</summary>
     public void Resume()
     {

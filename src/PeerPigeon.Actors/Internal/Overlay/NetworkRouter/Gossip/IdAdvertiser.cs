@@ -21,7 +21,14 @@ internal sealed class IdAdvertiser(
     // The most ids repeated to one neighbour at a time. A neighbour that lacks more is behind, and repeats would congest its link.
     private const int MaxReminders = 64;
 
+    // A deployment replaces the links of the announcement trees, and each hop of the repair would take a round. Callers must learn of a new replica
+    // before the next one stops, and few members announce too rarely to gain from long batches.
+    private const int SmallNetwork = 32, BatchesPerRound = 8;
+
     private bool _isInRound;
+
+    /// <summary>The estimated number of members.</summary>
+    public int Members { private get; set; } = int.MaxValue;
 
     /// <summary>Since when this peer has been in the network without interruption. Older frames are not requested.</summary>
     public MonotonicTime MemberSince { get; private set; } = clock.Now;
@@ -69,7 +76,7 @@ internal sealed class IdAdvertiser(
         if (link.Pending >= ProtocolLimits.MaxFrameIds)
             counts.CountIds(link.Flush(advertisesAll, clock.Now));
         else if (canWait)
-            StartRound();
+            ScheduleDeferred();
         else if (!clock.IsRunning("ids"))
             clock.Once("ids", rules.Batch, FlushUrgent);
     }
@@ -106,6 +113,13 @@ internal sealed class IdAdvertiser(
         MonotonicTime now = clock.Now;
         foreach (Neighbour link in neighbours.All)
             counts.CountIds(link.FlushUrgent(now));
+    }
+
+    private void ScheduleDeferred()
+    {
+        StartRound();
+        if (Members <= SmallNetwork && !clock.IsRunning(nameof(FlushAll)))
+            clock.Once(nameof(FlushAll), rules.Round / BatchesPerRound, FlushAll);
     }
 
     private void StartRound()
