@@ -143,7 +143,7 @@ public sealed class TemporaryMemberTests : FormerMemberSpec
             Assert.Equal(replica.Id, Assert.Single(sent.Addressees));
             AwaitReceipt(sent);
             traffic.Add(World.Links.Counters.BytesDelivered - before);
-            documents.Add(Office.State!.Disk.Read(Office.Mesh.OriginalNetworkName).Count());
+            documents.Add(Office.State!.Disk.Read(Office.Mesh.OriginalNetworkName).Count);
         }
 
         Assert.Equal(4, Listed().Length);

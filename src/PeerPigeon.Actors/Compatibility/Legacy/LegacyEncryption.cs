@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;

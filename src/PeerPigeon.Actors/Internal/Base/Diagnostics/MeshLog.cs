@@ -380,10 +380,6 @@ public static class MeshLog
         new(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
         "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
 
-    /// <summary>An absent member was forgotten, by an operator or after <c>storage.forget-absent-after</c>.</summary>
-    public static readonly LogLine MemberForgotten = new(
-        new(1730, nameof(MemberForgotten)), LogLevel.InfoLevel, "Forgot the member {Member}, because {Reason}; messages to all leave it out");
-
     /// <summary>The receiver of durable messages is a stream that has a buffer, or may have one; logged once.</summary>
     /// <remarks>Receive them with a handler, or remove the stage. To accept the risk, set <c>AcceptDurable</c> for the source.</remarks>
     public static readonly LogLine SourceConfirmsOnDemand = new(
@@ -405,6 +401,10 @@ public static class MeshLog
     /// <remarks>Start all seeds, and give the nodes the same seeds, system name and allowed members.</remarks>
     public static readonly LogLine ClusterNotJoined = new(
         new(1722, nameof(ClusterNotJoined)), LogLevel.WarningLevel, "This node has not joined the cluster yet: {Reason}");
+
+    /// <summary>An absent member was forgotten, by an operator or after <c>storage.forget-absent-after</c>.</summary>
+    public static readonly LogLine MemberForgotten = new(
+        new(1730, nameof(MemberForgotten)), LogLevel.InfoLevel, "Forgot the member {Member}, because {Reason}; messages to all leave it out");
 
     /// <summary>A type has an attribute of the JSON library that is not in use; logged once for each type.</summary>
     /// <remarks>Add the attribute of the library in use, or choose the other serializer.</remarks>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;

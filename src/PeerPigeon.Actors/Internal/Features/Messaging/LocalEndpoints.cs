@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Actors.Internal.Transport.Sessions;
@@ -36,7 +35,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     private TopicCache<RequestHandler?> Handlers => field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault());
 
-    public IEnumerable<Endpoint> Match(string topic) => view.Endpoints.Match(topic).Where(one => one.Number <= Snapshot.LastNumber && IsReachable(one));
+    public IEnumerable<Endpoint> Match(string topic) =>
+        view.Endpoints.Match(topic).Where(one => one.Number <= Snapshot.LastNumber && IsReachable(one));
 
     public IEnumerable<Endpoint> AddedAfter(long version) => Snapshot.AddedAfter(version).Where(IsReachable);
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Akka.Actor;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
