@@ -143,6 +143,7 @@ public sealed class OptionsPatternTests
     [InlineData("Key", null, "NetworkKey")]
     [InlineData("NetworkKeyFile", "team.key", "NetworkKey")]
     [InlineData("NetworkSecert", "swordfish", "NetworkSecret")]
+    [InlineData("RequireManaged", "true", "RequireManagedNetwork")]
     [InlineData("AllowGlobalFalback", "false", "AllowGlobalFallback")]
     public async Task Misspelt_option_that_would_open_the_network_stops_the_host(string typo, string? value, string option)
     {

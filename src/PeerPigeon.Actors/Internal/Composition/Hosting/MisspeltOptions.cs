@@ -92,10 +92,12 @@ internal static class MisspeltOptions
         options.GivenAllowGlobalFallback is null ? nameof(options.AllowGlobalFallback) : null,
     }.OfType<string>();
 
-    // The program has flags such as --network-key-file, but the options take only the value itself.
+    // The program's flags, such as --network-key-file and --require-managed, are easily taken for the names of options.
     private static string? Resembled(IConfigurationSection child, IEnumerable<string> options)
     {
         string letters = string.Concat(child.Key.Where(char.IsLetter)).ToUpperInvariant();
+        if (letters == "REQUIREMANAGED")
+            letters += "NETWORK";
         return options.FirstOrDefault(option => option.ToUpperInvariant() is var upper
             && (NearName.Distance(letters, upper, MaxEdits) <= MaxEdits || letters == $"{upper}FILE"));
     }
