@@ -38,6 +38,17 @@ public sealed class ForgottenMemberTests() : FormerMemberSpec("peerpigeon.storag
     }
 
     [Fact]
+    public void Tag_does_not_silently_skip_a_member_that_has_just_failed()
+    {
+        Edge.Crash();
+        World.WaitUntil(() => Office.Mesh.GetMemberTable().Any(member => !member.IsOnline));
+        Fails(MeshErrors.Conflict, () => Forget(To.Tag("role", "edge")));
+
+        Pass(60);
+        Assert.Equal([Edge.Id], Forget(To.Tag("role", "edge")));
+    }
+
+    [Fact]
     public void Only_absent_members_are_forgotten()
     {
         TestPeer running = AddWithDisk("edge-2");

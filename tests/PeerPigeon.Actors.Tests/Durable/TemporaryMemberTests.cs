@@ -46,6 +46,26 @@ public sealed class TemporaryMemberTests : FormerMemberSpec
     }
 
     [Fact]
+    public void Message_that_waits_for_a_former_replica_is_a_problem_until_it_is_cancelled()
+    {
+        TestPeer replica = AddTemporary("api-1");
+        Pass(30);
+        EnqueuedMessage sent = Enqueue(0, "flush", to: To.All);
+        Edge.Leave();
+        Pass(5);
+        Assert.Empty(Office.Mesh.GetStatus().Problems);
+
+        replica.Leave();
+        Pass(5);
+        string detail = Assert.Single(Office.Mesh.GetStatus().Problems).Detail;
+        Assert.StartsWith("1 durable messages wait for temporary members that have left", detail, StringComparison.Ordinal);
+
+        World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId));
+        Pass(5);
+        Assert.Empty(Office.Mesh.GetStatus().Problems);
+    }
+
+    [Fact]
     public void Member_that_leaves_while_the_sender_is_off_is_forgotten_but_keeps_its_pin()
     {
         TestPeer replica = AddTemporary("api-1");

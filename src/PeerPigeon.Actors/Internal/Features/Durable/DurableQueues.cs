@@ -68,7 +68,9 @@ internal sealed class DurableQueues
         _intake = new(context, _held, _inbox, _predecessor, _outbox, _dispatcher, blocked.Blocks);
         _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
         _incoming = new(context, _inbox, _held);
-        _monitor = new(context, _outbox, _reports, _inbox, _incoming, _held, new BlockedTopics(_inbox, _runner, _receivers), _dispatcher.Warnings);
+        BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
+        _monitor = new(context, _outbox, _reports, _inbox, _incoming, _held, blockedTopics, _dispatcher.Warnings, _former);
+        _addresses.Temporary.Changed += _monitor.PublishSoon;
         _receivers.BlocksChanged += _monitor.PublishSoon;
         _v030Outbox.Written += _copies.Review;
         context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);

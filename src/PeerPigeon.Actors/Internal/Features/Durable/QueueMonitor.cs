@@ -17,15 +17,17 @@ internal sealed class QueueMonitor
     private readonly HeldItems _held;
     private readonly BlockedTopics _blocked;
     private readonly WorkWarnings _work;
+    private readonly FormerAddressees _former;
     private TimeSpan? _reportedAt;
     private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
-        BlockedTopics blocked, WorkWarnings work)
+        BlockedTopics blocked, WorkWarnings work, FormerAddressees former)
     {
         (_context, _outbox, _reports, _inbox, _incoming, _held, _blocked) = (context, outbox, reports, inbox, incoming, held, blocked);
         _work = work;
+        _former = former;
         context.Journal.Committed += PublishSoon;
         context.Members.Changed += () =>
         {
@@ -50,7 +52,11 @@ internal sealed class QueueMonitor
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Elapsed - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
-        string?[] warnings = [OutgoingWarning(), StrandedWarning(), RoleWarning(), held, BlockedTopics.WarningOf(usage.Blocked), _work.Warning];
+        string?[] warnings =
+        [
+            OutgoingWarning(), StrandedWarning(), _former.DescribeAbandoned(_outbox.Table), RoleWarning(), held,
+            BlockedTopics.WarningOf(usage.Blocked), _work.Warning,
+        ];
         _context.Queue.Warnings = [.. warnings.OfType<string>()];
         if (held is not null && !_wasHolding)
             MeshLog.MessagesHeld.To(_context.Log, held);

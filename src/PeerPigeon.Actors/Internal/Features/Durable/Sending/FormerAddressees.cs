@@ -40,6 +40,14 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         if (members.IsSingle && found.Count > 0 && absent.Count == 0)
             throw new MeshException(MeshErrors.Conflict, $"the {members} is present; stop it, or if it has just failed, try again in a minute");
 
+        // The member table already shows a suspected member as offline, so skipping it like a running one would go unnoticed.
+        PeerId[] suspected = [.. found.Keys.Except(absent.Keys).Where(IsShownOffline)];
+        if (suspected is [var first, ..])
+        {
+            string member = MemberLabel.Of(first, found[first]);
+            throw new MeshException(MeshErrors.Conflict, $"nothing was forgotten, because {member} has only just failed; try again in a minute");
+        }
+
         // An entry whose name has changed its id also stands for the earlier holder, which the claimant's id does not select.
         string[] items =
         [
@@ -49,6 +57,23 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         Remove(absent, "an operator asked for it");
         MarkForgotten(items, refused => reply(refused ?? (object)absent.Keys.Order().ToArray()));
     }
+
+    /// <summary>Describes the messages that wait for temporary members which are gone; null if there are none.</summary>
+    public string? DescribeAbandoned(OutgoingTable outgoing)
+    {
+        // Temporary members are not stored, so after a start they are unknown until the member list has arrived.
+        if (context.Managed is not null || !context.Members.HasLinks || context.Members.IsJoining)
+            return null;
+        HashSet<PeerIdentity> permanent = [.. addresses.Entries.Values.Where(known => !known.IsTemporary).Select(known => known.Id)];
+        long waiting = outgoing.Addressees.Where(queue => queue.Key.MemberId is { } id && IsGone(id)).Sum(queue => queue.Value[QueueState.Waiting]);
+        return waiting == 0
+            ? null
+            : $"{waiting} durable messages wait for temporary members that have left; see pigeon queue list --state waiting, and cancel them";
+
+        bool IsGone(PeerId id) => !permanent.Contains(id) && !addresses.Temporary.Contains(id) && !addresses.IsListed(id);
+    }
+
+    private bool IsShownOffline(PeerId id) => Table.In(context.Network).GetValueOrDefault(id) is { IsOnline: false };
 
     private void Validate(To members)
     {

@@ -16,13 +16,20 @@ internal sealed class TemporaryAddressees(QueueContext context)
     private readonly Dictionary<PeerIdentity, Address> _members = [];
     private HashSet<PeerIdentity> _present = [];
 
+    /// <summary>Raised when a member is added or removed.</summary>
+    public event Action? Changed;
+
     public IEnumerable<Address> All => _members.Values;
 
     public bool Contains(PeerId id) => _members.ContainsKey(id);
 
     public Address? FindOnly(To member) => All.Where(address => address.Matches(member)).ToArray() is [var only] ? only : null;
 
-    public void Remove(PeerId id) => _members.Remove(id);
+    public void Remove(PeerId id)
+    {
+        if (_members.Remove(id))
+            Changed?.Invoke();
+    }
 
     /// <param name="present">The temporary members in the member list.</param>
     /// <param name="hasCeased">Whether a member has said goodbye, or is no longer temporary.</param>
@@ -33,8 +40,11 @@ internal sealed class TemporaryAddressees(QueueContext context)
         _present = [];
         foreach (Address address in present.Where(address => _members.Count < MaxMembers || Contains(address.Id)))
         {
+            bool isNew = !Contains(address.Id);
             _present.Add(address.Id);
             _members[address.Id] = address;
+            if (isNew)
+                Changed?.Invoke();
         }
 
         if (!context.Clock.IsRunning(this))
