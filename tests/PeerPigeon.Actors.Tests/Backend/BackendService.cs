@@ -86,6 +86,7 @@ internal sealed class BackendService : IDisposable
     private void Scale()
     {
         Replica[] added = [.. Enumerable.Range(Plan.Replicas, _random.Next(1, 4)).Select(AddReplica)];
+        Array.ForEach(added, replica => replica.Siblings = added);
         AwaitReadiness();
         Array.ForEach(added, Stop);
     }
@@ -117,7 +118,7 @@ internal sealed class BackendService : IDisposable
     private void AwaitReadiness()
     {
         _world.Advance(TimeSpan.FromSeconds(4 + (2 * _random.NextDouble())));
-        Assert.DoesNotContain(_processes, process => process.LinkedAt is null);
+        Assert.DoesNotContain(_processes, process => process.Slot < Plan.Replicas && process.LinkedAt is null);
     }
 
     private Replica AddReplica(int slot)

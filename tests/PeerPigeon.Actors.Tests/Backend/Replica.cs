@@ -15,7 +15,7 @@ internal sealed class Replica
         Peer = peer;
         Slot = slot;
         Name = peer.Mesh.GetStatus().Name!;
-        peer.Mesh.PeerConnected += (_, _) => LinkedAt ??= peer.Time.GetUtcNow();
+        peer.Mesh.PeerConnected += (_, link) => OnLinked(link);
         peer.Mesh.MessageReceived += (_, message) => Record(int.Parse($"{message.Content}", CultureInfo.InvariantCulture));
         peer.Mesh.StreamReceived += (sender, file) => _ = ReceiveAsync(file);
         peer.Mesh.Accept("echo", EchoAsync);
@@ -35,6 +35,9 @@ internal sealed class Replica
     public int Slot { get; }
 
     public string Name { get; }
+
+    /// <summary>The processes that start with it. They can link to each other before any has joined the service.</summary>
+    public IReadOnlyList<Replica> Siblings { private get; set; } = [];
 
     public DateTimeOffset? LinkedAt { get; private set; }
 
@@ -71,6 +74,12 @@ internal sealed class Replica
     }
 
     public override string ToString() => $"{Name} ({LinkedAt:HH:mm:ss.fff} to {StoppedAt:HH:mm:ss.fff}{(WasKilled ? ", killed" : "")})";
+
+    private void OnLinked(PeerLinked link)
+    {
+        if (Siblings.All(sibling => sibling.Peer.Id != link.PeerId))
+            LinkedAt ??= Peer.Time.GetUtcNow();
+    }
 
     private void Record(int number) => _received[number] = CountOf(number) + 1;
 
