@@ -53,16 +53,16 @@ public sealed class TemporaryMemberTests : FormerMemberSpec
         EnqueuedMessage sent = Enqueue(0, "flush", to: To.All);
         Edge.Leave();
         Pass(5);
-        Assert.Empty(Office.Mesh.GetStatus().Problems);
+        Assert.Empty(Office.Mesh.GetProblems());
 
         replica.Leave();
         Pass(5);
-        string detail = Assert.Single(Office.Mesh.GetStatus().Problems).Detail;
+        string detail = Assert.Single(Office.Mesh.GetProblems()).Detail;
         Assert.StartsWith("1 durable messages wait for temporary members that have left", detail, StringComparison.Ordinal);
 
         World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId));
         Pass(5);
-        Assert.Empty(Office.Mesh.GetStatus().Problems);
+        Assert.Empty(Office.Mesh.GetProblems());
     }
 
     [Fact]
