@@ -70,7 +70,10 @@ internal sealed class QueueOracle(Findings findings)
             if (message.Sender != member || !(message.Accepted < backup))
                 message.LostBy.Add(member);
             if (message.Sender == member)
+            {
                 message.Outcome = null;
+                message.IsOriginalRestored |= message.IsRetried && message.Began < backup && !(message.Accepted < backup);
+            }
             foreach (HandlerRun run in message.Runs.Where(run => run.Process.Peer == member.Peer))
                 run.MayBeForgotten = true;
         }
@@ -146,11 +149,13 @@ internal sealed class QueueOracle(Findings findings)
 
     private void CheckRepeat(TrackedMessage message, HandlerRun run, bool mayCountAgain)
     {
-        foreach (HandlerRun earlier in message.Runs.Where(earlier => earlier.Disk == run.Disk))
-        {
-            Expect(RepeatsExplained, earlier.Outcome is null || earlier.MayBeForgotten, $"{message} was delivered again without a fault");
+        // An addressee that has lost its disk does not know that the original has failed, so it handles both that and a custodian's retry.
+        int copies = message.IsOriginalRestored && message.LostBy.Contains(message.Addressee!) ? 2 : 1;
+        HandlerRun[] onThisDisk = [.. message.Runs.Where(earlier => earlier.Disk == run.Disk)];
+        int finished = onThisDisk.Count(earlier => earlier is { Outcome: not null, MayBeForgotten: false });
+        Expect(RepeatsExplained, finished < copies, $"{message} was delivered again without a fault");
+        foreach (HandlerRun earlier in onThisDisk)
             Expect(RepeatsExplained, earlier.Attempt < run.Attempt || mayCountAgain, $"{message} repeats attempt {run.Attempt}");
-        }
         Expect(RepeatsExplained, !(run.Attempt > message.Options.MaxAttempts), $"{message} exceeds its limit with attempt {run.Attempt}");
     }
 

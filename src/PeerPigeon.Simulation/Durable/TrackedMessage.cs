@@ -60,6 +60,9 @@ internal sealed class TrackedMessage(int number, QueueMember sender, QueueMember
 
     public bool IsRetried { get; set; }
 
+    /// <summary>Whether its sender went back to a backup from before the retry, which may contain the original.</summary>
+    public bool IsOriginalRestored { get; set; }
+
     /// <summary>The state that its sender has last reported, unless that was <see cref="QueueState.Waiting"/>.</summary>
     public QueueState? Outcome { get; set; }
 
