@@ -89,6 +89,9 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
             0 when mayFail => null,
             1 => null,
             2 when IsDurable && able.Any(process => process.WasKilled && process.CountOf(Number) > 0) => null,
+
+            // Work runs at least once, so it is assigned again if the killed replica may have taken it.
+            2 when metKill && Way is Way.Work or Way.WorkForTopicOwner => null,
             _ => $"it ran {count} times",
         };
     }
