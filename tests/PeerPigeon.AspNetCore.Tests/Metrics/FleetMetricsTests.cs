@@ -6,14 +6,23 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 namespace PeerPigeon.AspNetCore.Tests.Metrics;
 
 [Collection(NonParallelTests.Name)]
-public sealed class FleetMetricsTests
+public sealed class FleetMetricsTests : IDisposable
 {
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-metrics-");
+
+    public void Dispose() => _state.Delete(recursive: true);
+
     [Fact]
     public async Task Server_names_a_member_that_has_left()
     {
         const string Name = "e\"d\\ge", Labels = "network=\"gaming\",member=\"e\\\"d\\\\ge\"";
         await using TwoPeers peers = await TwoPeers.StartAsync(
-            second: mesh => (mesh.Name, mesh.NodeType) = ("office", NodeType.Server), first: mesh => mesh.Name = Name);
+            second: mesh => (mesh.Name, mesh.NodeType) = ("office", NodeType.Server),
+            first: mesh =>
+            {
+                mesh.Name = Name;
+                mesh.StatePath = _state.FullName;      // A member without state is forgotten when it leaves.
+            });
         await peers.LinkedAsync();
         await ScrapeUntilAsync(peers, $"peerpigeon_member_online{{{Labels}}} 1\n");
 
