@@ -76,7 +76,7 @@ internal sealed class IdAdvertiser(
         if (link.Pending >= ProtocolLimits.MaxFrameIds)
             counts.CountIds(link.Flush(advertisesAll, clock.Now));
         else if (canWait)
-            ScheduleDeferred();
+            ScheduleDeferred(link);
         else if (!clock.IsRunning("ids"))
             clock.Once("ids", rules.Batch, FlushUrgent);
     }
@@ -115,10 +115,11 @@ internal sealed class IdAdvertiser(
             counts.CountIds(link.FlushUrgent(now));
     }
 
-    private void ScheduleDeferred()
+    // No tree leads through a leaf, and its line may be slow.
+    private void ScheduleDeferred(Neighbour link)
     {
         StartRound();
-        if (Members <= SmallNetwork && !clock.IsRunning(nameof(FlushAll)))
+        if (link.Role == LinkRole.Peer && Members <= SmallNetwork && !clock.IsRunning(nameof(FlushAll)))
             clock.Once(nameof(FlushAll), rules.Round / BatchesPerRound, FlushAll);
     }
 
