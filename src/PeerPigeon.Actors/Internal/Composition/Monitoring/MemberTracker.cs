@@ -40,7 +40,8 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         {
             listed.Add(fact.Id);
             MemberRecord? before = records.GetValueOrDefault(fact.Id);
-            if (Describe(fact, before, hasLostServers) is var after && after != before)
+            MemberRecord after = Describe(fact, before, hasLostServers);
+            if (after != before)
                 records[fact.Id] = before is null ? WithPredecessorsHandlers(after, records) : after;
         }
 

@@ -36,8 +36,13 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private MonitorActor(MeshContext mesh, MeshView view)
     {
         _log = mesh.LogOf(Context);
-        (_mesh, _view, _hubs, _clock) = (mesh, view, mesh.Hubs, new(this, mesh.ClockOf(Context)));
-        (_problems, _members) = (view.Problems = new(mesh, view, _clock), new(mesh, view.Overlay, _clock));
+        _mesh = mesh;
+        _view = view;
+        _hubs = mesh.Hubs;
+        _clock = new(this, mesh.ClockOf(Context));
+        _problems = new(mesh, view, _clock);
+        view.Problems = _problems;
+        _members = new(mesh, view.Overlay, _clock);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         IActorRef self = Self;
         mesh.Ports.Heap?.ShortageBegan = () => self.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);

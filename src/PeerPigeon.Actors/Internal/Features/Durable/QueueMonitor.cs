@@ -45,7 +45,9 @@ internal sealed class QueueMonitor
 
     public void Publish()
     {
-        (QueueUsage usage, BucketClock clock, TimeSpan at) = (Measure(), _context.Clock, _context.Clock.Elapsed);
+        QueueUsage usage = Measure();
+        BucketClock clock = _context.Clock;
+        TimeSpan at = clock.Elapsed;
         _context.Queue.Usage = () => usage with
         {
             Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),

@@ -80,7 +80,8 @@ internal sealed class LinkTurn
 
     public void OnWritten(ILink link, int bytes)
     {
-        (_writtenUpTo, _writtenAt) = (link.BytesOut, _clock.Elapsed);
+        _writtenUpTo = link.BytesOut;
+        _writtenAt = _clock.Elapsed;
         _scheduler.OnSent(bytes, _writtenAt);
     }
 

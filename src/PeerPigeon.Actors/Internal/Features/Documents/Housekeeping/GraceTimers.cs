@@ -32,7 +32,8 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
     /// <summary>Advances the timers, starts those of new entries, and drops those that no entry needs.</summary>
     public void Update()
     {
-        (SortedDictionary<long, TimeSpan> before, TimeSpan now) = (_elapsed ?? Load(), clock.Elapsed);
+        SortedDictionary<long, TimeSpan> before = _elapsed ?? Load();
+        TimeSpan now = clock.Elapsed;
         _elapsed = [];
         foreach (long day in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared).Select(DayOf))
             _elapsed[day] = before.TryGetValue(day, out TimeSpan elapsed) ? elapsed + (now - _updatedAt) : TimeSpan.Zero;

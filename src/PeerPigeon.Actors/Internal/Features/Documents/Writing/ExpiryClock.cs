@@ -30,7 +30,11 @@ internal sealed class ExpiryClock
     /// <param name="rewrite">Writes a version again with another expiry, and then calls back.</param>
     public ExpiryClock(PeerId self, DocumentReplica replica, RunClock run, AgreedTime agreed, Action<EntryHead, long, Action> rewrite)
     {
-        (_self, _run, _agreed, _rewrite, _latestOffset) = (self, run, agreed, rewrite, run.Clock.WallClockOffset);
+        _self = self;
+        _run = run;
+        _agreed = agreed;
+        _rewrite = rewrite;
+        _latestOffset = run.Clock.WallClockOffset;
         replica.Added += OnAdded;
         replica.Dropped += head => _doubtful.Remove(head);
     }

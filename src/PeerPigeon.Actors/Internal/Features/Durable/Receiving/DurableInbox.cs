@@ -149,7 +149,9 @@ internal sealed class DurableInbox
     /// <summary>Stores an offered message, or the content of a known one that was deferred.</summary>
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, IncomingMessage? known, long deadline)
     {
-        (ItemKey key, bool isDirect, TimeSpan now) = (offer.Key, member == offer.Key.From, _context.Clock.Elapsed);
+        ItemKey key = offer.Key;
+        bool isDirect = member == key.From;
+        TimeSpan now = _context.Clock.Elapsed;
         (ReadOnlyMemory<byte> body, TimeSpan refusedSince) =
             offer.Body.IsEmpty && _refused.Remove(key, out var refused) ? refused : (offer.Body, now);
         if (body.IsEmpty)
