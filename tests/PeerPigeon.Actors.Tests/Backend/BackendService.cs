@@ -153,7 +153,7 @@ internal sealed class BackendService : IDisposable
 
     private async Task CallAfterAsync(TestPeer caller, Way way, TimeSpan meanDelay)
     {
-        await Task.Delay(2 * _random.NextDouble() * meanDelay, caller.Time);
+        await Task.Delay(2 * _random.NextDouble() * meanDelay, caller.Time);      // virtual time
         int slot = _random.Next(Plan.Replicas);
         Replica addressee = _processes.Last(process => process.Slot == slot);
         BackendCall call = new(_calls.Count, way, _random.Next(Plan.Topics), addressee, caller.Time.GetUtcNow());

@@ -85,7 +85,7 @@ internal sealed class Replica
 
     private void Handle(string topic) => Peer.Mesh.Handle<int, int>(topic, async (number, cancel) =>
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);
+        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);      // virtual time
         Record(number);
         return number;
     });
@@ -93,7 +93,7 @@ internal sealed class Replica
     private async Task EchoAsync(ServiceStream stream, MeshMember caller, CancellationToken cancel)
     {
         int number = await ReadNumberAsync(stream);
-        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);
+        await Task.Delay(TimeSpan.FromMilliseconds(20), Peer.Time, cancel);      // virtual time
         Record(number);
         await stream.WriteAsync(BitConverter.GetBytes(number), cancel);
     }
