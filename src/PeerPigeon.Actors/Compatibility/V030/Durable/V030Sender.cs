@@ -85,7 +85,7 @@ internal sealed class V030Sender(
         byte[] body = context.Cipher.Seal(item, publicKey, content.Encode().Span);
         if (context.Journal.Fault is not null || !inbox.Quota.Allows(sender, item.To, body.Length + QueueQuota.Overhead))
             return false;
-        inbox.Add(item, content, body, _clock.ExpiryOf(key.Id) - context.ClockStep, onRefused: () => receipts.SettleLater(key)).IsDocument = true;
+        inbox.Intake.Add(item, content, body, _clock.ExpiryOf(key.Id) - context.ClockStep, onRefused: () => receipts.SettleLater(key)).IsDocument = true;
         return true;
     }
 

@@ -168,7 +168,7 @@ internal sealed class DurableQueues
     public void OnSessionLost(PeerId member)
     {
         _forwarder.OnSessionLost(member);
-        _dispatcher.OnSessionLost(member);
+        _dispatcher.Assignments.OnSessionLost(member);
     }
 
     public void OnRosterChanged()
@@ -312,7 +312,7 @@ internal sealed class DurableQueues
             case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;
             case QueuePacket.Assign m when !_blocked.Blocks(member): _runner.OnAssign(member, m, age, channel); break;
-            case QueuePacket.WorkReport m: _dispatcher.OnReport(member, m); break;
+            case QueuePacket.WorkReport m: _dispatcher.Assignments.OnReport(member, m); break;
         }
     }
 

@@ -6,34 +6,24 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Stores the messages for this peer, recognizes repeated copies, and records and reports each outcome.</summary>
+/// <summary>Takes the stored messages for this peer to their outcome, which it records and reports.</summary>
 internal sealed class DurableInbox
 {
     public const string CancelledReason = "a sender has cancelled a message of this call";
 
-    // Blocked topics may fill this part of a quota. Their further messages wait at their senders.
-    private const int BlockedDivisor = 4;
-
-    // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
-    private const int ReserveBytes = 64 * 1024;
-
-    // A message that a full disk has refused for this long is deferred, so that the other topics of its sender can pass it.
-    private static readonly TimeSpan MaxRefusalTime = TimeSpan.FromMinutes(1);
-
     private readonly QueueContext _context;
     private readonly HeldItems _held;
-    private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
 
-    // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
-    private readonly TwoGenerationDictionary<ItemKey, (ReadOnlyMemory<byte> Body, TimeSpan Since)> _refused = new(2);
-
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
-        (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
+        _context = context;
+        _held = held;
+        _handled = new(context, FinishHandled);
         _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
-        (Kept, Sources) = (new(context, _table), new(context, Knows));
+        Kept = new(context, _table);
+        Intake = new(context, this, _table, receivers);
         receivers.Changed += Kept.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
@@ -53,7 +43,7 @@ internal sealed class DurableInbox
 
     public KeptMessages Kept { get; }
 
-    public MessageSources Sources { get; }
+    public InboxIntake Intake { get; }
 
     public IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
 
@@ -64,6 +54,11 @@ internal sealed class DurableInbox
     /// <summary>Whether a message is here, or has been here.</summary>
     public bool Knows(ItemKey key) =>
         Find(key) is not null || Kept.Find(key) is { IsForPredecessor: false } || OutcomeOf(key) != QueueState.Waiting;
+
+    public bool HasPendingReceipt(ItemKey key) => _handled.Contains(key) || _held.Contains(ReceiptOf(key));
+
+    /// <summary>When a message expires by this peer's clock.</summary>
+    public long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
@@ -99,127 +94,6 @@ internal sealed class DurableInbox
             Finish(cancelled, QueueState.Cancelled);
         if (Senders.Count > 0)
             _context.WhenSettled(() => ForEachSender(sender => sender.Confirm()));
-    }
-
-    /// <param name="member">The sender, or a custodian.</param>
-    /// <param name="offer">The offer.</param>
-    /// <param name="deadline">When it expires in <see cref="QueueContext.Steady"/> time, according to that member.</param>
-    public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
-    {
-        (ItemKey key, bool isDirect) = (offer.Key, member == offer.Key.From);
-        if (isDirect)
-            Kept.OnOffered(key, deadline);
-        IncomingMessage? known = Find(key);
-        if (known is not null)
-            OnRepeated(known, member, deadline);
-        if (known is not { IsDeferred: true } && Knows(key))
-            return OfferAnswer.Stored;
-
-        // A custodian could lie about the time that is left, so without the sender, this peer's own clock decides.
-        deadline = isDirect ? deadline : ExpiryOf(key) - _context.ClockStep;
-
-        // A removed sender cannot retry what has expired, so that is stored, and then kept.
-        if (deadline <= _context.Steady && !_context.IsRemoved(key.From))
-            return OfferAnswer.Skipped;
-        int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        SenderInbox? sender = Senders.GetValueOrDefault(key.From);
-        if (known is not null && offer.MayDefer && ShouldDefer(key, known.Topic, size))
-        {
-            known.WantedAt = null;
-            return OfferAnswer.Deferred;
-        }
-
-        // Each failed write ends the sender's round, so the disk is tried again only when this peer has asked for the content.
-        if (known is { Requests: 0 } && offer.MayDefer && _refused.TryGetValue(key, out _) && _context.Members.IsPresent(key.From))
-            return OfferAnswer.Deferred;
-
-        // Only the sender knows which of its messages belong to a blocked topic, and can keep them off the line.
-        bool isLeftToSender = known is null && !isDirect && sender?.Requests.Deferred > 0 && _context.Members.IsPresent(key.From);
-        if (isLeftToSender || !Sources.TryBecomeSource(member, key.From, size))
-            return OfferAnswer.Later;
-        if (known is not null)
-            sender!.Requests.OnWanted(known);
-
-        // One message may exceed a quota: one that those in the inbox wait for, or one so large that it may never fit and would block its sender.
-        bool hasRoom = Quota.Allows(key.From, key.To, size) || (offer.MayDefer
-            && ((known is not null && sender!.FirstOf(known.Topic) == known) || !Quota.Exceeds(divisor: 2, key.From, key.To, size: 0)));
-        return hasRoom ? Accept(member, offer, known, deadline) : OfferAnswer.Full;
-    }
-
-    /// <summary>Stores an offered message, or the content of a known one that was deferred.</summary>
-    private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, IncomingMessage? known, long deadline)
-    {
-        ItemKey key = offer.Key;
-        bool isDirect = member == key.From;
-        TimeSpan now = _context.Clock.Elapsed;
-        (ReadOnlyMemory<byte> body, TimeSpan refusedSince) =
-            offer.Body.IsEmpty && _refused.Remove(key, out var refused) ? refused : (offer.Body, now);
-        if (body.IsEmpty)
-            return OfferAnswer.Wanted;
-        if (MessageContent.Read(_context.Cipher.Open(key, body)) is not { } content)
-        {
-            _context.Warn(key.Id, $"the copy from {_context.View.LabelOf(member)} cannot be decrypted, or is malformed");
-            return OfferAnswer.Done;
-        }
-
-        if (!_context.Mesh.HasState)
-        {
-            Record(key, QueueState.Rejected, deadline);
-            Outcome outcome = new(QueueState.Rejected, Cause: RejectionCause.NoState);
-            SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(body), outcome, deadline);
-        }
-        else if (known is not null || isDirect || !Sources.HasGap(key, content.After))
-        {
-            byte[] copy = body.ToArray();
-            Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, (copy, refusedSince)) : null;
-            bool awaitsDisk = isDirect && known is null && now - refusedSince >= MaxRefusalTime && MayUseReserve(0);
-            bool defers = offer.MayDefer && (awaitsDisk || ShouldDefer(key, content.Payload.Topic, copy.Length + QueueQuota.Overhead))
-                && _table.DeferredQuota.Allows(key.From, key.To, QueueQuota.Overhead);
-            if (defers && awaitsDisk)
-                onRefused?.Invoke();
-            if (known is not null)
-                AddContent(known, copy, onRefused);
-            else if (Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused) is var added && !isDirect)
-                AddCustodian(added, member);
-            Sources.OnSupplied(member, key.From);
-        }
-
-        return Knows(key) ? OfferAnswer.Stored : OfferAnswer.Later;
-    }
-
-    /// <summary>The answer to an offer of a message or a cancellation, once its commit has ended.</summary>
-    public (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) => OutcomeOf(key) switch
-    {
-        var state when key.IsNotice => (OfferAnswer.Done, state),
-        _ when Find(key) is { } message => (!message.IsDeferred ? OfferAnswer.Stored : mayDefer ? OfferAnswer.Deferred : OfferAnswer.Full, default),
-        QueueState.Waiting when Knows(key) => (OfferAnswer.Stored, default),
-        QueueState.Waiting => result == OfferAnswer.Done ? (result, QueueState.Rejected) : (OfferAnswer.Full, default),
-
-        // The receipt, which has the details, is on its way.
-        _ when member == key.From && (_held.Contains(ReceiptOf(key)) || _handled.Contains(key)) => (OfferAnswer.Stored, default),
-        var state => (OfferAnswer.Done, state),
-    };
-
-    /// <param name="key">The message.</param>
-    /// <param name="content">Its content.</param>
-    /// <param name="body">The same, encrypted; null to defer it.</param>
-    /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
-    /// <param name="onRefused">Called if the disk refuses it.</param>
-    public IncomingMessage Add(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused) =>
-        Store(key, content, body, deadline, onRefused, mayBeRefused: true);
-
-    /// <summary>Replaces one of the <see cref="PredecessorMessages"/>. It may be the last copy, so a full disk only delays the change.</summary>
-    public void AddDecrypted(ItemKey key, MessageContent content, byte[] body) =>
-        Store(key, content, body, ExpiryOf(key) - _context.ClockStep, onRefused: null, mayBeRefused: false);
-
-    /// <summary>Remembers a custodian of a waiting or a kept message, to tell it the outcome.</summary>
-    public void AddCustodian(IncomingMessage message, PeerId custodian)
-    {
-        if (message.Custodians.Length >= IncomingMessage.MaxCustodians || message.Custodians.Contains(custodian))
-            return;
-        message.Custodians = message.Custodians.Add(custodian);
-        if (message.IsSpilled && !message.IsRemoved)
-            _table.OnChanged(message);
     }
 
     public void OnCancellation(ItemKey cancellation)
@@ -263,9 +137,9 @@ internal sealed class DurableInbox
         inbox.OnConfirmed(hasDropped);
     }
 
-    /// <summary>Reads a stored message, and the public key of its sender.</summary>
+    /// <summary>Reads a stored message.</summary>
     /// <returns>Null if it is damaged, or the disk cannot be read at the moment.</returns>
-    public (MessageContent Content, string SenderKey)? Read(IncomingMessage message, out bool isDamaged)
+    public OpenedMessage? Read(IncomingMessage message, out bool isDamaged)
     {
         byte[]? body;
         try
@@ -278,9 +152,9 @@ internal sealed class DurableInbox
             return null;
         }
 
-        MessageContent? content = body is null ? null : MessageContent.Read(_context.Cipher.Open(message.Key, body));
-        isDamaged = content is null;
-        return content is null ? null : (content, ItemCipher.PublicKeyOf(body!));
+        OpenedMessage? opened = _context.Cipher.OpenMessage(message.Key, body);
+        isDamaged = opened is null;
+        return opened;
     }
 
     /// <summary>Ends a message with the outcome of its delivery, and sends the receipt.</summary>
@@ -416,54 +290,12 @@ internal sealed class DurableInbox
             _context.Send(sender, new QueuePacket.Resend());
     }
 
-    // A message in the reserve is never refused, so it would overtake an earlier one that the disk may still refuse.
-    private bool MayUseReserve(int bytes) =>
-        _context.Journal is { IsFull: true, HasNewMessages: false } && _table.ReserveBytes + bytes <= ReserveBytes;
-
-    private bool ShouldDefer(ItemKey key, string topic, int size) => Quota.Exceeds(BlockedDivisor, key.From, key.To, size)
-        && (Senders.GetValueOrDefault(key.From)?.IsBlocked(topic) == true || _receivers.Find(topic, isWork: false) is null);
-
-    private IncomingMessage Store(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused, bool mayBeRefused)
-    {
-        IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, (body?.Length ?? 0) + QueueQuota.Overhead)
-        {
-            IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline, IsDeferred = body is null,
-            UsesReserve = MayUseReserve(body?.Length ?? 0),
-        };
-        _table.Add(message);
-        _context.Journal.Add(message, body, message.UsesReserve || !mayBeRefused ? null : _ =>
-        {
-            Remove(message);
-            onRefused?.Invoke();
-        });
-        if (Kept.Find(key) is { IsForPredecessor: true } copy)
-        {
-            message.Custodians = copy.Custodians;
-            Kept.Delete(copy);
-        }
-
-        _context.Journal.AfterCommit(() => _table.SpillIfBeyondWindow(message));
-        return message;
-    }
-
-    private void AddContent(IncomingMessage message, byte[] body, Action? onRefused)
-    {
-        _table.SetContent(message, body.Length, MayUseReserve(body.Length));
-        _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
-        {
-            onRefused?.Invoke();
-            if (message.IsRemoved)
-                return;
-            _table.SetContent(message, bytes: null, usesReserve: false);
-            _context.Journal.SaveWithoutBody(message);
-        });
-    }
-
     private void FinishHandled(IncomingMessage message, DeliveryItem? item)
     {
         // Without a receipt, the sender learns the outcome when it offers the message again.
-        if ((item is null ? Read(message, out _) : (item.Content, item.SenderKey)) is var (content, senderKey))
-            SendReceipt(message.Key, content.MessageId, senderKey, new(QueueState.Handled, message.Attempts), message.Deadline);
+        OpenedMessage? opened = item is null ? Read(message, out _) : new OpenedMessage(item.Content, item.SenderKey);
+        if (opened is not null)
+            SendReceipt(message.Key, opened.Content.MessageId, opened.SenderKey, new Outcome(QueueState.Handled, message.Attempts), message.Deadline);
         _context.Journal.Delete(message.Row, hasBody: true);
         Announce(message.Key, QueueState.Handled, message.Deadline, message.Custodians);
     }
@@ -477,28 +309,6 @@ internal sealed class DurableInbox
                 _context.Send(custodian, new QueuePacket.Release(key));
             Finished?.Invoke(key);
         });
-    }
-
-    private long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
-
-    private void OnRepeated(IncomingMessage message, PeerId member, long deadline)
-    {
-        if (member != message.Key.From)
-        {
-            AddCustodian(message, member);
-            return;
-        }
-
-        // The sender's clock decides when the sender is there to report it. Smaller differences are transit time.
-        if (message.IsDocument || Math.Abs(message.Deadline - deadline) > MessageSources.SourceTimeout.TotalMilliseconds)
-        {
-            (message.IsDocument, message.Deadline) = (false, deadline);
-            _table.OnChanged(message);
-            _context.Journal.Save(message);
-        }
-
-        if (message.Reason.Length > 0)
-            Senders[member].Report(message);
     }
 
     private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. Senders.Values], then);

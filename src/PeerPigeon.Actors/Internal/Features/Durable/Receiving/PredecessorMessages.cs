@@ -26,11 +26,11 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
         if (custodian == key.From)
             return OfferAnswer.Skipped;
         if ((inbox.Find(key) ?? inbox.Kept.Find(key)) is { } known)
-            inbox.AddCustodian(known, custodian);
+            inbox.Intake.AddCustodian(known, custodian);
         if (Confirm(key).Answer != OfferAnswer.Full)
             return OfferAnswer.Stored;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        if (!inbox.Sources.TryBecomeSource(custodian, key.From, size))
+        if (!inbox.Intake.Sources.TryBecomeSource(custodian, key.From, size))
             return OfferAnswer.Later;
         if (!context.Mesh.HasState || !inbox.Quota.Allows(key.From, key.To, size)
             || (inbox.Kept.Senders.Any() && inbox.Quota.Exceeds(QuotaDivisor, key.From, key.To, size)))
@@ -49,7 +49,7 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
             if (inbox.Kept.Find(key) == copy)
                 inbox.Kept.Delete(copy);
         });
-        inbox.Sources.OnSupplied(custodian, key.From);
+        inbox.Intake.Sources.OnSupplied(custodian, key.From);
         return OfferAnswer.Stored;
     }
 
@@ -83,7 +83,7 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
             if (context.Journal.ReadBody(copy.Row) is not { } body || oldCipher.Open(copy.Key with { To = old }, body) is not { } plaintext
                 || MessageContent.Read(plaintext) is not { } content)
                 continue;
-            inbox.AddDecrypted(copy.Key, content, context.Cipher.Seal(copy.Key, ItemCipher.PublicKeyOf(body), plaintext));
+            inbox.Intake.AddDecrypted(copy.Key, content, context.Cipher.Seal(copy.Key, ItemCipher.PublicKeyOf(body), plaintext));
             (count, bytes) = (count + 1, bytes + copy.Size);
         }
 

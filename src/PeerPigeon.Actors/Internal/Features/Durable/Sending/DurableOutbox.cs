@@ -220,12 +220,8 @@ internal sealed class DurableOutbox
         return true;
     }
 
-    public void OnReceipt(ItemKey receipt, ReadOnlyMemory<byte> content)
+    public void OnReceipt(ItemKey receipt, DurableId messageId, Outcome outcome)
     {
-        var fields = new BinaryFieldReader(content);
-        (DurableId messageId, Outcome outcome) = (DurableId.Read(ref fields), Outcome.Read(ref fields));
-        if (fields.HasFailed || outcome.State is not (QueueState.Handled or QueueState.Rejected or QueueState.Dead))
-            return;
         bool isHandled = outcome.State == QueueState.Handled;
         if ((Find(messageId) ?? Table.FindFanOut(messageId)?.Parts.FirstOrDefault(part => part.Key.To == receipt.From)) is not { } message)
         {

@@ -57,21 +57,11 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message);
 
     /// <summary>The next message for a worker. One that keeps failing gets a single message after each backoff.</summary>
-    public OutgoingMessage? NextFor(Worker worker, TimeSpan now, Func<OutgoingMessage, bool> suits)
+    public OutgoingMessage? NextFor(Worker worker, TimeSpan now, Func<OutgoingMessage, Worker, bool> suits)
     {
-        (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
-        IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
-            messages.Where(message => !IsUnreadable(message, worker)).Take(count);
-
-        // Probes vary, because the messages at the front may be the reason for the failures.
-        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? First(_failed)
-            : all.Until > now ? []
-            : all.Probes % 2 == 0 ? First(_failed)
-            : First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed));
-        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? First(_fresh)
-            : fresh.Until > now ? []
-            : First(_fresh.Reverse()).Concat(First(_fresh));
-        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && suits(message));
+        bool hasFailures = _failed.Count + _streaks.Count + Unreadable.Count > 0;
+        OutgoingMessage? first = hasFailures ? null : _fresh.Min;
+        return first is not null && order.Allows(first) && suits(first, worker) ? first : Search(worker, now, suits);
     }
 
     /// <summary>Whether a message that has failed elsewhere has a better chance at this worker.</summary>
@@ -124,6 +114,23 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     public bool IsUnreadable(OutgoingMessage message, Worker worker) =>
         Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains((worker, worker.Version));
+
+    private OutgoingMessage? Search(Worker worker, TimeSpan now, Func<OutgoingMessage, Worker, bool> suits)
+    {
+        (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
+        IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
+            messages.Where(message => !IsUnreadable(message, worker)).Take(count);
+
+        // Probes vary, because the messages at the front may be the reason for the failures.
+        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? First(_failed)
+            : all.Until > now ? []
+            : all.Probes % 2 == 0 ? First(_failed)
+            : First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed));
+        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? First(_fresh)
+            : fresh.Until > now ? []
+            : First(_fresh.Reverse()).Concat(First(_fresh));
+        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && suits(message, worker));
+    }
 
     // A worker that has restarted or changed its receivers starts afresh.
     private (FailureStreak? Fresh, FailureStreak? All) StreaksOf(Worker worker) =>

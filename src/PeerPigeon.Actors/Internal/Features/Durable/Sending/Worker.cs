@@ -107,6 +107,10 @@ internal sealed class WorkerSlots(Worker worker)
 
     public bool HasRoom => Load < Window && !worker.IsLineFull;
 
+    /// <summary>With equal loads, the worker that has waited longer for an assignment comes first.</summary>
+    public bool IsLessLoadedThan(WorkerSlots? other) =>
+        other is null || (Load, worker.AssignedAt).CompareTo((other.Load, other.Worker.AssignedAt)) < 0;
+
     public void Await(WorkQueue queue)
     {
         if (!HasRoom && _isWaiting.Add(queue))
@@ -141,4 +145,7 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
     public bool HasArrived { get; set; }
 
     public bool HasStarted { get; set; }
+
+    /// <summary>The end of its wait at the worker, and then of its run.</summary>
+    public Deadline? Timer { get; set; }
 }

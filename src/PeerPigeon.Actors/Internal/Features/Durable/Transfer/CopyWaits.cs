@@ -25,7 +25,7 @@ internal sealed class CopyWaits
     /// <summary>Calls back with null when the copies exist, or with the error.</summary>
     public void Begin(int members, TimeSpan within, Action<MeshProtocol.Refused?> then)
     {
-        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Newest], then);
+        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Backlog.Newest], then);
         if (wait.Flows.Count == 0 && wait.Work.Count == 0)
         {
             then(null);
@@ -58,7 +58,7 @@ internal sealed class CopyWaits
         WaitingWork(wait) is null && wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members);
 
     private To? WaitingWork(Wait wait) =>
-        wait.Work.Where(work => _dispatcher.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
+        wait.Work.Where(work => _dispatcher.Backlog.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 

@@ -74,23 +74,35 @@ internal sealed class OfferIntake(
         if (offer.Key.To != context.Self)
             return held.OnOffer(member, offer, deadline);
         if (offer.Key.Kind == ItemKind.Message)
-            return inbox.OnOffer(member, offer, deadline);
+            return inbox.Intake.OnOffer(member, offer, deadline);
         if (offer.Body.IsEmpty)
             return OfferAnswer.Wanted;
         if (context.Cipher.Open(offer.Key, offer.Body) is not { } content)
             context.Mesh.Counters.Drop(DropReason.InvalidContent);
         else if (offer.Key.Kind == ItemKind.Cancellation)
             inbox.OnCancellation(offer.Key);
-        else if (!dispatcher.TryPassOn(offer.Key, content))
-            outbox.OnReceipt(offer.Key, content);
+        else
+            OnReceipt(offer.Key, content);
         return OfferAnswer.Done;
+    }
+
+    private void OnReceipt(ItemKey key, ReadOnlyMemory<byte> content)
+    {
+        var fields = new BinaryFieldReader(content);
+        DurableId messageId = DurableId.Read(ref fields);
+        Outcome outcome = Outcome.Read(ref fields);
+        if (fields.HasFailed || outcome.State is not (QueueState.Handled or QueueState.Rejected or QueueState.Dead))
+            return;
+
+        if (!dispatcher.TryPassOn(key, outcome))
+            outbox.OnReceipt(key, messageId, outcome);
     }
 
     private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) =>
         predecessor.Includes(key) ? predecessor.Confirm(key)
         : key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
         : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
-        : inbox.Confirm(member, key, result, mayDefer);
+        : inbox.Intake.Confirm(member, key, result, mayDefer);
 
     // An addressee whose clock agrees with this one will skip the copy. It is kept all the same, because this clock may be the wrong one.
     private bool IsExpiredCopy(QueuePacket.Offer offer) => offer.Key is { IsNotice: false, Id.Expires: var expires } && offer.Key.To != context.Self

@@ -91,6 +91,10 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
         return body;
     }
 
+    /// <returns>Null unless it is a well-formed message that its author has sealed for this peer.</returns>
+    public OpenedMessage? OpenMessage(ItemKey key, ReadOnlyMemory<byte> body) =>
+        MessageContent.Read(Open(key, body)) is { } content ? new OpenedMessage(content, PublicKeyOf(body)) : null;
+
     public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. ContextOf(key), .. Split(body).Signed.Span]);
 
     public bool IsSignedByAuthor(ItemKey key, ReadOnlyMemory<byte> body)

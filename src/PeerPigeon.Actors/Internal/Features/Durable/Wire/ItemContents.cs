@@ -66,6 +66,9 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
     }
 }
 
+/// <summary>A decrypted message, and the public key of its sender.</summary>
+internal sealed record OpenedMessage(MessageContent Content, string SenderKey);
+
 /// <summary>What the sender must know of a message's content without reading it. The values are stored.</summary>
 [Flags]
 internal enum DeliveryTerms

@@ -1,0 +1,259 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
+
+/// <summary>Follows the work that workers have been given, and takes it back when one fails, vanishes or is too slow.</summary>
+internal sealed class WorkAssignments(
+    QueueContext context, DurableOutbox outbox, WorkBacklog backlog, WorkerDirectory workers, WorkWarnings warnings, HeldItems held)
+{
+    // A worker that is away for longer has finished the work or lost it.
+    private const long CancellationLifetime = TimeSpan.MillisecondsPerDay;
+
+    private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
+    private readonly Dictionary<OutgoingMessage, HashSet<PeerIdentity>> _overdue = [];      // the workers that may still be running it
+
+    private TimeSpan Now => context.Clock.Elapsed;
+
+    public bool Contains(OutgoingMessage message) => _assigned.ContainsKey(message);
+
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public void Assign(WorkQueue queue, OutgoingMessage message, WorkerSlots slots)
+    {
+        MessageContent? content = outbox.Open(message);
+        queue.RemoveReady(message);
+        if (content is null || HasReachedLimit(message))
+        {
+            outbox.Finish(message, content is null ? DurableOutbox.DamagedOwnCopy : message.Outcome with { State = QueueState.Dead });
+            return;
+        }
+
+        long timeLeft = context.ExpiryOf(message.Expires) - context.Now;
+        if (timeLeft <= 0)
+        {
+            backlog.MakeReady(message, WorkRunner.MaxWait);      // it does not expire if the clock is corrected in time
+            return;
+        }
+
+        Worker worker = slots.Worker;
+        if (message.Terms.HasFlag(DeliveryTerms.TimeLimit))
+            context.CheckTimeLimits(worker.Id);
+
+        byte[] body = context.Cipher.Seal(new ItemKey(message.From, worker.Id, message.Id), worker.PublicKey, content.Encode().Span);
+        Assignment assignment = new(message, queue, slots, Now);
+        queue.OnAssigned(worker, isFirstAttempt: message.Outcome.Attempts == 0, assignment.SentAt);
+        message.Worker = worker.Id;
+        message.NotBefore = default;
+        message.IsSuspended = false;
+        outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
+
+        _assigned[message] = assignment;
+        worker.Add(assignment, assignment.SentAt);
+        context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
+        outbox.Window.Release(message);
+        if (!context.Clock.IsRunning(worker))
+            Watch(worker);
+    }
+
+    public void OnReport(PeerId member, QueuePacket.WorkReport report)
+    {
+        if (outbox.Table.Find(report.Id) is not { } message || !_assigned.TryGetValue(message, out Assignment? assignment))
+            return;
+
+        bool isCurrent = message.Id == report.Id && assignment.Worker.Id == member && message.Outcome.Attempts == report.Attempt;
+        if (!isCurrent)
+            return;
+        switch (report.Status)
+        {
+            case WorkStatus.Queued when !assignment.HasArrived:
+                OnArrived(assignment, report);
+                SetTimer(assignment, 2 * WorkRunner.MaxWait, () => TakeBack(assignment));
+                break;
+            case WorkStatus.Accepted when !assignment.HasStarted:
+                OnArrived(assignment, report);
+                (assignment.HasStarted, message.MaxAttempts) = (true, RetryPolicy.LimitOf(message.MaxAttempts, report.MaxAttempts));
+                WatchRun(assignment);
+                break;
+            case WorkStatus.Busy: Decline(assignment, report.RetryAfter > TimeSpan.Zero ? report.RetryAfter : WorkRunner.MaxWait / 4); break;
+            case WorkStatus.Declined:
+                if (report.Reason.Length > 0)
+                    assignment.Queue.Refusal = (assignment.Worker, report.Reason);
+                Decline(assignment);
+                break;
+            case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
+            case WorkStatus.Done:
+                outbox.Finish(message, new(report.State is QueueState.Waiting or QueueState.Expired ? QueueState.Rejected : report.State));
+                break;
+        }
+    }
+
+    /// <summary>A worker could not deserialize a message. No handler has seen it, so the attempt does not count.</summary>
+    public void OnUnreadable(OutgoingMessage message, PeerId worker, string reason)
+    {
+        if (message.Worker == worker)
+            message.IsSuspended = false;
+        if (!_assigned.TryGetValue(message, out Assignment? assignment) || assignment.Worker.Id != worker)
+            return;
+
+        Release(assignment);
+        outbox.Note(message, message.Outcome.Attempts - 1, reason);
+        backlog.MakeReady(message);
+    }
+
+    public void OnFinished(OutgoingMessage message)
+    {
+        _overdue.Remove(message, out HashSet<PeerIdentity>? overdue);
+        if (message is { State: QueueState.Cancelled, Worker: { } last })
+        {
+            foreach (PeerIdentity worker in (overdue ?? []).Append(last).Distinct())
+                Recall(message, worker.Id);
+        }
+
+        if (!_assigned.TryGetValue(message, out Assignment? assignment))
+            return;
+
+        Release(assignment);
+        if (message.State is not (QueueState.Cancelled or QueueState.Expired))
+            assignment.Queue.OnProgress(assignment.Worker);
+    }
+
+    public void OnSessionLost(PeerId member)
+    {
+        foreach (Assignment assignment in workers.Find(member)?.Assignments.Where(one => !one.HasArrived).ToArray() ?? [])
+            Decline(assignment);
+    }
+
+    // A message can crash its worker before the report of its start has left. If it is this peer that leaves, no worker is to blame.
+    public void Retire(PeerId member)
+    {
+        if (workers.Remove(member) is not { } worker)
+            return;
+        foreach (Assignment one in worker.Assignments.ToArray())
+            End(one, "the worker has left or restarted", hasRun: context.View.Status.IsActive && (one.HasStarted || !one.HasArrived));
+    }
+
+    // The attempt has not ended, so it does not count yet. The message goes to the same worker if that is available.
+    public void Suspend(OutgoingMessage message)
+    {
+        (message.IsSuspended, message.NotBefore) = (true, RetryTime.After(context.Now, TimeSpan.Zero));
+        outbox.Note(message, message.Outcome.Attempts - 1, message.Outcome.Reason);
+    }
+
+    private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
+
+    // Strict work must not run at two workers at once. If the worker enforces a time limit, it gets extra time to stop the handler.
+    // Otherwise the work stays with that worker, and the assignment is repeated in case a report was lost.
+    private void WatchRun(Assignment assignment)
+    {
+        OutgoingMessage message = assignment.Message;
+        bool isStrict = message.Terms.HasFlag(DeliveryTerms.Strict);
+        bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !context.Members.IsV040(assignment.Worker.Id);
+        if (isStrict && !isLimited)
+        {
+            SetTimer(assignment, RetryPolicy.LongRun, () =>
+            {
+                outbox.Note(message, message.Outcome.Attempts, RetryPolicy.LongRunReason);
+                TakeBack(assignment);
+            });
+            return;
+        }
+
+        // A worker that enforces the limit must do so first, or it would end the next attempt together with this one.
+        TimeSpan margin = isStrict ? 2 * RetryPolicy.CancellationGrace : TimeSpan.FromSeconds(isLimited ? 1 : 0);
+        SetTimer(assignment, message.WorkTimeout + margin, () =>
+        {
+            _overdue.TryAdd(message, []);
+            _overdue[message].Add(assignment.Worker.Id);
+            Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero);
+        });
+    }
+
+    private void OnArrived(Assignment assignment, QueuePacket.WorkReport report)
+    {
+        assignment.Queue.OnAccepted(assignment.Worker.Id);
+        backlog.Wake(assignment.Worker.OnArrived(assignment, report.Concurrency));
+    }
+
+    private void Recall(OutgoingMessage message, PeerId worker)
+    {
+        if ((workers.Find(worker)?.PublicKey ?? context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
+            return;
+        long timeLeft = Math.Min(context.ExpiryOf(message.Expires) - context.Now, CancellationLifetime);
+        held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], context.Steady + timeLeft);
+    }
+
+    // Membership can take minutes to notice a member that has lost power.
+    private void Watch(Worker worker) => context.Clock.Once(worker, Worker.CheckInterval, () =>
+    {
+        if (worker.Assignments.Count == 0)
+            return;
+        if (worker.HasFallenSilent(Now))
+        {
+            Array.ForEach([.. worker.Assignments], one => End(one, "the worker has stopped answering", hasRun: one.HasStarted));
+            return;
+        }
+
+        Array.ForEach(worker.FindLost(Now, context.Members.SendingAt(worker.Id)), lost => Decline(lost));
+        if (Now - worker.LastActivity >= Worker.CheckInterval / 2)
+            context.Send(worker.Id, new QueuePacket.Query([]));
+        Watch(worker);
+    });
+
+    private void End(Assignment assignment, string reason, bool hasRun)
+    {
+        if (hasRun)
+            Fail(assignment, reason, TimeSpan.Zero);
+        else
+            TakeBack(assignment);
+    }
+
+    private void Fail(Assignment assignment, string reason, TimeSpan delay)
+    {
+        OutgoingMessage message = assignment.Message;
+        Release(assignment);
+        warnings.OnFailed(message, reason);
+        if (reason != Actors.Internal.Features.Messaging.Decline.Postponed)
+            assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
+        if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))
+            outbox.Window.PromoteNewest(message.To, message.Topic);
+        message.NotBefore = RetryTime.After(context.Now, delay);
+        outbox.Note(message, message.Outcome.Attempts, reason);
+        if (HasReachedLimit(message))
+        {
+            // The next message gets its attempts without delay, as it would behind a named one.
+            assignment.Queue.OnProgress(assignment.Worker);
+            outbox.Finish(message, message.Outcome with { State = QueueState.Dead });
+        }
+
+        backlog.MakeReady(message, delay);
+    }
+
+    private void Decline(Assignment assignment, TimeSpan? avoidFor = null)
+    {
+        assignment.Queue.OnDeclined(assignment.Worker, Now, avoidFor);
+        assignment.Message.Worker = null;
+        TakeBack(assignment);
+    }
+
+    private void TakeBack(Assignment assignment)
+    {
+        Release(assignment);
+        Suspend(assignment.Message);
+        backlog.MakeReady(assignment.Message);
+    }
+
+    private void SetTimer(Assignment assignment, TimeSpan delay, Action then)
+    {
+        assignment.Timer?.Cancel();
+        assignment.Timer = context.SteadyDeadlines.Add(context.Steady + (long)delay.TotalMilliseconds, then);
+    }
+
+    private void Release(Assignment assignment)
+    {
+        _assigned.Remove(assignment.Message);
+        assignment.Timer?.Cancel();
+        backlog.Wake(assignment.Worker.Remove(assignment));
+        backlog.Wake(assignment.Queue);
+    }
+}

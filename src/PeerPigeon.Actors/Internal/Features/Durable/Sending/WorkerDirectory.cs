@@ -1,0 +1,55 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
+
+/// <summary>Finds the members that may take the work of a queue, this peer included.</summary>
+internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
+{
+    private readonly Dictionary<PeerIdentity, Worker> _workers = [];
+
+    public Worker? Find(PeerId member) => _workers.GetValueOrDefault(member);
+
+    public Worker? Remove(PeerId member) => _workers.Remove(member, out Worker? worker) ? worker : null;
+
+    public List<WorkerSlots> CandidatesOf(WorkQueue queue) => queue.Candidates ??= FindCandidates(queue);
+
+    private List<WorkerSlots> FindCandidates(WorkQueue queue)
+    {
+        context.Members.Follow(queue.To.ToSelector(queue.Topic));
+        context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
+        List<WorkerSlots> found = [.. context.Members.All.Select(member => SlotsOf(member, queue)).OfType<WorkerSlots>()];
+
+        MeshStatus self = context.View.Status;
+        queue.SelectsSelf = queue.To.Matches(context.Self, self.Name, self.Tags, context.Managed?.Access.RolesOf(context.Self))
+            && MayWork(context.Self, queue.Topic);
+        if (queue.SelectsSelf && receivers.Find(queue.Topic, isWork: true) is { } endpoint)
+            found.Add(WorkerOf(context.Self, context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
+        return found;
+    }
+
+    private WorkerSlots? SlotsOf(QueueMembers.Member member, WorkQueue queue)
+    {
+        if (!context.Members.HasLinks || member.Keeper.IsSuspected)
+            return null;
+        if (member.Profile is not { } profile || !queue.To.Matches(member.Id, profile) || !MayWork(member.Id, queue.Topic))
+            return null;
+
+        string? pattern = profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
+            .FirstOrDefault(interest => Topics.Matches(interest.Pattern, queue.Topic))?.Pattern;
+        if (pattern is null || context.Mesh.Ports.PeerKeys.Identity.Find(member.Id) is not { } key)
+            return null;
+
+        return WorkerOf(member.Id, key, profile.Version).SlotsFor(pattern);
+    }
+
+    private bool MayWork(PeerId member, string topic) => context.Managed?.Access is not { } access
+        || (access.Allows(context.Self, Permission.Publish, topic) && access.Allows(member, Permission.Subscribe, topic));
+
+    private Worker WorkerOf(PeerId id, string key, long version)
+    {
+        if (!_workers.TryGetValue(id, out Worker? worker))
+            _workers[id] = worker = new(id, key);
+        worker.Version = version;
+        return worker;
+    }
+}
