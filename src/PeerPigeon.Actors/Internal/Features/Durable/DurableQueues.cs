@@ -168,6 +168,7 @@ internal sealed class DurableQueues
     public void OnSessionLost(PeerId member)
     {
         _forwarder.OnSessionLost(member);
+        _inbox.Receipts.StoreUnconfirmed(member);
         _dispatcher.Assignments.OnSessionLost(member);
     }
 
@@ -289,9 +290,15 @@ internal sealed class DurableQueues
         RetryMessages m => _incoming.Retry(m),
         PurgeMessages m => IsIncoming(m.MessageId, m.Query) ? _incoming.Purge(m) : _commands.Purge(m),
         DecryptMessages m => new Total(_predecessor.Decrypt(m.OldKey)),
-        CommitQueue => new Done(),
+        CommitQueue => StoreReceipts(),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),
     };
+
+    private Done StoreReceipts()
+    {
+        _inbox.Receipts.StoreUnconfirmed();
+        return new Done();
+    }
 
     // A message to this peer itself is managed as an outgoing one.
     private IncomingMessage? FindIncoming(string messageId) =>
@@ -306,6 +313,8 @@ internal sealed class DurableQueues
         {
             case QueuePacket.Offer m: _intake.OnOffer(member, m, age, channel); break;
             case QueuePacket.Answer m: _forwarder.OnAnswer(member, m); break;
+            case QueuePacket.Handled m: _intake.OnHandled(member, m, channel); break;
+            case QueuePacket.Confirmed m: _inbox.Receipts.OnConfirmed(member, m.Id); break;
             case QueuePacket.Release m: _held.OnRelease(member, m.Key); break;
             case QueuePacket.Resend: _forwarder.OnResend(member); break;
             case QueuePacket.Progress m: _outbox.OnProgress(member, m); break;

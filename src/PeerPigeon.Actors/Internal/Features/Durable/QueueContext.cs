@@ -118,7 +118,7 @@ internal sealed class QueueContext
         if (to == Self)
             Clock.Next(() => Looped?.Invoke(packet));
         else
-            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn, IsAnswer: packet is QueuePacket.Answer));
+            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn, packet.IsAnswer));
     }
 
     public void Tell(QueueSessions.ICommand command) => Queue.Messaging?.Tell(command, ActorRefs.NoSender);

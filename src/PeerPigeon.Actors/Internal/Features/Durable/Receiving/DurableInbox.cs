@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Runtime;
@@ -12,14 +11,13 @@ internal sealed class DurableInbox
     public const string CancelledReason = "a sender has cancelled a message of this call";
 
     private readonly QueueContext _context;
-    private readonly HeldItems _held;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
 
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
         _context = context;
-        _held = held;
+        Receipts = new(context, held);
         _handled = new(context, FinishHandled);
         _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
         Kept = new(context, _table);
@@ -43,6 +41,8 @@ internal sealed class DurableInbox
 
     public KeptMessages Kept { get; }
 
+    public Receipts Receipts { get; }
+
     public InboxIntake Intake { get; }
 
     public IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
@@ -55,7 +55,7 @@ internal sealed class DurableInbox
     public bool Knows(ItemKey key) =>
         Find(key) is not null || Kept.Find(key) is { IsForPredecessor: false } || OutcomeOf(key) != QueueState.Waiting;
 
-    public bool HasPendingReceipt(ItemKey key) => _handled.Contains(key) || _held.Contains(ReceiptOf(key));
+    public bool HasPendingReceipt(ItemKey key) => _handled.Contains(key) || Receipts.IsPending(key);
 
     /// <summary>When a message expires by this peer's clock.</summary>
     public long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
@@ -160,17 +160,19 @@ internal sealed class DurableInbox
     /// <summary>Ends a message with the outcome of its delivery, and sends the receipt.</summary>
     public void Complete(IncomingMessage message, DeliveryItem item, Outcome outcome)
     {
-        if (outcome.State == QueueState.Handled && !message.IsDocument && Senders[message.Key.From].Messages.Count > 1)
+        if (outcome.State == QueueState.Handled && !message.IsDocument)
         {
             _table.Remove(message);
             _handled.Add(message, item);
+            if (!Senders.ContainsKey(message.Key.From))
+                _handled.Flush();
             return;
         }
 
         if (outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && Kept.TryAddUnreadable(message, outcome))
             return;
         _handled.Flush();      // receipts keep their order
-        if (outcome.State == QueueState.Handled || message.IsDocument)
+        if (message.IsDocument)
             Remove(message);
         else if (_table.Remove(message))
             Kept.Add(message, outcome);
@@ -233,13 +235,8 @@ internal sealed class DurableInbox
     /// <summary>Remembers the outcome of work for a week. Only its sender can repeat it, and could as well assign it to another worker.</summary>
     public void RecordWork(ItemKey key, QueueState state) => _context.Ledger.Set(key.From, key.To, key.Id, state, _context.Now + DurableId.Retention);
 
-    public void SendReceipt(ItemKey key, DurableId messageId, string senderKey, Outcome outcome, long deadline)
-    {
-        var content = new ArrayBufferWriter<byte>();
-        messageId.Write(content);
-        outcome.Write(content);
-        _held.AddNotice(ReceiptOf(key), senderKey, content.WrittenSpan, deadline + DurableId.Retention, expectsMore: Senders.ContainsKey(key.From));
-    }
+    public void SendReceipt(ItemKey key, DurableId messageId, string senderKey, Outcome outcome, long deadline) =>
+        Receipts.Send(new Receipt(key, messageId, senderKey, outcome, deadline), expectsMore: Senders.ContainsKey(key.From));
 
     /// <summary>Drops a message without an outcome, so that another copy would be accepted.</summary>
     public void Remove(IncomingMessage message) => _table.Delete(message);
@@ -282,8 +279,6 @@ internal sealed class DurableInbox
 
     public void End() => Array.ForEach([.. _table.InMemory], message => message.Item?.Run?.Cancel());
 
-    private static ItemKey ReceiptOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);
-
     private void RequestResend(PeerId sender)
     {
         if (_context.Members.IsPresent(sender))
@@ -292,12 +287,18 @@ internal sealed class DurableInbox
 
     private void FinishHandled(IncomingMessage message, DeliveryItem? item)
     {
-        // Without a receipt, the sender learns the outcome when it offers the message again.
-        OpenedMessage? opened = item is null ? Read(message, out _) : new OpenedMessage(item.Content, item.SenderKey);
-        if (opened is not null)
-            SendReceipt(message.Key, opened.Content.MessageId, opened.SenderKey, new Outcome(QueueState.Handled, message.Attempts), message.Deadline);
-        _context.Journal.Delete(message.Row, hasBody: true);
         Announce(message.Key, QueueState.Handled, message.Deadline, message.Custodians);
+        OpenedMessage? opened = item is null ? Read(message, out _) : new OpenedMessage(item.Content, item.SenderKey);
+        if (opened is null)
+        {
+            // Without a receipt, the sender learns the outcome when it offers the message again.
+            _context.Journal.Delete(message.Row, hasBody: true);
+            return;
+        }
+
+        Outcome outcome = new(QueueState.Handled, message.Attempts);
+        Receipt receipt = new(message.Key, opened.Content.MessageId, opened.SenderKey, outcome, message.Deadline) { Row = message.Row };
+        Receipts.Send(receipt, expectsMore: Senders.ContainsKey(message.Key.From));
     }
 
     private void Announce(ItemKey key, QueueState state, long deadline, ImmutableArray<PeerId> custodians)

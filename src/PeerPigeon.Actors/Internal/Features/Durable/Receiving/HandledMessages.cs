@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// the receipts and the deletions touch many pages, and follow in groups.
 /// </remarks>
 /// <param name="context">The shared components.</param>
-/// <param name="finish">Records the outcome, sends the receipt and deletes the row. The item is null for a message of an earlier run.</param>
+/// <param name="finish">Records the outcome and sends the receipt. The item is null for a message of an earlier run.</param>
 internal sealed class HandledMessages(QueueContext context, Action<IncomingMessage, DeliveryItem?> finish)
 {
     private const int MaxMessages = 256, MaxBytes = 1 << 20;

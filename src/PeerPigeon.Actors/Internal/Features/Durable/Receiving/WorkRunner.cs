@@ -181,7 +181,8 @@ internal sealed class WorkRunner
         // The next version of the receiver may be able to read it.
         if (outcome is not { State: QueueState.Rejected, Cause: RejectionCause.Content })
             _inbox.RecordWork(job.Key, outcome.State);
-        _inbox.SendReceipt(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
+        Receipt receipt = new(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
+        _inbox.Receipts.SendForWork(receipt);
         if (outcome.State == QueueState.Handled && _context.Journal.Fault is not null)
             _context.Send(job.Key.From, new QueuePacket.WorkReport(job.Key.Id, job.Attempt, WorkStatus.Done) { State = outcome.State });
     }

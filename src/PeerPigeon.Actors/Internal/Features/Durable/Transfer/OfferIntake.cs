@@ -64,6 +64,17 @@ internal sealed class OfferIntake(
         });
     }
 
+    /// <summary>Takes a report of success, under the same rules as a receipt. The session has proved its author.</summary>
+    public void OnHandled(PeerId member, QueuePacket.Handled report, QueueSessions.Channel? channel)
+    {
+        ItemKey key = new(member, context.Self, report.Id, ItemKind.Receipt);
+        if (context.Journal.Fault is not null || isBlocked(member) || !context.MayCarry(key))
+            return;
+
+        outbox.OnReceipt(key, report.MessageId, new Outcome(QueueState.Handled, report.Attempts));
+        context.Journal.AfterCommit(() => context.Send(member, new QueuePacket.Confirmed(report.Id), channel));
+    }
+
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
         long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);

@@ -60,6 +60,9 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.ReadsUnsealedOffers == true
         && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
 
+    /// <summary>Whether a member is present, and reads segments and reports of success.</summary>
+    public bool ReadsSegments(PeerId peer) => peer == context.Self || Members.GetValueOrDefault(peer)?.Fact?.Features.ReadsQueueSegments == true;
+
     /// <summary>Whether a member is known to run version 0.4.0.</summary>
     public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.IsV040OrOlder == true;
 

@@ -59,6 +59,9 @@ internal abstract record QueuePacket
     {
     }
 
+    /// <summary>Whether the member's own packets pace it, and the member waits for it. It must not queue behind a backlog.</summary>
+    public bool IsAnswer => this is Answer or WorkReport or Handled or Confirmed;
+
     /// <returns>Null if it is malformed or of an unknown type. Fields after the known ones are ignored.</returns>
     public static QueuePacket? Read(ReadOnlyMemory<byte> bytes)
     {
@@ -84,6 +87,8 @@ internal abstract record QueuePacket
                 Reason = Outcome.ReadReason(ref fields),
             },
             9 => new Resend(),
+            11 => ReadHandled(ref fields),
+            12 => new Confirmed(DurableId.Read(ref fields)),
             _ => null,
         };
         return fields.HasFailed ? null : packet;
@@ -99,6 +104,12 @@ internal abstract record QueuePacket
     protected abstract void Write(ArrayBufferWriter<byte> output);
 
     private static QueueState ReadState(ref BinaryFieldReader fields) => (QueueState)fields.ReadNumber((long)QueueState.Dead);
+
+    private static Handled ReadHandled(ref BinaryFieldReader fields)
+    {
+        DurableId id = DurableId.Read(ref fields);
+        return new Handled(id, fields.ReadFlag() ? DurableId.Read(ref fields) : id, fields.ReadCount());
+    }
 
     private static ImmutableArray<DurableId> ReadIds(ref BinaryFieldReader fields)
     {
@@ -171,6 +182,30 @@ internal abstract record QueuePacket
             Id.Write(output);
             output.WriteNumber(Attempts);
             output.WriteText(Reason);
+        }
+    }
+
+    /// <summary>To the sender, instead of a receipt: the message has been handled. The second id is the one that applications see.</summary>
+    public sealed record Handled(DurableId Id, DurableId MessageId, int Attempts) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(11);
+            Id.Write(output);
+            output.WriteFlag(MessageId != Id);
+            if (MessageId != Id)
+                MessageId.Write(output);
+            output.WriteNumber(Attempts);
+        }
+    }
+
+    /// <summary>Answers <see cref="Handled"/>, once the outcome is on the sender's disk.</summary>
+    public sealed record Confirmed(DurableId Id) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(12);
+            Id.Write(output);
         }
     }
 
