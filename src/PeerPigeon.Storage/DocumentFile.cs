@@ -17,13 +17,13 @@ internal sealed class DocumentFile : IDisposable
     private readonly long _maxPages;
     private readonly SqliteCommand _read;
 
-    private DocumentFile(SqliteDatabase database, string file, SqliteRecordOptions options)
+    private DocumentFile(SqliteDatabase database, string file, SqliteRecordOptions options, LossReport losses)
     {
         (Database, _connection) = (database, database.Connection);
         (_reserve, _maxPages) = (new(DiskReserve.PathOf(file)), options.MaxFileBytes / SqliteFileOpener.PageBytes);
         _shrinker = new(database, _reserve, LogFile.PathOf(file));
         _shrinker.OnOpened();
-        Queue = new(_connection);
+        Queue = new(_connection, () => losses.Add(QueueTables.DescribeLostHeads(file)));
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
 
@@ -41,7 +41,7 @@ internal sealed class DocumentFile : IDisposable
         try
         {
             QueueNetworks.Check(database, file, losses);
-            return new(database, file, options);
+            return new(database, file, options, losses);
         }
         catch (SqliteException error)
         {

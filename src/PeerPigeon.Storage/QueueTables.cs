@@ -1,12 +1,13 @@
+using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The tables of durable messages in <c>documents.db</c>. Version 0.3.0 ignores them, so they do not change the layout number.</summary>
+/// <summary>The tables of durable messages in <c>documents.db</c>. Version 0.3.0 ignores them.</summary>
 /// <remarks>Bodies have their own table, so that updating a head never rewrites one.</remarks>
-internal sealed class QueueTables(SqliteConnection connection) : IDisposable
+internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLost) : IDisposable
 {
     public const string Heads = "queue_heads", Bodies = "queue_bodies";
 
@@ -17,32 +18,27 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
     private const string Create = $"CREATE TABLE IF NOT EXISTS {Heads} ({Columns}, PRIMARY KEY (network, number)) WITHOUT ROWID; "
         + $"CREATE TABLE IF NOT EXISTS {Bodies} ({Columns}, UNIQUE (network, number))";
 
-    private readonly Table _heads = new(connection, Heads), _bodies = new(connection, Bodies);
+    private readonly SegmentTable _heads = new(connection, Heads, RowScanner.MaxIndexLocal) { DamageOverwritten = onHeadsLost };
+    private readonly SegmentTable _bodies = new(connection, Bodies, RowScanner.MaxTableLocal);
+    private readonly Transactions _transactions = new(connection);
+    private bool _isExtended;
     private NetworkName? _listed;
 
     public static IReadOnlyList<SqliteTable> Tables { get; } =
     [
-        new(Heads, ColumnNames, IsValid) { CreateOnDemand = Create, HasRowid = false }, new(Bodies, ColumnNames, IsValid) { CreateOnDemand = Create },
+        new SqliteTable(Heads, ColumnNames, IsValid) { CreateOnDemand = Create, HasRowid = false, Unpack = UnpackRow },
+        new SqliteTable(Bodies, ColumnNames, IsValid) { CreateOnDemand = Create, Unpack = UnpackRow },
     ];
 
     private bool Exist => field || (field = connection.HasTable(Bodies));
 
+    public static string DescribeLostHeads(string file) =>
+        $"'{file}' has damaged rows of durable messages, which are dropped; those messages may be lost";
+
     public IReadOnlyList<NetworkName> ListNetworks() => Exist ? connection.ListNetworks(Heads) : [];
 
-    public IReadOnlyList<QueueRow> Load(NetworkName network, long after)
-    {
-        List<QueueRow> found = [];
-        if (!Exist)
-            return found;
-        using SqliteCommand command = connection.Command(
-            $"SELECT number, checksum, content FROM {Heads} WHERE network = $network AND number > $after ORDER BY number LIMIT {PageRows}",
-            "$network", "$after");
-        (command.Parameters[0].Value, command.Parameters[1].Value) = (network.WireName, after);
-        using SqliteDataReader rows = command.ExecuteReader();
-        while (rows.Read())
-            found.Add(new(rows.GetInt64(0), ContentOf(rows) ?? []));
-        return found;
-    }
+    public IReadOnlyList<QueueRow> Load(NetworkName network, long after) =>
+        Exist ? [.. _heads.ReadAfter(network, after).Take(PageRows).Select(head => new QueueRow(head.Number, head.Content))] : [];
 
     public byte[]? ReadHead(NetworkName network, long number) => _heads.Read(network, number);
 
@@ -52,65 +48,63 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
     public void Commit(NetworkName network, IReadOnlyList<QueueRow> changes)
     {
         bool exist = Exist;
-        using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
-        if (!exist)
-            connection.Execute(Create);
-        foreach (QueueRow change in changes)
+        var extends = false;
+        _transactions.Run(() =>
         {
-            _heads.Write(transaction, network, change.Number, change.Head ?? []);
-            if (change.Body is { } body)
-                _bodies.Write(transaction, network, change.Number, body);
-        }
+            if (!exist)
+                connection.Execute(Create);
+            WriteRows(network, changes);
+            if (_listed != network)
+                QueueNetworks.Update(connection);
 
-        if (_listed != network)
-            QueueNetworks.Update(connection);
-        transaction.Commit();
+            extends = _heads.HasWrittenSegment || _bodies.HasWrittenSegment;
+            if (extends && !_isExtended)
+                connection.Pragma("user_version", DocumentLayout.Current.ExtendedVersion);
+        });
+
+        _isExtended |= extends;
         _listed = changes.Any(change => change.Head is { Length: > 0 }) ? network : _listed;
     }
+
+    /// <summary>Returns the file to the layout of versions 0.3.0 to 0.5.0, in one transaction.</summary>
+    public void Downgrade() => _transactions.Run(() =>
+    {
+        _isExtended = false;
+        connection.Execute(Create);
+        foreach (NetworkName network in connection.ListNetworks(Heads))
+            _heads.Unpack(network);
+        foreach (NetworkName network in connection.ListNetworks(Bodies))
+            _bodies.Unpack(network);
+        connection.Pragma("user_version", DocumentLayout.Current.Version);
+    });
 
     public void Dispose()
     {
         _heads.Dispose();
         _bodies.Dispose();
+        _transactions.Dispose();
     }
 
-    private static bool IsValid(object?[] row) =>
-        row is [string, long number, long checksum, byte[] content] && DocumentLayout.ChecksumOf(number, content) == checksum;
+    private static bool IsValid(object?[] row) => EntriesOf(row) is not null;
 
-    private static byte[]? ContentOf(SqliteDataReader row) =>
-        row.GetValue(2) is byte[] content && DocumentLayout.ChecksumOf(row.GetInt64(0), content) == row.GetInt64(1) ? content : null;
+    private static List<RowEntry>? EntriesOf(object?[] row) =>
+        row is [string, long number, long checksum, byte[] content] ? SegmentTable.EntriesOf(number, checksum, content) : null;
 
-    // The commands are kept, because preparing them costs more than a small commit.
-    private sealed class Table(SqliteConnection connection, string name) : IDisposable
+    private static IEnumerable<object?[]> UnpackRow(object?[] row) =>
+        EntriesOf(row)!.Select(entry => new[] { row[0], entry.Number, DocumentLayout.ChecksumOf(entry.Number, entry.Content), entry.Content });
+
+    private void WriteRows(NetworkName network, IReadOnlyList<QueueRow> changes)
     {
-        private const string Where = "WHERE network = $network AND number = $number";
-
-        private readonly SqliteCommand _read = connection.Command($"SELECT number, checksum, content FROM {name} {Where}", "$network", "$number");
-        private readonly SqliteCommand _delete = connection.Command($"DELETE FROM {name} {Where}", "$network", "$number");
-        private readonly SqliteCommand _put = connection.Command(
-            $"INSERT OR REPLACE INTO {name} VALUES ($network, $number, $checksum, $content)", "$network", "$number", "$checksum", "$content");
-
-        public byte[]? Read(NetworkName network, long number)
+        List<RowEntry> heads = new(changes.Count);
+        List<RowEntry> bodies = new(changes.Count);
+        foreach (QueueRow change in changes.OrderBy(change => change.Number))
         {
-            (_read.Parameters[0].Value, _read.Parameters[1].Value) = (network.WireName, number);
-            using SqliteDataReader rows = _read.ExecuteReader();
-            return rows.Read() ? ContentOf(rows) : null;
+            heads.Add(new RowEntry(change.Number, change.Head ?? []));
+            if (change.Body is { } body)
+                bodies.Add(new RowEntry(change.Number, body));
         }
 
-        public void Write(SqliteTransaction transaction, NetworkName network, long number, byte[] content)
-        {
-            SqliteCommand command = content.Length == 0 ? _delete : _put;
-            (command.Transaction, command.Parameters[0].Value, command.Parameters[1].Value) = (transaction, network.WireName, number);
-            if (command == _put)
-                (command.Parameters[2].Value, command.Parameters[3].Value) = (DocumentLayout.ChecksumOf(number, content), content);
-            command.ExecuteNonQuery();
-        }
-
-        public void Dispose()
-        {
-            _read.Dispose();
-            _delete.Dispose();
-            _put.Dispose();
-        }
+        _heads.Write(network, CollectionsMarshal.AsSpan(heads));
+        _bodies.Write(network, CollectionsMarshal.AsSpan(bodies));
     }
 }

@@ -253,7 +253,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     // The mesh deletes only those of its home network. The others would be reported again at every start.
     private void DropDamagedHeads(DocumentFile file, NetworkName network, QueueRow[] damaged)
     {
-        Losses.Add($"'{_path}' has damaged rows of durable messages ({damaged.Length}), which are dropped; those messages may be lost");
+        Losses.Add(QueueTables.DescribeLostHeads(_path));
         try
         {
             file.Write(() => file.Queue.Commit(network, damaged), mayUseReserve: true);

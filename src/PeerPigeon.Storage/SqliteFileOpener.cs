@@ -84,7 +84,7 @@ internal static class SqliteFileOpener
             CheckSharing(file);
             string? ofRows;
             using (SqliteConnection connection = Configure(file, SqliteOpenMode.ReadWrite, open => LockAndCheck(open, layout, file, damage: null)))
-                ofRows = connection.Pragma("user_version") == layout.Version ? checkRows(connection) : null;
+                ofRows = connection.Pragma("user_version") >= layout.Version ? checkRows(connection) : null;
             (bool? isOwnLog, _, bool lacksCommits, string? damage) = Inspect(file);
             return damage ?? (isOwnLog == false ? ForeignLog : lacksCommits ? "its log is missing or ends early" : ofRows);
         }
@@ -312,16 +312,17 @@ internal static class SqliteFileOpener
             throw new SqliteException("its header is invalid", SqliteFaults.Corrupt);
         if (owner != layout.ApplicationId && (owner != 0 || version != 0))
             throw new RecordStorageException($"'{file}' is a database of another program; choose another directory, or move it away");
-        if (version > layout.Version)
+        if (version > layout.ExtendedVersion)
             throw new RecordStorageException(
-                $"'{file}' has layout {version}, but this version supports only layouts up to {layout.Version}; upgrade, or move the file away to start with an empty one");
+                $"'{file}' has layout {version}, but this version supports only layouts up to {layout.ExtendedVersion}; "
+                + "upgrade, or move the file away to start with an empty one");
         if (owner != 0 && version <= 0)
             throw new SqliteException("it has no layout number", SqliteFaults.Corrupt);
     }
 
     private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)
     {
-        if (connection.Pragma("user_version") != layout.Version)
+        if (connection.Pragma("user_version") < layout.Version)
         {
             using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
             foreach (string statement in layout.Statements)
@@ -345,7 +346,7 @@ internal static class SqliteFileOpener
     // The text of the schema has no checksum.
     private static void CheckTables(SqliteConnection connection, SqliteLayout layout)
     {
-        bool isCurrent = connection.Pragma("user_version") == layout.Version;
+        bool isCurrent = connection.Pragma("user_version") >= layout.Version;
         foreach (SqliteTable table in layout.Tables.Append(LogStamp.Table)
             .Where(table => (isCurrent && table.CreateOnDemand is null) || connection.HasTable(table.Name)))
             connection.Execute($"SELECT {table.Columns} FROM {table.Name} LIMIT 0");

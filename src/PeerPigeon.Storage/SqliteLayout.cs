@@ -9,6 +9,9 @@ namespace PeerPigeon.Storage;
 /// <param name="Statements">The statements that create the tables.</param>
 internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
 {
+    /// <summary>The version that a file gets with the first row that needs it. Until then, earlier releases can open the file.</summary>
+    public int ExtendedVersion { get; init; } = Version;
+
     /// <summary>All tables with data, including those of earlier layouts. A <see cref="Salvage"/> copies only these.</summary>
     public required IReadOnlyList<SqliteTable> Tables { get; init; }
 
@@ -26,6 +29,9 @@ internal sealed record SqliteLayout(int ApplicationId, int Version, string Conte
 internal sealed record SqliteTable(string Name, string Columns, Func<object?[], bool> IsValid)
 {
     public bool HasRowid { get; init; } = true;
+
+    /// <summary>Splits a salvaged row into its entries, because an older version of a segment may overlap a newer one.</summary>
+    public Func<object?[], IEnumerable<object?[]>> Unpack { get; init; } = static row => [row];
 
     /// <summary>Creates the table if it is missing; null if every file of the layout has it.</summary>
     public string? CreateOnDemand { get; init; }

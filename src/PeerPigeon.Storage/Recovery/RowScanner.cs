@@ -12,10 +12,12 @@ namespace PeerPigeon.Storage;
 /// </remarks>
 internal sealed class RowScanner(DatabasePages pages)
 {
+    /// <summary>The largest rows without an overflow page, in a table without rowids and in one with them.</summary>
+    public const int MaxIndexLocal = ((PageBytes - 12) * 64 / 255) - 23, MaxTableLocal = PageBytes - 35;
+
     private const byte IndexInterior = 2, IndexLeaf = 10, TableLeaf = 13;
     private const int MaxRowBytes = 64 << 20, MaxColumns = 16, OverflowBytes = PageBytes - sizeof(uint);
-    private const int MinLocal = ((PageBytes - 12) * 32 / 255) - 23, MaxIndexLocal = ((PageBytes - 12) * 64 / 255) - 23;
-    private const int MaxTableLocal = PageBytes - 35;
+    private const int MinLocal = ((PageBytes - 12) * 32 / 255) - 23;
 
     /// <summary>The rows, the most recently written first. A value is null, a long, a string or a byte array.</summary>
     public IEnumerable<(bool HasRowid, object?[] Values)> Scan()

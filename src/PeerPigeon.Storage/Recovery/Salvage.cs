@@ -32,7 +32,7 @@ internal static class Salvage
             File.Delete(partial);
             throw new RecordStorageException(
                 $"'{file}' is damaged ({damage}), and its rows cannot be copied to a new file ({error.Message}); "
-                    + $"free {(new FileInfo(file).Length >> 20) + 8} MiB on its disk, and check the directory's permissions",
+                    + $"free at least {(new FileInfo(file).Length >> 20) + 8} MiB on its disk, and check the directory's permissions",
                 error);
         }
 
@@ -87,9 +87,8 @@ internal static class Salvage
                     continue;
                 if (!inserts.TryGetValue(table, out SqliteCommand? insert))
                     inserts[table] = insert = PrepareInsert(connection, table);
-                for (var i = 0; i < values.Length; i++)
-                    insert.Parameters[i].Value = values[i] ?? DBNull.Value;
-                rows += insert.ExecuteNonQuery();
+                foreach (object?[] row in table.Unpack(values))
+                    rows += Insert(insert, row);
             }
 
             transaction.Commit();
@@ -100,6 +99,13 @@ internal static class Salvage
             foreach (SqliteCommand insert in inserts.Values)
                 insert.Dispose();
         }
+    }
+
+    private static int Insert(SqliteCommand insert, object?[] values)
+    {
+        for (var i = 0; i < values.Length; i++)
+            insert.Parameters[i].Value = values[i] ?? DBNull.Value;
+        return insert.ExecuteNonQuery();
     }
 
     // Of several versions of a row, the newest comes first and stays.

@@ -23,7 +23,8 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     public static TimeSpan MaxLifetime { get; } = TimeSpan.FromDays(365);
 
-    public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) => left.Rank.CompareTo(right.Rank));
+    public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) =>
+        left.Sequence == right.Sequence ? left.Rank.CompareTo(right.Rank) : left.Sequence.CompareTo(right.Sequence));
 
     public DateTimeOffset ExpiresAt => Expires == Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
 

@@ -149,14 +149,14 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
-        if (QueuePacket.Read(received.Packet) is not { } packet)
-        {
-            _context.Mesh.Counters.Drop(DropReason.InvalidContent);
-            return;
-        }
-
         _context.Members.OnActivity(received.Channel.Peer);
-        OnPacket(received.Channel.Peer, packet, received.Age, received.Channel);
+        foreach (QueuePacket? packet in PacketSegment.Read(received.Packet))
+        {
+            if (packet is null)
+                _context.Mesh.Counters.Drop(DropReason.InvalidContent);
+            else
+                OnPacket(received.Channel.Peer, packet, received.Age, received.Channel);
+        }
     }
 
     public void OnSending(PeerId member)

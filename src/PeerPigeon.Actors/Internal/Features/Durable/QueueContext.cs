@@ -33,6 +33,8 @@ internal sealed class QueueContext
         Confirmed = new(Clock, ErasureTime.MinDelay);
         (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
         Ledger = new(Journal, HistoryDeadlines);
+        Packets = new(this);
+        Journal.Committed += Cipher.EndSegment;
     }
 
     /// <summary>Raised for a packet that this peer has sent to itself.</summary>
@@ -76,6 +78,8 @@ internal sealed class QueueContext
 
     public OutcomeLedger Ledger { get; }
 
+    public PacketSender Packets { get; }
+
     /// <summary>The wall clock, in milliseconds since 1970.</summary>
     public long Now => Math.Max(Clock.UnixTime, 0);
 
@@ -118,10 +122,14 @@ internal sealed class QueueContext
         if (to == Self)
             Clock.Next(() => Looped?.Invoke(packet));
         else
-            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn, packet.IsAnswer));
+            Packets.Send(to, packet, replyOn);
     }
 
-    public void Tell(QueueSessions.ICommand command) => Queue.Messaging?.Tell(command, ActorRefs.NoSender);
+    public void Tell(QueueSessions.ICommand command)
+    {
+        Packets.Flush();
+        Queue.Messaging?.Tell(command, ActorRefs.NoSender);
+    }
 
     public bool IsRemoved(PeerId member) => member != Self && Managed?.Roster.RemovalOf(member) is not null;
 

@@ -141,6 +141,13 @@ internal sealed class DurableInbox
     /// <returns>Null if it is damaged, or the disk cannot be read at the moment.</returns>
     public OpenedMessage? Read(IncomingMessage message, out bool isDamaged)
     {
+        isDamaged = false;
+        if (message.Opened is { } arrived)
+        {
+            message.Opened = null;
+            return arrived;
+        }
+
         byte[]? body;
         try
         {
@@ -148,7 +155,6 @@ internal sealed class DurableInbox
         }
         catch (IOException)
         {
-            isDamaged = false;
             return null;
         }
 

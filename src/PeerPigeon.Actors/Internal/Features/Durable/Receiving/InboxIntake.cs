@@ -12,6 +12,9 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
     // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
     private const int ReserveBytes = 64 * 1024;
 
+    // Within these bounds, a message keeps its content in memory, which saves decrypting it again for its delivery.
+    private const int MaxOpened = 1024, MaxOpenedBytes = 2048;
+
     // A message that a full disk has refused for this long is deferred, so that the other topics of its sender can pass it.
     private static readonly TimeSpan MaxRefusalTime = TimeSpan.FromMinutes(1);
 
@@ -200,6 +203,8 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
             ? Add(key, opened.Content, body: null, deadline, onRefused: null)
             : Add(key, opened.Content, arrival.Body, deadline, remember);
 
+        if (!defers && arrival.Body.Length <= MaxOpenedBytes && table.InMemory.Count <= MaxOpened)
+            message.Opened = opened;
         if (cameFromCustodian)
             AddCustodian(message, member);
     }

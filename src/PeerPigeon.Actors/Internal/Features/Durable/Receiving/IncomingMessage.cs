@@ -60,6 +60,9 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>Whether it is one of the <see cref="PredecessorMessages"/>, whose topic cannot be read here.</summary>
     public bool IsForPredecessor => Failure is not null && topic.Length == 0;
 
+    /// <summary>Its content from its arrival until its first attempt, if it is small and few messages wait.</summary>
+    public OpenedMessage? Opened { get; set; }
+
     /// <summary>Its content, during an attempt.</summary>
     public DeliveryItem? Item { get; set; }
 

@@ -117,6 +117,7 @@ internal sealed class IncomingTable(
     private void Unindex(SenderInbox sender, IncomingMessage message)
     {
         _window.Remove(message.Key);
+        message.Opened = null;
         Depths.Unindex(message.Key.From, message.Row, message.StoredAt);
         context.SteadyDeadlines.Cancel(message.Timer);
         sender.Remove(message);

@@ -83,7 +83,7 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
             if (context.Journal.ReadBody(copy.Row) is not { } body || oldCipher.Open(copy.Key with { To = old }, body) is not { } plaintext
                 || MessageContent.Read(plaintext) is not { } content)
                 continue;
-            inbox.Intake.AddDecrypted(copy.Key, content, context.Cipher.Seal(copy.Key, ItemCipher.PublicKeyOf(body), plaintext));
+            inbox.Intake.AddDecrypted(copy.Key, content, context.Cipher.Seal(copy.Key, context.Cipher.PublicKeyOf(body), plaintext));
             (count, bytes) = (count + 1, bytes + copy.Size);
         }
 

@@ -76,7 +76,7 @@ internal sealed class WorkRunner
         }
 
         long deadline = _context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
-        Add(new Job(key, content, ItemCipher.PublicKeyOf(assign.Body), deadline, endpoint)
+        Add(new Job(key, content, _context.Cipher.PublicKeyOf(assign.Body), deadline, endpoint)
         {
             Attempt = assign.Attempt, Channel = channel, ArrivedAt = Now, Ended = (job, result) => OnResult((Job)job, result),
             HandledLate = OnHandledLate,

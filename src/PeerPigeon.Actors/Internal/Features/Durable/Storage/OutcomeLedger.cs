@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <remarks>The ids of a stream are consecutive, so one run-length encoded row of a few dozen bytes usually covers 4,096 messages.</remarks>
 internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
 {
-    private const int PageSize = 4096, MaxPages = 1 << 18;
+    private const int PageSize = OutcomeRuns.Length, MaxPages = 1 << 18;
 
     private readonly Dictionary<PeerIdentity, Dictionary<(ulong Stream, long Number), Page>> _senders = [];
     private int _pages;
@@ -19,7 +19,7 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
     public static PeerId Own => default;
 
     /// <returns><see cref="QueueState.Waiting"/> if no outcome is known.</returns>
-    public QueueState Get(PeerId sender, DurableId id) => Find(sender, id)?.Get((int)(id.Origin.Number % PageSize)) ?? QueueState.Waiting;
+    public QueueState Get(PeerId sender, DurableId id) => Find(sender, id)?.Runs[(int)(id.Origin.Number % PageSize)] ?? QueueState.Waiting;
 
     /// <summary>Whether an own message is known to have been addressed to this member.</summary>
     public bool WasSentTo(DurableId id, PeerId member) => Find(Own, id)?.Addressee == member;
@@ -27,7 +27,7 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
     public void Set(PeerId sender, PeerId addressee, DurableId id, QueueState state, long keepUntil)
     {
         Page page = Find(sender, id) ?? Add(new(journal.NewRow(), sender, KeyOf(id)) { Addressee = addressee, KeepUntil = keepUntil });
-        page.Set((int)(id.Origin.Number % PageSize), state);
+        page.Runs[(int)(id.Origin.Number % PageSize)] = state;
         (page.Addressee, page.KeepUntil) = (page.Addressee == addressee ? addressee : default, Math.Max(page.KeepUntil, keepUntil));
         journal.Save(page);
     }
@@ -36,7 +36,7 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
     {
         Page page = new(row, fields.ReadPeer(), (fields.ReadFixed(), fields.ReadNumber()))
         {
-            Addressee = fields.ReadPeer(), KeepUntil = fields.ReadNumber(), Runs = fields.ReadBlock().ToArray(),
+            Addressee = fields.ReadPeer(), KeepUntil = fields.ReadNumber(), Runs = OutcomeRuns.Read(fields.ReadBlock()),
         };
         if (!fields.HasFailed)
             Add(page);
@@ -79,8 +79,6 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
 
     private sealed class Page(long row, PeerId sender, (ulong Stream, long Number) key) : IJournaled
     {
-        private const int StateBits = 3, StateMask = (1 << StateBits) - 1;
-
         public long Row => row;
 
         public RowKind Kind => RowKind.Outcomes;
@@ -94,45 +92,9 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
 
         public long KeepUntil { get; set; }
 
-        /// <summary>One number for each run of equal states: its length times 8, plus the state.</summary>
-        public byte[] Runs { get; set; } = [];
+        public OutcomeRuns Runs { get; init; } = new();
 
         public Deadline? Timer { get; set; }
-
-        public QueueState Get(int index)
-        {
-            for (var runs = new BinaryFieldReader(Runs); !runs.Remaining.IsEmpty;)
-            {
-                int run = runs.ReadCount();
-                if ((index -= run >> StateBits) < 0)
-                    return (QueueState)(run & StateMask);
-            }
-
-            return QueueState.Waiting;
-        }
-
-        public void Set(int index, QueueState state)
-        {
-            Span<byte> states = stackalloc byte[PageSize];
-            Span<byte> rest = states;
-            for (var runs = new BinaryFieldReader(Runs); !runs.Remaining.IsEmpty;)
-            {
-                int run = runs.ReadCount();
-                rest[..(run >> StateBits)].Fill((byte)(run & StateMask));
-                rest = rest[(run >> StateBits)..];
-            }
-
-            states[index] = (byte)state;
-            var output = new ArrayBufferWriter<byte>(Runs.Length + (3 * BinaryFieldReader.MaxNumberBytes));
-            for (rest = states; !rest.IsEmpty;)
-            {
-                int length = rest.IndexOfAnyExcept(rest[0]) is >= 0 and var end ? end : rest.Length;
-                output.WriteNumber((length << StateBits) | rest[0]);
-                rest = rest[length..];
-            }
-
-            Runs = output.WrittenSpan.ToArray();
-        }
 
         public void Write(ArrayBufferWriter<byte> output)
         {
@@ -141,7 +103,7 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
             output.WriteNumber(key.Number);
             output.WritePeer(Addressee);
             output.WriteNumber(KeepUntil);
-            output.WriteBlock(Runs);
+            output.WriteBlock(Runs.Encode());
         }
     }
 }

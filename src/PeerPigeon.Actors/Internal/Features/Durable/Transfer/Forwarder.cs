@@ -131,7 +131,7 @@ internal sealed class Forwarder
 
         return isForAddressee || item.Key.From != _context.Self
             ? body
-            : ItemCipher.WithSignature(body, item.Signature ??= _context.Cipher.Sign(item.Key, body));
+            : _context.Cipher.WithSignature(body, item.Signature ??= _context.Cipher.Sign(item.Key, body));
     }
 
     public void OnDone(QueueItem item, QueueState state)

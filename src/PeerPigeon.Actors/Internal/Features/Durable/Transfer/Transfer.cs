@@ -313,6 +313,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         }
 
+        context.Packets.Flush();      // before the callers continue, so that a shutdown that follows finds their packets
         WakeAt(NextDeadline());
     }
 

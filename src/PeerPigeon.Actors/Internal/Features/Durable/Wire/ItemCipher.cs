@@ -13,19 +13,22 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// </remarks>
 internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey? ownKey = null)
 {
-    private const int KeyBytes = 32, SaltBytes = 16, NonceBytes = 12, TagBytes = 16, MaxPublicKeyBytes = 512;
+    private const int SaltBytes = ItemKeys.SaltBytes, TagBytes = ItemKeys.TagBytes, NonceBytes = 12, MaxPublicKeyBytes = 512;
 
     private readonly TwoGenerationDictionary<string, (PeerId Id, byte[] Secret)> _agreed = new(1024);
-    private readonly byte[] _context = Encoding.UTF8.GetBytes($"peerpigeon-queue/1\n{network.WireName}\n");
-
-    private Random Random => field ??= mesh.Ports.NewRandom();
+    private readonly ItemKeys _keys = new(network, () => mesh.Ports.NewRandom());
+    private readonly ArrayBufferWriter<byte> _prefix = new();
+    private string _lastAuthor = "";
 
     private IPeerKey Own => ownKey ?? mesh.Ports.Key!;
 
-    public static string PublicKeyOf(ReadOnlyMemory<byte> body) => Split(body).PublicKey;
+    /// <inheritdoc cref="ItemKeys.EndSegment" />
+    public void EndSegment() => _keys.EndSegment();
+
+    public string PublicKeyOf(ReadOnlyMemory<byte> body) => Split(body).PublicKey;
 
     /// <summary>Returns the body with this signature.</summary>
-    public static byte[] WithSignature(ReadOnlyMemory<byte> body, byte[] signature) =>
+    public byte[] WithSignature(ReadOnlyMemory<byte> body, byte[] signature) =>
         [checked((byte)signature.Length), .. signature, .. Split(body).Signed.Span];
 
     /// <param name="key">The item.</param>
@@ -36,13 +39,13 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     {
         byte[] secret = Agree(otherKey)?.Secret
             ?? throw new MeshException(MeshErrors.NotEncrypted, $"the key of peer {key.To} cannot be used to encrypt");
-        var prefix = new ArrayBufferWriter<byte>();
-        prefix.WriteBlock([]);
-        prefix.WriteText(key.From.SameBytes(Own.Id) ? Own.PublicKey : otherKey);
-        var body = new byte[prefix.WrittenCount + SaltBytes + content.Length + TagBytes];
-        prefix.WrittenSpan.CopyTo(body);
-        Span<byte> rest = body.AsSpan(prefix.WrittenCount);
-        Random.NextBytes(rest[..SaltBytes]);
+        _prefix.ResetWrittenCount();
+        _prefix.WriteBlock([]);
+        _prefix.WriteText(key.From.SameBytes(Own.Id) ? Own.PublicKey : otherKey);
+        var body = new byte[_prefix.WrittenCount + SaltBytes + content.Length + TagBytes];
+        _prefix.WrittenSpan.CopyTo(body);
+        Span<byte> rest = body.AsSpan(_prefix.WrittenCount);
+        _keys.NextSalt(secret, key.Id).CopyTo(rest);
         Encrypt(secret, key, content, rest);
         return body;
     }
@@ -59,7 +62,7 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
             return null;
         ReadOnlySpan<byte> rest = encrypted.Span;
         var content = new byte[rest.Length - SaltBytes - TagBytes];
-        using AesGcm aes = Derive(secret, rest[..SaltBytes], key);
+        using AesGcm aes = _keys.Derive(secret, rest[..SaltBytes], key);
         try
         {
             aes.Decrypt(stackalloc byte[NonceBytes], rest[SaltBytes..^TagBytes], rest[^TagBytes..], content);
@@ -95,42 +98,34 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     public OpenedMessage? OpenMessage(ItemKey key, ReadOnlyMemory<byte> body) =>
         MessageContent.Read(Open(key, body)) is { } content ? new OpenedMessage(content, PublicKeyOf(body)) : null;
 
-    public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. ContextOf(key), .. Split(body).Signed.Span]);
+    public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. _keys.ContextOf(key), .. Split(body).Signed.Span]);
 
     public bool IsSignedByAuthor(ItemKey key, ReadOnlyMemory<byte> body)
     {
         (ReadOnlyMemory<byte> signature, ReadOnlyMemory<byte> signed, string publicKey, _) = Split(body);
         return mesh.Ports.Verifier.TryGetId(publicKey, out PeerId id) && id.SameBytes(key.From)
-            && mesh.Ports.Verifier.Verify(publicKey, [.. ContextOf(key), .. signed.Span], signature.Span);
+            && mesh.Ports.Verifier.Verify(publicKey, [.. _keys.ContextOf(key), .. signed.Span], signature.Span);
     }
 
-    private static (ReadOnlyMemory<byte> Signature, ReadOnlyMemory<byte> Signed, string PublicKey, ReadOnlyMemory<byte> Encrypted) Split(
+    private (ReadOnlyMemory<byte> Signature, ReadOnlyMemory<byte> Signed, string PublicKey, ReadOnlyMemory<byte> Encrypted) Split(
         ReadOnlyMemory<byte> body)
     {
         var fields = new BinaryFieldReader(body);
-        return (fields.ReadBlock(), fields.Remaining, fields.ReadText(MaxPublicKeyBytes), fields.HasFailed ? default : fields.Remaining);
+        ReadOnlyMemory<byte> signature = fields.ReadBlock();
+        ReadOnlyMemory<byte> signed = fields.Remaining;
+
+        // Consecutive items usually have one author, so they share the string.
+        ReadOnlySpan<byte> author = fields.ReadBytes(fields.ReadNumber(MaxPublicKeyBytes)).Span;
+        if (!Ascii.Equals(author, _lastAuthor))
+            _lastAuthor = Encoding.UTF8.GetString(author);
+        return (signature, signed, _lastAuthor, fields.HasFailed ? default : fields.Remaining);
     }
 
-    private ReadOnlySpan<byte> ContextOf(ItemKey key)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        output.Write(_context);
-        key.Write(output);
-        return output.WrittenSpan;
-    }
-
-    // The output begins with the salt, so each key encrypts one content.
+    // The output begins with the salt.
     private void Encrypt(byte[] secret, ItemKey key, ReadOnlySpan<byte> content, Span<byte> output)
     {
-        using AesGcm aes = Derive(secret, output[..SaltBytes], key);
+        using AesGcm aes = _keys.Derive(secret, output[..SaltBytes], key);
         aes.Encrypt(stackalloc byte[NonceBytes], content, output[SaltBytes..^TagBytes], output[^TagBytes..]);
-    }
-
-    private AesGcm Derive(byte[] secret, ReadOnlySpan<byte> salt, ItemKey key)
-    {
-        Span<byte> derived = stackalloc byte[KeyBytes];
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, derived, salt, ContextOf(key));
-        return new(derived, TagBytes);
     }
 
     private (PeerId Id, byte[] Secret)? Agree(string publicKey)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -55,12 +56,23 @@ internal abstract record QueuePacket
 {
     public const int MaxIds = 256;
 
+    private const int MaxSharedBodyBytes = DeltaEncoding.MaxBytes / 2;
+
     private QueuePacket()
     {
     }
 
     /// <summary>Whether the member's own packets pace it, and the member waits for it. It must not queue behind a backlog.</summary>
     public bool IsAnswer => this is Answer or WorkReport or Handled or Confirmed;
+
+    /// <summary>False if it is large, or has an application's text in clear: a segment's length would show how similar two texts are.</summary>
+    public bool MayShareSegment => this switch
+    {
+        Offer offer => !offer.IsUnsealed && offer.Body.Length <= MaxSharedBodyBytes,
+        Assign assign => assign.Body.Length <= MaxSharedBodyBytes,
+        WorkReport report => report.Reason.Length == 0,
+        _ => this is Answer or Release or Handled or Confirmed,
+    };
 
     /// <returns>Null if it is malformed or of an unknown type. Fields after the known ones are ignored.</returns>
     public static QueuePacket? Read(ReadOnlyMemory<byte> bytes)
@@ -101,7 +113,7 @@ internal abstract record QueuePacket
         return output.WrittenMemory;
     }
 
-    protected abstract void Write(ArrayBufferWriter<byte> output);
+    public abstract void Write(ArrayBufferWriter<byte> output);
 
     private static QueueState ReadState(ref BinaryFieldReader fields) => (QueueState)fields.ReadNumber((long)QueueState.Dead);
 
@@ -136,7 +148,7 @@ internal abstract record QueuePacket
         /// <summary>Whether the holder understands <see cref="OfferAnswer.Deferred"/>. Version 0.4.0 does not.</summary>
         public bool MayDefer { get; init; }
 
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(IsUnsealed ? 10 : 1);
             output.WriteNumber(Round);
@@ -153,7 +165,7 @@ internal abstract record QueuePacket
     /// <summary>Answers an offer. With <see cref="OfferAnswer.Done"/>, the state is the outcome of the message.</summary>
     public sealed record Answer(long Round, long Index, OfferAnswer Result, QueueState State = QueueState.Waiting) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(2);
             output.WriteNumber(Round);
@@ -166,7 +178,7 @@ internal abstract record QueuePacket
     /// <summary>From either end of an item to a custodian: its copy is not needed any more.</summary>
     public sealed record Release(ItemKey Key) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(3);
             Key.Write(output);
@@ -176,7 +188,7 @@ internal abstract record QueuePacket
     /// <summary>To the sender: an attempt has failed, and there will be another.</summary>
     public sealed record Progress(DurableId Id, int Attempts, string Reason) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(4);
             Id.Write(output);
@@ -188,7 +200,7 @@ internal abstract record QueuePacket
     /// <summary>To the sender, instead of a receipt: the message has been handled. The second id is the one that applications see.</summary>
     public sealed record Handled(DurableId Id, DurableId MessageId, int Attempts) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(11);
             Id.Write(output);
@@ -202,7 +214,7 @@ internal abstract record QueuePacket
     /// <summary>Answers <see cref="Handled"/>, once the outcome is on the sender's disk.</summary>
     public sealed record Confirmed(DurableId Id) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(12);
             Id.Write(output);
@@ -212,25 +224,25 @@ internal abstract record QueuePacket
     /// <summary>Asks a sender which of its messages have finished. Without ids, it checks that a worker is alive.</summary>
     public sealed record Query(ImmutableArray<DurableId> Ids) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 5, Ids);
+        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 5, Ids);
     }
 
     /// <summary>Answers a <see cref="Query"/>.</summary>
     public sealed record Finished(ImmutableArray<DurableId> Ids) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
+        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
     }
 
     /// <summary>To a holder: the addressee has lost a message that it had stored, or wants those that it has deferred.</summary>
     public sealed record Resend : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(9);
+        public override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(9);
     }
 
     /// <summary>Gives a message of a work queue to a worker. The body is sealed for that worker.</summary>
     public sealed record Assign(DurableId Id, int Attempt, TimeSpan TimeLeft, ReadOnlyMemory<byte> Body) : QueuePacket
     {
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(7);
             Id.Write(output);
@@ -255,7 +267,7 @@ internal abstract record QueuePacket
 
         public string Reason { get; init; } = "";
 
-        protected override void Write(ArrayBufferWriter<byte> output)
+        public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(8);
             Id.Write(output);
