@@ -15,12 +15,12 @@ PREVIOUS = list(RELEASES)[-1]
 MIXED_VERSIONS = {
     "capabilities": ["0.4.0", "0.5.0"],
     "transport": ["0.4.0", "0.5.0"],
-    "downgrade": ["0.4.0"],
+    "downgrade": ["0.4.0", "0.5.0"],
     "managed": ["0.4.0"],
     "fallback": ["0.4.0"],
     "counters": ["0.4.0"],
     "messaging": ["0.3.0"],
-    "durable": ["0.3.0"],
+    "durable": ["0.3.0", "0.4.0", "0.5.0"],
     "run": ["0.2.0", "0.3.0"],
     "upgrade": ["0.1.0", "0.2.0", "0.3.0"],
 }

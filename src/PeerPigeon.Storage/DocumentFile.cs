@@ -61,6 +61,26 @@ internal sealed class DocumentFile : IDisposable
         return damaged == 0 ? null : $"the checksum is wrong in {damaged} of its rows";
     });
 
+    /// <summary>Returns a file that is not in use to layout 2. A missing file is not created.</summary>
+    /// <exception cref="RecordStorageException">It cannot be used, or the disk is full. Its content is then unchanged.</exception>
+    public static void Downgrade(string file, Action<string> warn)
+    {
+        if (!File.Exists(file))
+            return;
+
+        // The peer's own limit is unknown here, and must not keep data from it.
+        const long NoLimit = 1L << 40;
+        using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, new LossReport(file, warn));
+        try
+        {
+            open.Write(open.Queue.Downgrade, mayUseReserve: false);
+        }
+        catch (SqliteException error)
+        {
+            throw new RecordStorageException(SqliteFaults.Refused(file, error), error);
+        }
+    }
+
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>
         Write(() => Commit(network, changes), mayUseReserve: changes.All(change => change.IsDeletion));

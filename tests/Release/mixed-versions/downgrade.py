@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages through an interrupted upgrade from 0.4.0, a downgrade and another upgrade, as real processes on loopback (docs/reference/test-suites.md).
+"""Durable messages through an interrupted upgrade from 0.4.0 or 0.5.0, a downgrade and another upgrade (docs/reference/test-suites.md).
 
     tests/Release/mixed-versions/downgrade.py OLD NEW
 
@@ -9,9 +9,11 @@ once, and no loss is reported.
 import glob
 import json
 import os
+import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 from peers import HANG_GUARD, JsonPeer, expect, start_hub, stop_all, until
 
@@ -46,6 +48,19 @@ def kill_at_first_write(binaries: str) -> None:
     shop.kill()
 
 
+def expect_refused_untouched(binaries: str) -> None:
+    def files() -> list[bytes]:
+        return [Path(f"{root}/shop/documents.db{suffix}").read_bytes() for suffix in ("", "-wal")]
+
+    before = files()
+    shop = start(binaries, "shop")
+    call = shop.send("enqueue", topic="sales", content="refused", to="office", expiresInSeconds=3600)
+    until(lambda: call in shop.replies, "the earlier version does not answer")
+    shop.kill()
+    expect(f"the layout is named in {shop.replies[call]}", "layout 3" in json.dumps(shop.replies[call]), True)
+    expect("the refused files are unchanged", files() == before, True)
+
+
 def play(old: str, new: str) -> None:
     office, shop = start(new, "office"), start(old, "shop")
     exchange(shop, office, "before")
@@ -71,10 +86,13 @@ def play(old: str, new: str) -> None:
     shop.kill()
     print("ok   the upgrade survives kills", flush=True)
 
+    expect_refused_untouched(old)
+    subprocess.run(["dotnet", f"{new}/pigeon.dll", "downgrade", "--state", f"{root}/shop"], stdout=subprocess.DEVNULL, check=True)
     shop = start(old, "shop")
     exchange(shop, office, "during")
     office("subscribe", topic="counts", group="office")
-    shop.expect_state(shop.enqueue("counts", "repeated", dedupKey="monday"), "handled")
+    repeated = shop.enqueue("counts", "repeated", dedupKey="monday")
+    shop.expect_state(repeated, "handled")
     shop.enqueue("sales", "during the downgrade", to="office")
     office("subscribe", topic="sales")
     sales = ["before the upgrade", "without expiry", "during the downgrade"]
@@ -84,7 +102,8 @@ def play(old: str, new: str) -> None:
 
     shop = start(new, "shop")
     expect("the rejected message", shop("queueGet", messageId=rejected).get("content"), "rejected")
-    expect("the message whose key was reused", shop("queueGet", messageId=reused)["state"], "cancelled")
+    # Version 0.5.0 revives it, whereas 0.4.0 does not see it.
+    expect("the message whose key was reused", shop("queueGet", messageId=reused)["state"], "handled" if repeated == reused else "cancelled")
     expect("expired messages", len(shop("queue", state="expired", limit=2 * HISTORY)["messages"]), len(expired))
     office("subscribe", topic="logs.0", group="office"), office("subscribe", topic="news")
     shop("queueRetry", all=True, topic="logs.0", expiresInSeconds=3600)

@@ -121,6 +121,9 @@ class Fleet:
             async with program.lock:
                 note(f"{program.name}: {change}")
                 await program.stop(SIGTERM)
+                if build == PREVIOUS and program is not self.hub:
+                    await asyncio.to_thread(
+                        subprocess.run, ["dotnet", f"{NEW}/pigeon.dll", "downgrade", "--state", program.name], capture_output=True, check=True)
                 program.build = build
                 await self.start(program)
             await self.expect_recovery(program, change)
