@@ -3,6 +3,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Storage;
 

@@ -19,6 +19,7 @@ public sealed class DurableWireTests : DurableSpec
         [
             new QueuePacket.Offer(1, 2, key, TimeSpan.FromDays(3), 4, new byte[5]), new QueuePacket.Answer(1, 2, OfferAnswer.Done, QueueState.Dead),
             new QueuePacket.Release(key), new QueuePacket.Progress(Id, 1, "down"), new QueuePacket.Query([Id]), new QueuePacket.Finished([Id, Id]),
+            new QueuePacket.Handled(Id, Id, 1), new QueuePacket.Handled(Id, Id with { Sequence = 9 }, 2), new QueuePacket.Confirmed(Id),
             new QueuePacket.Assign(Id, 1, TimeSpan.FromHours(2), new byte[3]),
             new QueuePacket.WorkReport(Id, 1, WorkStatus.Failed) { Concurrency = 2, MaxAttempts = 3, RetryAfter = TimeSpan.FromHours(4) },
         ];
@@ -54,6 +55,7 @@ public sealed class DurableWireTests : DurableSpec
         Send(liar, Carrier, new QueuePacket.Release(key));
         Send(liar, Office, offer with { Key = new(Edge.Id, Office.Id, key.Id, ItemKind.Receipt) });
         Send(liar, Office, new QueuePacket.Progress(key.Id, 9, "forged"));
+        Send(liar, Office, new QueuePacket.Handled(key.Id, key.Id, 1));
         Pass(10);
         Assert.Equal((QueueState.Waiting, 0, 1, 1), (Describe(sent).State, Describe(sent).Attempts, Bodies(Edge), Bodies(Carrier)));
 

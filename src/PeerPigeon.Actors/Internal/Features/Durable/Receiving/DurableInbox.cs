@@ -22,6 +22,7 @@ internal sealed class DurableInbox
         _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
         Kept = new(context, _table);
         Intake = new(context, this, _table, receivers);
+        held.ReceiptsDrained += Receipts.OnDrained;
         receivers.Changed += Kept.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());

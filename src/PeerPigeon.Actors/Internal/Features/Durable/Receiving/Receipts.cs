@@ -16,6 +16,7 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
 
     private readonly Dictionary<ItemKey, Receipt> _unconfirmed = [];
     private readonly Dictionary<PeerIdentity, Queue<Receipt>> _bySender = [];      // in the order of their reports
+    private readonly Dictionary<PeerIdentity, List<Receipt>> _withheld = [];      // reports must not overtake stored receipts
     private readonly List<long> _confirmedRows = [];      // their deletion waits to share a commit
 
     /// <summary>Whether the outcome of a message is still on its way.</summary>
@@ -27,19 +28,45 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
     public void Send(Receipt receipt, bool expectsMore)
     {
         DeleteConfirmed();
-        if (receipt.Row is not null && TryTrack(receipt))
-            context.Journal.AfterCommit(() => Report(receipt));
-        else
+        PeerId sender = receipt.Message.From;
+        if (receipt.Row is null || !MayReport(receipt))
+        {
+            if (_withheld.ContainsKey(sender))
+                StoreUnconfirmed(sender);
             Store(receipt, expectsMore);
+            return;
+        }
+
+        Track(receipt);
+        if (held.HasReceiptsFor(sender))
+        {
+            _withheld.TryAdd(sender, []);
+            _withheld[sender].Add(receipt);
+        }
+        else
+        {
+            context.Journal.AfterCommit(() => Report(receipt));
+        }
     }
 
     /// <summary>A worker has no stored copy that a crash could run again, so its report does not wait for the commit.</summary>
     public void SendForWork(Receipt receipt)
     {
-        if (TryTrack(receipt))
-            Report(receipt);
-        else
+        if (!MayReport(receipt))
+        {
             Store(receipt, expectsMore: false);
+            return;
+        }
+
+        Track(receipt);
+        Report(receipt);
+    }
+
+    /// <summary>The stored receipts for a sender have left.</summary>
+    public void OnDrained(PeerId sender)
+    {
+        if (_withheld.Remove(sender, out List<Receipt>? withheld))
+            context.Journal.AfterCommit(() => withheld.ForEach(Report));
     }
 
     public void OnConfirmed(PeerId sender, DurableId id)
@@ -69,6 +96,7 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
             return;
 
         context.Clock.Cancel(reports);
+        _withheld.Remove(sender);
         DeleteConfirmed();
         foreach (Receipt receipt in reports.Where(receipt => !receipt.IsConfirmed))
         {
@@ -79,28 +107,26 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
 
     private static ItemKey KeyOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);
 
-    private bool TryTrack(Receipt receipt)
+    private bool MayReport(Receipt receipt)
     {
-        PeerId sender = receipt.Message.From;
-        bool mayReport = receipt.Outcome.State == QueueState.Handled && context.Members.ReadsSegments(sender) && !context.Endpoints.IsStopping;
-        if (!mayReport || _unconfirmed.Count >= MaxReports)
+        if (receipt.Outcome.State != QueueState.Handled || context.Endpoints.IsStopping)
             return false;
 
         // A message that was retried here may have a receipt of its failure, which the new one must replace.
-        if (held.Contains(KeyOf(receipt.Message)))
-            return false;
-        if (!_unconfirmed.TryAdd(receipt.Message, receipt))
-            return false;
+        return context.Members.ReadsSegments(receipt.Message.From) && _unconfirmed.Count < MaxReports && !IsPending(receipt.Message);
+    }
 
-        if (!_bySender.TryGetValue(sender, out Queue<Receipt>? reports))
+    private void Track(Receipt receipt)
+    {
+        if (!_bySender.TryGetValue(receipt.Message.From, out Queue<Receipt>? reports))
         {
             reports = [];
-            _bySender[sender] = reports;
+            _bySender[receipt.Message.From] = reports;
             Watch(reports, receipt);
         }
 
         reports.Enqueue(receipt);
-        return true;
+        _unconfirmed.Add(receipt.Message, receipt);
     }
 
     private void Report(Receipt receipt) =>

@@ -18,6 +18,7 @@ internal sealed class HeldItems
     private readonly Dictionary<FlowKey, FlowTail> _tails = [];
     private readonly List<Held> _stored = [];      // on the disk, but not forwarded yet
     private readonly Dictionary<PeerIdentity, int> _bySender = [];
+    private readonly Dictionary<PeerIdentity, int> _ownReceipts = [];      // by their addressee
     private readonly QueueQuota _notices;
 
     public HeldItems(QueueContext context, Forwarder forwarder, Func<To, string> describe)
@@ -29,6 +30,9 @@ internal sealed class HeldItems
         forwarder.Damaged += item => Remove(item as Held);
     }
 
+    /// <summary>Raised with a member when the last of this peer's receipts for it has left.</summary>
+    public event Action<PeerId>? ReceiptsDrained;
+
     public QueueQuota Quota { get; }
 
     public DepthCounter Depths { get; } = new();
@@ -37,6 +41,8 @@ internal sealed class HeldItems
     public IEnumerable<(PeerId Id, int Count)> Senders => _bySender.Select(sender => (sender.Key.Id, sender.Value));
 
     public bool Contains(ItemKey key) => Find(key) is not null;
+
+    public bool HasReceiptsFor(PeerId member) => _ownReceipts.ContainsKey(member);
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
@@ -280,12 +286,26 @@ internal sealed class HeldItems
 
     private void Count(Held item, int sign)
     {
-        QuotaOf(item.Key).Count(item.Key.From, item.Key.To, sign * item.Size);
-        if (item.Key.IsNotice)
-            return;
-        Depths.Count(item.Key.To, sign * item.Size);
-        if ((_bySender[item.Key.From] = _bySender.GetValueOrDefault(item.Key.From) + sign) == 0)
-            _bySender.Remove(item.Key.From);
+        ItemKey key = item.Key;
+        QuotaOf(key).Count(key.From, key.To, sign * item.Size);
+        if (!key.IsNotice)
+        {
+            Depths.Count(key.To, sign * item.Size);
+            Count(_bySender, key.From, sign);
+        }
+        else if (key.Kind == ItemKind.Receipt && key.From == _context.Self)
+        {
+            Count(_ownReceipts, key.To, sign);
+            if (!HasReceiptsFor(key.To))
+                ReceiptsDrained?.Invoke(key.To);
+        }
+    }
+
+    private static void Count(Dictionary<PeerIdentity, int> counts, PeerId member, int sign)
+    {
+        counts[member] = counts.GetValueOrDefault(member) + sign;
+        if (counts[member] == 0)
+            counts.Remove(member);
     }
 
     private sealed class Held(ItemKey key, long row, long deadline, int size) : QueueItem(key, row, deadline, size), IJournaled
