@@ -25,7 +25,7 @@ internal sealed class SendScheduler
     private static readonly TimeSpan RateInterval = TimeSpan.FromSeconds(1), ExemptionTime = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly HashSet<Ticket> _sending = [];
+    private readonly List<Ticket> _sending = [];      // the oldest turn first
     private readonly List<Ticket> _waiting = [];
     private readonly Dictionary<object, TimeSpan> _exempt = [];      // sessions, and when each last sent
     private Ticket? _prober, _rechecker;
@@ -97,7 +97,8 @@ internal sealed class SendScheduler
             if (_waiting.Count == 0 && _sending.Count < Turns)
             {
                 _rechecker = _rechecker == ticket ? null : _rechecker;
-                return _sending.Add(ticket);
+                _sending.Add(ticket);
+                return true;
             }
 
             _waiting.Add(ticket);
@@ -138,10 +139,17 @@ internal sealed class SendScheduler
                 return age >= TurnTime || age >= RoundTime * _sending.Count / _waiting.Count;
 
             // Only a waiting link can probe, so one link at a time gives up a granted turn and checks that the line is still clear.
-            bool isRechecking = _waiting.Count > 0 || (_rechecker is not null && _sending.Contains(_rechecker));
-            if (isRechecking || age < RecheckInterval || _sending.Count <= TurnsByRate || now - _recheckedAt < RecheckInterval)
+            // That idles the link for two round trips, so it falls to the oldest turn, and thus to every link equally.
+            bool isDue = age >= RecheckInterval && now - _recheckedAt >= RecheckInterval;
+            if (!isDue || _sending.Count <= TurnsByRate || _sending[0] != ticket)
                 return false;
-            (_recheckedAt, _rechecker) = (now, ticket);
+
+            bool isRechecking = _waiting.Count > 0 || (_rechecker is not null && _sending.Contains(_rechecker));
+            if (isRechecking)
+                return false;
+
+            _recheckedAt = now;
+            _rechecker = ticket;
             return true;
         }
     }
