@@ -9,9 +9,13 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaPeerKey : IPeerKey, IDisposable
 {
+    private const int CachedSecrets = 1024;
+
     // OpenSSL's key object is not to be shared between threads while it signs; signing is rare enough for a lock.
     private readonly Lock _gate = new();
     private readonly PreparedEcdsa _key;
+    private readonly TwoGenerationDictionary<string, byte[]> _secrets = new(CachedSecrets);
+    private bool _isDisposed;
 
     private EcdsaPeerKey(ECDsa key)
     {
@@ -55,7 +59,57 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     }
 
     /// <inheritdoc />
+    /// <remarks>
+    /// Recent secrets are cached, and each caller gets its own copy. The cache reveals nothing that this key could not compute again. Links and
+    /// sessions, which need forward secrecy, use other keys.
+    /// </remarks>
     public bool TryAgree(string publicKey, [NotNullWhen(true)] out byte[]? secret)
+    {
+        secret = FindSecret(publicKey);
+        if (secret is not null)
+            return true;
+        if (!TryComputeSecret(publicKey, out secret))
+            return false;
+        CacheSecret(publicKey, secret);
+        return true;
+    }
+
+    /// <summary>Wipes the private key and the cached secrets.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            Wipe(_secrets.Young);
+            Wipe(_secrets.Old);
+            _key.Dispose();
+        }
+    }
+
+    private static void Wipe(Dictionary<string, byte[]> secrets)
+    {
+        foreach (byte[] secret in secrets.Values)
+            CryptographicOperations.ZeroMemory(secret);
+        secrets.Clear();
+    }
+
+    private byte[]? FindSecret(string? publicKey)
+    {
+        lock (_gate)
+            return publicKey is not null && _secrets.TryPromote(publicKey, out byte[]? cached) ? [.. cached] : null;
+    }
+
+    private void CacheSecret(string publicKey, byte[] secret)
+    {
+        lock (_gate)
+        {
+            // Base64 may contain any amount of white space, and such spellings would make the size of the cache unbounded.
+            if (!_isDisposed && publicKey.Length <= PublicKey.Length)
+                _secrets.Set(publicKey, [.. secret]);
+        }
+    }
+
+    private bool TryComputeSecret(string publicKey, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;
         if (!CurvePoint.TryReadKey(publicKey, out byte[]? remoteKey))
@@ -67,12 +121,5 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
         using var localKey = ECDiffieHellman.Create(own);
         CryptographicOperations.ZeroMemory(own.D);
         return CurvePoint.TryAgree(localKey, remoteKey.AsSpan(^CurvePoint.Bytes..), out secret);
-    }
-
-    /// <summary>Wipes the private key.</summary>
-    public void Dispose()
-    {
-        lock (_gate)
-            _key.Dispose();
     }
 }
