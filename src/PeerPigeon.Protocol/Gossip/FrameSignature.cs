@@ -9,6 +9,10 @@ public sealed record FrameSignature(string Key, string Value)
 {
     private static readonly JsonFieldNames Names = new("key", "value", "tree", "leaf", "path");
 
+    // The frames of a batch repeat its key and its signature.
+    [ThreadStatic]
+    private static FrameSignature? _previous;
+
     /// <summary>The frame's position in a batch that shares one signature over the root of a <see cref="SignatureTree"/>.</summary>
     /// <value>Null: the signature is the frame's own.</value>
     public TreePlace? Place { get; init; }
@@ -22,11 +26,14 @@ public sealed record FrameSignature(string Key, string Value)
             return null;
         var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         bool isShared = mayShare && fields.Raw("value").IsAbsent;
-        var signature = new FrameSignature(fields.Key("key"), fields.Key(isShared ? "tree" : "value"))
+        var signature = new FrameSignature(fields.Key("key", _previous?.Key), fields.Key(isShared ? "tree" : "value", _previous?.Value))
         {
             Place = isShared ? new(fields.Int("leaf"), fields.Text("path", TreePlace.MaxPathLength)) : null,
         };
-        return fields.Done(out _) ? signature : null;
+        if (!fields.Done(out _))
+            return null;
+        _previous = signature;
+        return signature;
     }
 
     /// <summary>Writes the field and returns the location of its value.</summary>

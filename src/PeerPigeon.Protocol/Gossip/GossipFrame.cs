@@ -22,6 +22,8 @@ public sealed class GossipFrame
     /// <summary>The <c>type</c> of every gossip frame.</summary>
     public const string TypeName = "gossip";
 
+    internal const int UsualSignedBytes = 256;
+
     // Room for a signature, also a shared one, and for the ids that forwarders add.
     private static readonly int MaxUnsignedBytes = ProtocolLimits.Default.MaxFrameBytes - MaxWayBytes - 1024;
 
@@ -262,19 +264,24 @@ public sealed class GossipFrame
     /// </remarks>
     public byte[] SignedBytes()
     {
-        var output = new ArrayBufferWriter<byte>(384);
+        var output = new ArrayBufferWriter<byte>(UsualSignedBytes);
+        WriteSignedBytes(output);
+        return output.WrittenSpan.ToArray();
+    }
+
+    internal void WriteSignedBytes(ArrayBufferWriter<byte> output)
+    {
         SignedFields.Append(output, "peerpigeon-frame/1"u8);
-        SignedFields.Append(output, UnescapedId());
-        SignedFields.Append(output, Encoding.UTF8.GetBytes(Subtype));
-        SignedFields.Append(output, Encoding.ASCII.GetBytes(From.ToString()));
-        SignedFields.Append(output, Encoding.ASCII.GetBytes(To?.ToString() ?? ""));
-        SignedFields.Append(output, Encoding.UTF8.GetBytes(Network.WireName));
-        SignedFields.Append(output, Encoding.ASCII.GetBytes(Timestamp.ToString(CultureInfo.InvariantCulture)));
-        SignedFields.Append(output, Encoding.ASCII.GetBytes(Message?.ToString() ?? ""));
+        SignedFields.Append(output, _layout.Id.Escaped ? UnescapedId() : _layout.Id.BodyOf(Utf8.Span));
+        SignedFields.AppendText(output, Subtype);
+        SignedFields.AppendText(output, From.ToString());
+        SignedFields.AppendText(output, To?.ToString());
+        SignedFields.AppendText(output, Network.WireName);
+        SignedFields.AppendText(output, Timestamp.ToString(CultureInfo.InvariantCulture));
+        SignedFields.AppendText(output, Message?.ToString());
         SignedFields.AppendHash(output, Content);
         if (!Bridge.IsAbsent)
             SignedFields.AppendHash(output, Bridge);
-        return output.WrittenSpan.ToArray();
     }
 
     /// <summary>

@@ -63,7 +63,13 @@ public sealed class SignatureTree
         return output.WrittenSpan.ToArray();
     }
 
-    internal static void HashLeaf(GossipFrame frame, Span<byte> node) => Hash([0x00, .. frame.SignedBytes()], node);
+    internal static void HashLeaf(GossipFrame frame, Span<byte> node)
+    {
+        var output = new ArrayBufferWriter<byte>(GossipFrame.UsualSignedBytes);
+        output.Write<byte>([0x00]);
+        frame.WriteSignedBytes(output);
+        Hash(output.WrittenSpan, node);
+    }
 
     internal static void HashNode(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, Span<byte> node)
     {
@@ -77,7 +83,7 @@ public sealed class SignatureTree
     private static void Hash(ReadOnlySpan<byte> bytes, Span<byte> node)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(bytes, hash);
+        ThreadSha256.Hash(bytes, hash);
         hash[..NodeBytes].CopyTo(node);
     }
 

@@ -94,6 +94,12 @@ internal ref partial struct JsonFieldReader
 
     public string Key(string fieldName) => Base64Url(fieldName, 1, ProtocolLimits.MaxKeyLength) ?? Missing(fieldName, "");
 
+    /// <summary>Returns <paramref name="previous"/> without allocating, if the field repeats that earlier result.</summary>
+    public string Key(string fieldName, string? previous) =>
+        previous is not null && Slot(fieldName) is { Kind: RawJsonKind.String } slice && System.Text.Ascii.Equals(slice.BodyOf(_utf8), previous)
+            ? previous
+            : Key(fieldName);
+
     public long Integer(string fieldName, long min = -JsonNumber.MaxSafeInteger, long max = JsonNumber.MaxSafeInteger) =>
         OptionalInteger(fieldName, min, max) ?? Missing(fieldName, 0L);
 

@@ -28,8 +28,8 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         GossipFrame frame = deliver.Frame;
         FrameStanding status = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
         bool verified = status == FrameStanding.Verified;
-        // Only a flooded frame confirms a route: a routed one may have taken a detour.
-        if (verified && frame.To is null)
+        // Only a flooded frame confirms a route: a routed one may have taken a detour. The router has already learned from those that it verified.
+        if (verified && frame.To is null && deliver.Standing == FrameStanding.Unchecked)
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (status == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
@@ -40,7 +40,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? PolicyFeatures.Direct : PolicyFeatures.Broadcast)
             && bridged.Admit(frame, verified, out BridgeTrail? trail))
         {
-            MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.Overlay.NameOf(frame.Network) };
+            MeshMessage message = Read(frame, deliver, verified, trail);
             message.Json.Bind(view.Serializer);
             mesh.Counters.CountDelivered();
             Dispatch(message, deliver.Inbound);
@@ -72,15 +72,20 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             Raise(() => view.Raise(stream));
     }
 
-    private static MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail, GroupKeys groups)
+    private MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail)
     {
         RawJson payload = deliver.Opened.IsAbsent ? frame.Content : deliver.Opened;
-        bool isForGroup = groups.TryOpen(payload, out RawJson opened);
-        JToken content = RawTokens.Of(isForGroup ? opened : new(payload.Utf8.ToArray()));      // the message outlives its frame
+        bool isForGroup = view.Groups.TryOpen(payload, out RawJson opened);
+        if (isForGroup)
+            payload = opened;
+        else if (JsonChildren.IsContainer(payload))
+            payload = new(payload.Utf8.ToArray());      // it stays unparsed, and the message outlives its frame
+        JToken content = RawTokens.Of(payload);
+        NetworkName network = view.Overlay.NameOf(frame.Network);
 
         // Only what this peer decrypted counts: any sender can label clear text as encrypted, or name an addressee in a broadcast.
         return new(
-            verified ? frame.From.ToLowerCase() : frame.From, content, frame.Network, frame.IdText, frame.Timestamp, frame.Hops,
+            verified ? frame.From.ToLowerCase() : frame.From, content, network, frame.IdText, frame.Timestamp, frame.Hops,
             Direct: frame.Subtype == Subtypes.DirectMessage, Encrypted: deliver.IsForUsAlone || isForGroup, verified)
         {
             Bridged = BridgedMessages.Describe(trail),
