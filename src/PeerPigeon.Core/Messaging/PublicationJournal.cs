@@ -14,6 +14,9 @@ internal sealed class PublicationJournal(long id)
 
     private readonly Dictionary<string, History> _topics = new(Topics.Comparer);
 
+    // Hashing normalizes the topic, which a run of publications needs only once.
+    private (string Topic, History History) _last;
+
     public long Id => id;
 
     public GroupLedger Groups { get; } = new();
@@ -22,19 +25,23 @@ internal sealed class PublicationJournal(long id)
 
     public void Add(string topic, TimeSpan now)
     {
-        if (!_topics.TryGetValue(topic, out History? history))
-        {
-            if (_topics.Count >= MaxTopics)
-                MergeOldest(now);
-            _topics[topic] = history = new();
-        }
-
-        history.Add(now);
+        if (topic != _last.Topic)
+            _last = (topic, HistoryOf(topic, now));
+        _last.History.Add(now);
     }
 
     public long Count(string pattern) => Matching(pattern).Sum(history => history.Total);
 
     public long CountSince(string pattern, TimeSpan time) => Matching(pattern).Sum(history => history.Since(time));
+
+    private History HistoryOf(string topic, TimeSpan now)
+    {
+        if (_topics.TryGetValue(topic, out History? history))
+            return history;
+        if (_topics.Count >= MaxTopics)
+            MergeOldest(now);
+        return _topics[topic] = new();
+    }
 
     private IEnumerable<History> Matching(string pattern) => Topics.HasWildcard(pattern)
         ? _topics.Where(topic => Topics.Matches(pattern, topic.Key)).Select(topic => topic.Value)

@@ -43,6 +43,12 @@ internal static class BinaryFieldWriter
 
     public static void WriteText(this ArrayBufferWriter<byte> output, string text)
     {
+        if (text.Length == 0)
+        {
+            output.WriteNumber(0);
+            return;
+        }
+
         int length = Encoding.UTF8.GetByteCount(text);
         output.WriteNumber(length);
         output.Advance(Encoding.UTF8.GetBytes(text, output.GetSpan(length)));
@@ -59,20 +65,23 @@ internal ref struct BinaryFieldReader(ReadOnlyMemory<byte> input)
     // About 500 years, so that sums of a few times cannot overflow.
     private const long MaxMilliseconds = 1L << 44;
 
-    public ReadOnlyMemory<byte> Remaining { get; private set; } = input;
+    private readonly ReadOnlyMemory<byte> _input = input;
+    private ReadOnlySpan<byte> _unread = input.Span;
+
+    public readonly ReadOnlyMemory<byte> Remaining => _input[^_unread.Length..];
 
     public bool HasFailed { get; private set; }
 
     public long ReadNumber(long max = long.MaxValue)
     {
-        ReadOnlySpan<byte> bytes = Remaining.Span;
+        ReadOnlySpan<byte> bytes = _unread;
         long number = 0;
         for (var i = 0; i < Math.Min(bytes.Length, MaxNumberBytes); i++)
         {
             number |= (long)(bytes[i] & 0x7F) << (7 * i);
             if (bytes[i] >= 0x80)
                 continue;
-            Remaining = Remaining[(i + 1)..];
+            _unread = bytes[(i + 1)..];
             if (number <= max)
                 return number;
             break;
@@ -94,13 +103,26 @@ internal ref struct BinaryFieldReader(ReadOnlyMemory<byte> input)
 
     public TimeSpan ReadTime() => TimeSpan.FromMilliseconds(ReadNumber(MaxMilliseconds));
 
-    public string ReadText(int maxBytes) => Encoding.UTF8.GetString(ReadBytes(ReadNumber(maxBytes)).Span);
+    public string ReadText(int maxBytes) => ReadText(maxBytes, expected: "");
+
+    /// <summary>Returns <paramref name="expected"/> itself if the field is that ASCII text, and otherwise a new string.</summary>
+    public string ReadText(int maxBytes, string expected)
+    {
+        ReadOnlySpan<byte> utf8 = Take(ReadNumber(maxBytes));
+        return Ascii.Equals(utf8, expected) ? expected : Encoding.UTF8.GetString(utf8);
+    }
 
     public ReadOnlyMemory<byte> ReadBytes(long length)
     {
-        HasFailed |= length > Remaining.Length;
-        ReadOnlyMemory<byte> bytes = HasFailed ? default : Remaining[..(int)length];
-        Remaining = Remaining[bytes.Length..];
+        int start = _input.Length - _unread.Length;
+        return _input.Slice(start, Take(length).Length);
+    }
+
+    private ReadOnlySpan<byte> Take(long length)
+    {
+        HasFailed |= length > _unread.Length;
+        ReadOnlySpan<byte> bytes = HasFailed ? default : _unread[..(int)length];
+        _unread = _unread[bytes.Length..];
         return bytes;
     }
 }

@@ -40,12 +40,14 @@ internal abstract partial record SessionMessage
     }
 
     /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
-    public static SessionMessage? Read(ReadOnlyMemory<byte> bytes) =>
-        bytes.Span is [CompressedType, ..] ? ReadCompressed(new(bytes[1..])) : ReadPlain(bytes);
+    /// <param name="bytes">The message.</param>
+    /// <param name="previousTopic">The topic of the session's previous publication, so that a run of publications shares one string.</param>
+    public static SessionMessage? Read(ReadOnlyMemory<byte> bytes, string previousTopic = "") =>
+        bytes.Span is [CompressedType, ..] ? ReadCompressed(new(bytes[1..])) : ReadPlain(bytes, previousTopic);
 
     public abstract void Write(ArrayBufferWriter<byte> output);
 
-    private static SessionMessage? ReadPlain(ReadOnlyMemory<byte> bytes)
+    private static SessionMessage? ReadPlain(ReadOnlyMemory<byte> bytes, string previousTopic = "")
     {
         var fields = new BinaryFieldReader(bytes);
         long type = fields.ReadNumber();
@@ -56,7 +58,7 @@ internal abstract partial record SessionMessage
             return null;
         SessionMessage? message = type switch
         {
-            1 => new Publish(fields.ReadNumber(), fields.ReadNumber(), fields.ReadTime(), TopicPayload.Read(ref fields).With(headers)),
+            1 => new Publish(fields.ReadNumber(), fields.ReadNumber(), fields.ReadTime(), TopicPayload.Read(ref fields, previousTopic).With(headers)),
             2 => Skipped.Read(ref fields),
             3 => new Request(fields.ReadNumber(), fields.ReadTime(), TopicPayload.Read(ref fields).With(headers)),
             4 => new Cancel(fields.ReadNumber()),
@@ -116,7 +118,7 @@ internal abstract partial record SessionMessage
     {
         private const int MaxProfileBytes = 8 * 1024;
 
-        public static new ProfileUpdate? Read(ReadOnlyMemory<byte> utf8) =>
+        public static ProfileUpdate? Read(ReadOnlyMemory<byte> utf8) =>
             utf8.Length <= MaxProfileBytes && RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson json, out _)
             && json.Kind == RawJsonKind.Object && MemberProfile.TryRead(json, out MemberProfile? profile)
                 ? new(profile)

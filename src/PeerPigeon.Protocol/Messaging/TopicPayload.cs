@@ -21,9 +21,12 @@ internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, st
     public int Cost => Bytes.Length + Topic.Length + TraceState.Length + _headerCost + 128;
 
     /// <summary>Reads the rest of the input. The bytes are copied, so that a queued message does not keep its whole segment alive.</summary>
-    public static TopicPayload Read(ref BinaryFieldReader fields) => new(
-        Topic: fields.ReadText(Topics.MaxBytes), TraceParent: fields.ReadText(MaxTraceBytes), TraceState: fields.ReadText(MaxTraceBytes),
-        Bytes: fields.Remaining.ToArray());
+    public static TopicPayload Read(ref BinaryFieldReader fields) => Read(ref fields, expectedTopic: "");
+
+    /// <summary>The same, but a message with the expected topic shares that string.</summary>
+    public static TopicPayload Read(ref BinaryFieldReader fields, string expectedTopic) => new(
+        Topic: fields.ReadText(Topics.MaxBytes, expectedTopic), TraceParent: fields.ReadText(MaxTraceBytes),
+        TraceState: fields.ReadText(MaxTraceBytes), Bytes: fields.Remaining.ToArray());
 
     public TopicPayload With(ImmutableSortedDictionary<string, string> headers) =>
         headers.IsEmpty && Headers.IsEmpty ? this : this with { Headers = headers };

@@ -14,6 +14,10 @@ internal static class Topics
 {
     public const int MaxBytes = 256;
 
+    // A run of messages passes the same string, which is then validated once. It has no wildcards.
+    [ThreadStatic]
+    private static string? _lastValid;
+
     /// <summary>Compares topics or patterns by their normalized form.</summary>
     public static IEqualityComparer<string?> Comparer => ComposedForm.Comparer;
 
@@ -32,6 +36,8 @@ internal static class Topics
     {
         if (string.IsNullOrEmpty(topic))
             return "the topic is empty; use tokens separated by dots, such as 'orders.new'";
+        if (ReferenceEquals(topic, _lastValid))
+            return null;
         if (Encoding.UTF8.GetByteCount(topic) is > MaxBytes and int bytes)
             return $"topic {Labels.Quote(topic)} has {bytes} bytes, and the limit is {MaxBytes}; shorten it";
         if (!Labels.IsPrintable(topic, allowsSpaces: false))
@@ -49,6 +55,8 @@ internal static class Topics
                 return $"topic {Labels.Quote(topic)} has a misplaced wildcard; '*' must be a whole token between dots, and '>' the whole last token";
         }
 
+        if (!allowsWildcards)
+            _lastValid = topic;
         return null;
     }
 

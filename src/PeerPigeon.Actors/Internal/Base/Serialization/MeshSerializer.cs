@@ -11,6 +11,7 @@ internal sealed class MeshSerializer : PayloadSerializer
 
     private readonly Warnings _warnings;
     private readonly CheckedTypes? _checked;
+    private MeshSerializer? _lastOther;      // callers usually choose the same one for every message
 
     private MeshSerializer(PayloadSerializer chosen, Warnings warnings)
     {
@@ -31,7 +32,14 @@ internal sealed class MeshSerializer : PayloadSerializer
     public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new());
 
     /// <summary>The serializer that a call or an endpoint has chosen, or else this one.</summary>
-    public MeshSerializer Or(PayloadSerializer? chosen) => chosen is null || chosen == Chosen ? this : new(chosen, _warnings);
+    public MeshSerializer Or(PayloadSerializer? chosen)
+    {
+        if (chosen is null || chosen == Chosen)
+            return this;
+        if (_lastOther is { } other && other.Chosen == chosen)
+            return other;
+        return _lastOther = new(chosen, _warnings);
+    }
 
     /// <summary>Sets the log, which exists only once the mesh runs, and writes the earlier warnings to it.</summary>
     public void LogTo(ILoggingAdapter log) => _warnings.LogTo(log);

@@ -377,18 +377,18 @@ internal sealed class MessagingCalls
         }
 
         lock (_gate)
-            return (_lastDeferred = SubmitAfterAsync(_lastDeferred)).WaitAsync(cancellationToken);
+            return (_lastDeferred = SubmitAfterAsync(_lastDeferred, call, options, cancellationToken)).WaitAsync(cancellationToken);
+    }
 
-        async Task SubmitAfterAsync(Task previous)
-        {
-            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            await _calls.WhenStarted();
-            if (_view.Managed?.Admission is { IsPending: true } admission)
-                await admission.FirstAttempt.Task;
-            if (AwaitsCorrection(call))
-                await _view.Managed!.FirstComparison.Task;
-            Submit(call, options, cancellationToken);
-        }
+    private async Task SubmitAfterAsync(Task previous, INetworkCall call, CallOptions options, CancellationToken cancellationToken)
+    {
+        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await _calls.WhenStarted();
+        if (_view.Managed?.Admission is { IsPending: true } admission)
+            await admission.FirstAttempt.Task;
+        if (AwaitsCorrection(call))
+            await _view.Managed!.FirstComparison.Task;
+        Submit(call, options, cancellationToken);
     }
 
     // The network is fixed here, so a fallback that begins a moment later cannot divert the message to strangers.

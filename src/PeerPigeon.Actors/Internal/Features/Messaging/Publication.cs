@@ -7,18 +7,26 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// A message that the application has published. It occupies the <see cref="PublishWindow"/> until the first session sends it, so the fastest
 /// subscriber that is not a monitor paces the publisher. The messaging actor owns it once it is sent there.
 /// </summary>
-internal sealed class Publication(TopicPayload payload, PublishWindow? window) : MessagingProtocol.INetworkCall
+internal sealed class Publication : MessagingProtocol.INetworkCall
 {
+    private readonly PublishWindow.Share? _share;
     private int _holders;
     private bool _isReleased;
 
+    public Publication(TopicPayload payload, PublishWindow? window)
+    {
+        var hasRoom = true;
+        Payload = payload;
+        _share = window?.Reserve(payload, out hasRoom);
+        Released = hasRoom ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
     public NetworkName Network { get; set; }
 
-    public TopicPayload Payload => payload;
+    public TopicPayload Payload { get; }
 
     /// <summary>The task that the publisher awaits; null if the window had room.</summary>
-    public TaskCompletionSource<bool>? Released { get; } =
-        window?.Reserve(payload) != false ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<bool>? Released { get; }
 
     public bool IsReleased => _isReleased;
 
@@ -39,9 +47,9 @@ internal sealed class Publication(TopicPayload payload, PublishWindow? window) :
 
     public void Release()
     {
-        if (Interlocked.Exchange(ref _isReleased, true))
+        if (_isReleased || Interlocked.Exchange(ref _isReleased, true))
             return;
-        window?.Release(payload);
+        _share?.Release(Payload.Cost);
         Released?.TrySetResult(true);
     }
 

@@ -371,7 +371,11 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         member => (PeerIdentity)member.Id)];
 
     private T[] Permitted<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>
-        network.Access is null ? all : Array.FindAll(all, one => network.Allows(memberOf(one).Id, permission, topic));
+        network.Access is null ? all : ApplyPolicy(all, memberOf, permission, topic);
+
+    // A separate method, so that a network without a policy does not allocate the closure for each message.
+    private T[] ApplyPolicy<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>
+        Array.FindAll(all, one => network.Allows(memberOf(one).Id, permission, topic));
 
     private TopicIndex<MemberQueue> Index(Func<MemberQueue, IEnumerable<TopicInterest>> interests) =>
         new(Runs.SelectMany(interests, (member, interest) => (interest.Pattern, member)));

@@ -14,6 +14,7 @@ internal abstract class Session
 
     private readonly SessionPacketType _dataType;
     private SessionScheduler.Alarm? _alarm;
+    private string _previousTopic = "";
     private bool _isScheduled;
     private bool _isTunnelTurn, _isBulkTurn;
     private TrafficClasses _room, _inSegment, _lastTaken;
@@ -294,7 +295,10 @@ internal abstract class Session
 
     private void Deliver(ReadOnlyMemory<byte> bytes, TimeSpan sentAt)
     {
-        if (SessionMessage.Read(bytes) is not { } message)
+        SessionMessage? message = SessionMessage.Read(bytes, _previousTopic);
+        if (message is SessionMessage.Publish publication)
+            _previousTopic = publication.Payload.Topic;
+        if (message is null)
             Transport.Mesh.Counters.Drop(DropReason.InvalidContent);
         else if (!IsClosed)
             OnMessage(message, sentAt);

@@ -11,32 +11,66 @@ internal sealed class PublishWindow(Func<MemoryBudget> budget)
 {
     private const long TopicBytes = 256 * 1024;
 
+    private const int MinSweepCount = 64;
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, long> _bytes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Share> _shares = new(StringComparer.Ordinal);
+    private int _sweepCount = MinSweepCount;
     private long _total;
 
-    private long MaxBytes => budget().BufferBytes;
-
-    /// <returns>Whether the publisher may continue without waiting for this message.</returns>
+    /// <param name="payload">The message.</param>
+    /// <param name="hasRoom">Whether the publisher may continue without waiting for this message.</param>
+    /// <returns>The share to which the message's cost must be released.</returns>
     /// <exception cref="MeshException">Too many calls have not been awaited.</exception>
-    public bool Reserve(TopicPayload payload)
+    public Share Reserve(TopicPayload payload, out bool hasRoom)
     {
+        long maxBytes = budget().BufferBytes;
         lock (_gate)
         {
-            if (_total >= MaxBytes)
-                throw new MeshException(MeshErrors.Busy, $"{_total} bytes wait to be published, and the limit is {MaxBytes}; await earlier calls");
-            _total += payload.Cost;
-            return (_bytes[payload.Topic] = _bytes.GetValueOrDefault(payload.Topic) + payload.Cost) <= TopicBytes && _total <= MaxBytes / 4;
+            long total = Volatile.Read(ref _total);
+            if (total >= maxBytes)
+                throw new MeshException(MeshErrors.Busy, $"{total} bytes wait to be published, and the limit is {maxBytes}; await earlier calls");
+            Share share = ShareOf(payload.Topic);
+            share.Add(payload.Cost);
+            hasRoom = share.Bytes <= TopicBytes && total + payload.Cost <= maxBytes / 4;
+            return share;
         }
     }
 
-    public void Release(TopicPayload payload)
+    private Share ShareOf(string topic)
     {
-        lock (_gate)
+        if (_shares.TryGetValue(topic, out Share? share))
+            return share;
+        if (_shares.Count >= _sweepCount)
+            RemoveEmptyShares();
+        return _shares[topic] = new(this);
+    }
+
+    private void RemoveEmptyShares()
+    {
+        foreach ((string topic, Share share) in _shares)
         {
-            _total -= payload.Cost;
-            if ((_bytes[payload.Topic] -= payload.Cost) == 0)
-                _bytes.Remove(payload.Topic);
+            if (share.Bytes == 0)
+                _shares.Remove(topic);
         }
+
+        _sweepCount = (2 * _shares.Count) + MinSweepCount;
+        _shares.TrimExcess(_sweepCount);
+    }
+
+    /// <summary>The bytes of one topic. Its messages refer to it, so that the actor releases them without the publishers' lock.</summary>
+    public sealed class Share(PublishWindow window)
+    {
+        private long _bytes;
+
+        public long Bytes => Volatile.Read(ref _bytes);
+
+        public void Add(int bytes)
+        {
+            Interlocked.Add(ref _bytes, bytes);
+            Interlocked.Add(ref window._total, bytes);
+        }
+
+        public void Release(int bytes) => Add(-bytes);
     }
 }

@@ -10,11 +10,15 @@ internal sealed class PublisherPositions
     private const int MaxPublishers = 4096;
 
     private readonly TwoGenerationDictionary<(PeerIdentity, long), Position> _positions = new(MaxPublishers);
+    private (PeerIdentity Member, long Journal, Position? Position) _last;      // publications arrive in runs
 
     public Position Of(PeerIdentity member, long journal)
     {
+        if (_last.Position is { } last && _last.Journal == journal && _last.Member == member)
+            return last;
         if (!_positions.TryPromote((member, journal), out Position? position))
             _positions.Set((member, journal), position = new());
+        _last = (member, journal, position);
         return position;
     }
 

@@ -66,7 +66,7 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
         private async ValueTask<bool> ReadAsync()
         {
             long missed = 0;
-            while (await _subscription.WaitToReadAsync())
+            do
             {
                 ThrowIfCancelled();
                 if (_subscription.TryTake(ref missed) is not { } delivery)
@@ -86,6 +86,7 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
                     delivery.Context.ReportMissed(_subscription.Pattern, 1, $"from {delivery.Sender}, {error.Message}");
                 }
             }
+            while (await _subscription.WaitToReadAsync());
 
             ThrowIfCancelled();
             return false;
