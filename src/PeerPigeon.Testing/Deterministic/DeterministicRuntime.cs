@@ -67,6 +67,9 @@ public sealed class DeterministicRuntime
     /// <summary>The number of work items run so far: messages, continuations and timers.</summary>
     public long Steps { get; private set; }
 
+    /// <summary>The steps that ran a mailbox, rather than a timer or a continuation.</summary>
+    internal long ActorTurns { get; private set; }
+
     /// <summary>Runs tasks as work items that belong to no simulated process.</summary>
     internal TaskScheduler Tasks => _tasks;
 
@@ -269,6 +272,8 @@ public sealed class DeterministicRuntime
         // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
         var queue = (item as Akka.Dispatch.Mailbox)?.MessageQueue as SeededQueue;
         queue?.BeginTurn();
+        if (queue is not null)
+            ActorTurns++;
         if (item is not Akka.Dispatch.IRunnable mailbox)
             ((RuntimeTaskScheduler.Continuation)item).Run();
         else if (queue?.Process is { } process)
