@@ -55,7 +55,7 @@ internal sealed class DocumentFile : IDisposable
     {
         using SqliteCommand command = connection.Command(SelectAll);
         using SqliteDataReader rows = command.ExecuteReader();
-        var damaged = 0;
+        int damaged = ArchiveTables.CountDamaged(connection);
         while (rows.Read())
             damaged += ContentOf(rows) is null ? 1 : 0;
         return damaged == 0 ? null : $"the checksum is wrong in {damaged} of its rows";
@@ -70,10 +70,11 @@ internal sealed class DocumentFile : IDisposable
 
         // The peer's own limit is unknown here, and must not keep data from it.
         const long NoLimit = 1L << 40;
-        using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, new LossReport(file, warn));
+        LossReport losses = new(file, warn);
+        using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, losses);
         try
         {
-            open.Write(open.Queue.Downgrade, mayUseReserve: false);
+            open.Write(() => open.Queue.Downgrade(() => losses.Add(ArchiveTables.DescribeLostKeys(file))), mayUseReserve: false);
         }
         catch (SqliteException error)
         {

@@ -30,6 +30,8 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
         new SqliteTable(Bodies, ColumnNames, IsValid) { CreateOnDemand = Create, Unpack = UnpackRow },
     ];
 
+    public ArchiveTables Archive { get; } = new(connection);
+
     private bool Exist => field || (field = connection.HasTable(Bodies));
 
     public static string DescribeLostHeads(string file) =>
@@ -45,7 +47,7 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
     public byte[]? ReadBody(NetworkName network, long number) => _bodies.Read(network, number);
 
     /// <summary>Writes all changes or, when it throws, none. The first write creates the tables, so that opening a file needs no space.</summary>
-    public void Commit(NetworkName network, IReadOnlyList<QueueRow> changes)
+    public void Commit(NetworkName network, IReadOnlyList<QueueRow> changes, IReadOnlyList<ArchiveBlock>? blocks = null)
     {
         bool exist = Exist;
         var extends = false;
@@ -54,10 +56,12 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
             if (!exist)
                 connection.Execute(Create);
             WriteRows(network, changes);
+            if (blocks is { Count: > 0 })
+                Archive.Write(network, blocks);
             if (_listed != network)
                 QueueNetworks.Update(connection);
 
-            extends = _heads.HasWrittenSegment || _bodies.HasWrittenSegment;
+            extends = _heads.HasWrittenSegment || _bodies.HasWrittenSegment || blocks is { Count: > 0 };
             if (extends && !_isExtended)
                 connection.Pragma("user_version", DocumentLayout.Current.ExtendedVersion);
         });
@@ -66,20 +70,28 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
         _listed = changes.Any(change => change.Head is { Length: > 0 }) ? network : _listed;
     }
 
-    /// <summary>Returns the file to the layout of versions 0.3.0 to 0.5.0, in one transaction.</summary>
-    public void Downgrade() => _transactions.Run(() =>
+    /// <summary>Returns the file to the layout of versions 0.3.0 to 0.5.0, in one transaction. Close the file afterwards.</summary>
+    public void Downgrade(Action onKeysLost) => _transactions.Run(() =>
     {
-        _isExtended = false;
         connection.Execute(Create);
         foreach (NetworkName network in connection.ListNetworks(Heads))
             _heads.Unpack(network);
         foreach (NetworkName network in connection.ListNetworks(Bodies))
             _bodies.Unpack(network);
+
+        int damagedBlocks = ArchiveTables.Dissolve(connection, (network, row) =>
+        {
+            if (_heads.Read(network, row.Number) is null)
+                _heads.Write(network, [new RowEntry(row.Number, row.Head!)]);
+        });
+        if (damagedBlocks > 0)
+            onKeysLost();
         connection.Pragma("user_version", DocumentLayout.Current.Version);
     });
 
     public void Dispose()
     {
+        Archive.Dispose();
         _heads.Dispose();
         _bodies.Dispose();
         _transactions.Dispose();

@@ -7,7 +7,7 @@ namespace PeerPigeon.Storage;
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
 /// <remarks>The state directory's lock excludes other processes. The file is opened when documents are first used.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage, IQueueStorage
+public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage, IQueueStorage, IQueueArchive
 {
     /// <summary>The file's name in a state directory.</summary>
     public const string FileName = "documents.db";
@@ -43,6 +43,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     /// <summary>Returns why an index with this many entries cannot be loaded, or null if it can.</summary>
     internal Func<long, string?>? RefuseIndex { get; set; }
+
+    IQueueArchive IQueueStorage.Archive => this;
 
     /// <summary>Creates the storage. The file is opened on first use.</summary>
     /// <param name="file">The path of the file. Its directory must exist.</param>
@@ -106,8 +108,20 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     byte[]? IQueueStorage.ReadQueueBody(NetworkName network, long number) => ReadNow(file => file.Queue.ReadBody(network, number));
 
-    ValueTask<string?> IQueueStorage.WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve) =>
-        CommitAsync(file => file.Write(() => file.Queue.Commit(network, changes), mayUseReserve), changes.Count);
+    ValueTask<string?> IQueueStorage.WriteQueueAsync(
+        NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks) =>
+        CommitAsync(file => file.Write(() => file.Queue.Commit(network, changes, blocks), mayUseReserve), changes.Count);
+
+    long IQueueArchive.ReadLastBlockNumber(NetworkName network) => ReadNow(file => file.Queue.Archive.ReadLastNumber(network));
+
+    IReadOnlyList<ArchiveBlock> IQueueArchive.ListOldestBlocks(NetworkName network, int limit) =>
+        ReadNow(file => file.Queue.Archive.ListOldest(network, limit));
+
+    IReadOnlyList<ArchiveBlock> IQueueArchive.FindBlocks(NetworkName network, long tag) => ReadNow(file =>
+    {
+        IReadOnlyList<ArchiveBlock> found = file.Queue.Archive.Find(network, tag, out long? damaged);
+        return damaged is { } block ? throw DropDamagedTag(file, network, tag, block) : found;
+    });
 
     async ValueTask<IReadOnlyList<ulong>> IIndexedDocumentStorage.FindDamagedAsync(NetworkName network)
     {
@@ -262,6 +276,16 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         {
             // The other rows must still load.
         }
+    }
+
+    // The lookup fails once, with a lasting report. Otherwise its key could never be used again.
+    private RecordStorageException DropDamagedTag(DocumentFile file, NetworkName network, long tag, long block)
+    {
+        string loss = ArchiveTables.DescribeLostKeys(_path);
+        StorageMetrics.CountUnreadable(1);
+        Losses.Add(loss, mustPersist: true);
+        file.Write(() => file.Queue.Archive.DropTag(network, tag, block), mayUseReserve: true);
+        return new RecordStorageException(loss);
     }
 
     private void OnIdle()

@@ -30,6 +30,9 @@ internal sealed record SqliteTable(string Name, string Columns, Func<object?[], 
 {
     public bool HasRowid { get; init; } = true;
 
+    /// <summary>Whether a file with this table has the <see cref="SqliteLayout.ExtendedVersion"/>.</summary>
+    public bool IsExtension { get; init; }
+
     /// <summary>Splits a salvaged row into its entries, because an older version of a segment may overlap a newer one.</summary>
     public Func<object?[], IEnumerable<object?[]>> Unpack { get; init; } = static row => [row];
 

@@ -5,6 +5,8 @@ namespace PeerPigeon.Core;
 /// <summary>The rows of durable messages in a document storage. A row has a small head that is loaded at startup, and may have a body.</summary>
 internal interface IQueueStorage
 {
+    IQueueArchive Archive { get; }
+
     /// <summary>The networks that have rows; empty if the storage cannot list them.</summary>
     ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([]);
 
@@ -28,7 +30,9 @@ internal interface IQueueStorage
     /// <param name="network">The network.</param>
     /// <param name="changes">The rows.</param>
     /// <param name="mayUseReserve">Whether the changes serve to drain the queues, so that a full disk accepts them like deletions.</param>
-    ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve);
+    /// <param name="blocks">The changes to the <see cref="Archive"/>, which share the transaction.</param>
+    ValueTask<string?> WriteQueueAsync(
+        NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks = null);
 }
 
 /// <summary>A row of an <see cref="IQueueStorage"/>, or a change to it.</summary>

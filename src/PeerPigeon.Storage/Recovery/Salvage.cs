@@ -91,6 +91,8 @@ internal static class Salvage
                     rows += Insert(insert, row);
             }
 
+            if (inserts.Keys.Any(table => table.IsExtension))
+                connection.Pragma("user_version", layout.ExtendedVersion);
             transaction.Commit();
             return rows;
         }

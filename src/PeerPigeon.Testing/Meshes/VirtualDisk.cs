@@ -9,6 +9,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 {
     private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];
     private Dictionary<(NetworkName Network, long Number), QueueRow> _queue = [];
+    private MemoryQueueArchive _archive = new();
     private int _run;
 
     /// <summary>How long reading and writing take; zero: no time.</summary>
@@ -17,20 +18,24 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     /// <summary>Whether there is no room, so that all writes but deletions fail.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>How many rows of durable messages one read returns.</summary>
+    public int QueuePageRows { get; set; } = int.MaxValue;
+
     /// <summary>When a write last may have been lost, through a crash or a full disk.</summary>
     public DateTimeOffset? FailedAt { get; private set; }
 
     /// <summary>The number of rows of documents and durable messages.</summary>
-    public int Rows => _written.Count + _queue.Count;
+    public int Rows => _written.Count + QueueRows;
 
     /// <summary>The number of rows of durable messages.</summary>
-    public int QueueRows => _queue.Count;
+    public int QueueRows => _queue.Count + _archive.Rows.Count();
 
     /// <summary>How many of them hold a message's content.</summary>
     public int QueueBodies => _queue.Values.Count(row => row.Body is { Length: > 0 });
 
     /// <summary>Their size.</summary>
-    public long QueueBytes => _queue.Values.Sum(row => (long)row.Head!.Length + (row.Body?.Length ?? 0));
+    public long QueueBytes =>
+        _queue.Values.Sum(row => (long)row.Head!.Length + (row.Body?.Length ?? 0)) + _archive.Rows.Sum(row => (long)row.Head.Length);
 
     /// <summary>The size of the documents' values and index rows.</summary>
     public long DocumentBytes => _written.Values.Sum(row => row.Index.Length + DocumentStore.SizeOf(row.Entry!.Entry));
@@ -46,7 +51,13 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     {
         Dictionary<(NetworkName, ulong), StoredEntry> copy = new(_written);
         Dictionary<(NetworkName, long), QueueRow> queue = new(_queue);
-        return () => (_written, _queue) = (new(copy), new(queue));
+        MemoryQueueArchive archive = _archive.Copy();
+        return () =>
+        {
+            _written = new(copy);
+            _queue = new(queue);
+            _archive = archive.Copy();
+        };
     }
 
     /// <summary>Opens the disk for a new run of the peer.</summary>
@@ -60,7 +71,12 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     }
 
     /// <summary>Erases the disk.</summary>
-    public void Clear() => (_written, _queue) = ([], []);
+    public void Clear()
+    {
+        _written = [];
+        _queue = [];
+        _archive = new();
+    }
 
     protected virtual void OnWriting(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
@@ -88,10 +104,12 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
     public IReadOnlyList<QueueRow> ReadQueue(NetworkName network) => [.. _queue.Where(row => row.Key.Network == network).Select(row => row.Value)];
 
-    public string? WriteQueue(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve)
+    public string? WriteQueue(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks = null)
     {
         if (IsFull && !mayUseReserve)
             return Refuse();
+        foreach (ArchiveBlock block in blocks ?? [])
+            _archive.Write(network, block);
         foreach (QueueRow change in changes)
         {
             (NetworkName, long) key = (network, change.Number);
@@ -112,17 +130,23 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
     private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule, int run) : IIndexedDocumentStorage, IQueueStorage
     {
+        public IQueueArchive Archive => disk._archive;
+
         public ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([.. disk._queue.Keys.Select(row => row.Network).Distinct().Order()]);
 
-        public ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network) => new(disk.ReadQueue(network));
+        public ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network) => new(ReadQueuePage(network, after: long.MinValue));
+
+        public IReadOnlyList<QueueRow> ReadQueuePage(NetworkName network, long after) =>
+            [.. disk.ReadQueue(network).Where(row => row.Number > after).OrderBy(row => row.Number).Take(disk.QueuePageRows)];
 
         public byte[]? ReadQueueHead(NetworkName network, long number) => disk._queue.GetValueOrDefault((network, number))?.Head;
 
         public byte[]? ReadQueueBody(NetworkName network, long number) =>
             disk._queue.GetValueOrDefault((network, number))?.Body is { Length: > 0 } body ? body : null;
 
-        public ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve) =>
-            Do(() => disk.WriteQueue(network, changes, mayUseReserve));
+        public ValueTask<string?> WriteQueueAsync(
+            NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks = null) =>
+            Do(() => disk.WriteQueue(network, changes, mayUseReserve, blocks));
 
         public ValueTask<IReadOnlyList<IndexedRow>> LoadIndexAsync(NetworkName network) => Do<IReadOnlyList<IndexedRow>>(() =>
             [.. disk._written.Where(row => row.Key.Network == network)

@@ -197,6 +197,32 @@ public sealed class DurableBacklogTests() : DurableSpec("peerpigeon.storage.queu
         Assert.Equal(Enumerable.Range(0, 10), handled);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Retried_backlog_keeps_its_ids_its_keys_and_its_order_through_a_restart(bool isForAll)
+    {
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 20).Select(Send)];
+        Pass(60);
+        Restart(Office);
+        Enqueue(-1);
+        int retried = World.Run(() => Office.Mesh.Queue.RetryAllAsync(expiresIn: TimeSpan.FromHours(1)));
+        Restart(Office);
+
+        Assert.Equal(retried + 1, List(new QueueQuery { State = QueueState.Waiting }).Count);
+        Assert.True(Send(15).IsDuplicate);
+        Cancel(sent[19]);
+        Pass(30);
+        List<int> handled = Serve(Edge);
+        Pass(120);
+
+        Assert.Equal(Enumerable.Range(-1, 20), handled);
+        Assert.Equal(QueueState.Cancelled, Describe(sent[19]).State);
+
+        EnqueuedMessage Send(int number) =>
+            Enqueue(number, seconds: 30, to: isForAll ? To.All : To.Name("edge"), options: new CallOptions { DeduplicationKey = $"{number}" });
+    }
+
     [Fact]
     public void Spilled_parts_whose_fan_out_is_lost_do_not_stop_the_others()
     {

@@ -3,12 +3,24 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Worker;
 
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Configuration.AddCommandLine(args);
 builder.Services.AddLogging().AddPeerPigeon(builder.Configuration);
 using IHost host = builder.Build();
 IPeerPigeonMesh mesh = host.Services.GetRequiredService<IPeerPigeonMesh>();
+
+if (builder.Configuration["Steps"] is { } steps)
+{
+    To to = builder.Configuration.GetValue<bool>("ForAll") ? To.All : To.Name("accounting");
+    BulkSender sender = new(mesh, to, builder.Configuration.GetValue<int>("Count"));
+    await host.StartAsync();
+    foreach (string step in steps.Split(','))
+        await sender.RunAsync(step);
+    await host.StopAsync();
+    return;
+}
 
 // The low concurrency keeps requests queued, and each running one depends on a call of its own.
 mesh.Handle<int, int>(

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Durable;
 
 namespace PeerPigeon.Actors.Compatibility.V040;
@@ -8,27 +7,23 @@ internal static class V040Downgrade
 {
     private const string Superseded = "a later message with its deduplication key was enqueued during a downgrade";
 
-    /// <summary>Corrects the loaded messages before they are indexed.</summary>
-    public static void Reconcile(List<OutgoingMessage> loaded, QueueJournal journal)
-    {
-        // It adopts a message that it does not see as one of its own, if that was also written as a document.
-        HashSet<DurableId> hidden = [.. loaded.Where(message => message.Kind != RowKind.Outgoing).Select(message => message.Id)];
-        foreach (OutgoingMessage copy in loaded.FindAll(message => message.Kind == RowKind.Outgoing && hidden.Contains(message.MessageId)))
-        {
-            loaded.Remove(copy);
-            journal.Delete(copy.Row, copy.HasBody);
-        }
+    /// <summary>It adopts a message that it does not see as one of its own, if that was also written as a document.</summary>
+    /// <param name="loaded">A message that is being loaded.</param>
+    /// <param name="table">Has the earlier rows.</param>
+    public static bool IsCopy(OutgoingMessage loaded, OutgoingTable table) => loaded.Kind == RowKind.Outgoing
+        && (table.Find(loaded.MessageId) ?? table.Reader.Find(loaded.MessageId)) is { Kind: not RowKind.Outgoing } hidden
+        && hidden.Id == loaded.MessageId;
 
-        // It enqueues a new message where this version would have revived the kept one, so a retry of that would repeat the effect.
-        ILookup<UInt128, OutgoingMessage> kept =
-            loaded.Where(message => message.Kind == RowKind.Kept && message.KeyHash != 0).ToLookup(message => message.KeyHash);
-        foreach (OutgoingMessage later in loaded.Where(message => message.State is QueueState.Waiting or QueueState.Handled or QueueState.Dead))
-        {
-            foreach (OutgoingMessage earlier in kept[later.KeyHash].Where(earlier => earlier.Row < later.Row && earlier.From == later.From))
-            {
-                (earlier.Outcome, earlier.PublicKey) = (new(QueueState.Cancelled, earlier.Outcome.Attempts, Superseded), "");
-                journal.SaveWithoutBody(earlier);
-            }
-        }
+    /// <summary>It enqueues a new message where this version would have revived the kept one, so a retry of that would repeat the effect.</summary>
+    /// <inheritdoc cref="IsCopy" />
+    public static void CancelSuperseded(OutgoingMessage loaded, OutgoingTable table)
+    {
+        if (loaded.KeyHash == 0 || loaded.State is not (QueueState.Waiting or QueueState.Handled or QueueState.Dead))
+            return;
+        while (table.Reader.FindByKey(loaded.KeyHash) is { Kind: RowKind.Kept } earlier)
+            Cancel(earlier, table);
     }
+
+    private static void Cancel(OutgoingMessage kept, OutgoingTable table) =>
+        table.Update(kept, () => kept.Outcome = new Outcome(QueueState.Cancelled, kept.Outcome.Attempts, Superseded));
 }

@@ -82,7 +82,7 @@ internal sealed class DurableQueues
 
     public bool IsCommitting => _context.Journal.IsCommitting;
 
-    public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => _context.Journal.LoadAsync();
+    public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => _loader.LoadAsync();
 
     public void Restore(IReadOnlyList<QueueRow> rows) => (_rows, IsLoaded) = (rows, true);
 
@@ -267,6 +267,8 @@ internal sealed class DurableQueues
                 _fanOuts.Enqueue(fanOut, answer => Answer(call, answer));
             else if (command is RetryMessages retry && !IsIncoming(retry.MessageId, retry.Query))
                 _commands.Retry(retry, answer => Answer(call, answer));
+            else if (command is PurgeMessages purge && !IsIncoming(purge.MessageId, purge.Query))
+                _commands.Purge(purge, answer => Answer(call, answer));
             else if (command is Enqueue enqueue)
                 _outbox.Enqueue(enqueue, answer => Answer(call, answer));
             else if (Apply(command) is var result)
@@ -288,7 +290,7 @@ internal sealed class DurableQueues
     {
         CancelMessage m => _commands.Cancel(m.MessageId),
         RetryMessages m => _incoming.Retry(m),
-        PurgeMessages m => IsIncoming(m.MessageId, m.Query) ? _incoming.Purge(m) : _commands.Purge(m),
+        PurgeMessages m => _incoming.Purge(m),
         DecryptMessages m => new Total(_predecessor.Decrypt(m.OldKey)),
         CommitQueue => StoreReceipts(),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),

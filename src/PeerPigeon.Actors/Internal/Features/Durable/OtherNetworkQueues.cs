@@ -51,6 +51,10 @@ internal sealed class OtherNetworkQueues
             hasRows = true;
             var fields = new BinaryFieldReader(row.Head);
             var kind = (RowKind)fields.ReadCount();
+
+            // Archived messages are not read, but the ledger has their streams.
+            if (kind == RowKind.Outcomes && fields.ReadPeer() == OutcomeLedger.Own)
+                _streams[fields.ReadFixed()] = network;
             if (kind == RowKind.FanOutPart)
                 OutgoingMessage.ReadPart(ref fields);
             bool isOwn = kind is RowKind.Outgoing or RowKind.Kept or RowKind.FanOutPart;

@@ -95,7 +95,7 @@ internal sealed class QueueMonitor
     private string? OutgoingWarning() =>
         (_outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
         ? $"{shortage}; pigeon queue shows what is waiting"
-        : _outbox.Table.Failed.Count is > 0 and var failed
+        : _outbox.Table.Failed is > 0 and var failed
             ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
         : null;
 

@@ -19,7 +19,7 @@ internal sealed class AddresseeQueue
     /// <inheritdoc cref="QueueDepth.Evicted" />
     public long Evicted { get; set; }
 
-    public bool IsIdle => Waiting.Count == 0 && Failed == 0;
+    public bool IsIdle => this[QueueState.Waiting] == 0 && Failed == 0;
 
     /// <summary>The number of waiting messages or of dead letters now. The other states are counted since the start.</summary>
     public long this[QueueState state] => _counts[(int)state];

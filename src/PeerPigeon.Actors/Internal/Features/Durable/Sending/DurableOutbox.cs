@@ -26,6 +26,7 @@ internal sealed class DurableOutbox
     {
         (_context, _forwarder, _held, Ids, Table) = (context, forwarder, held, new(context), new(context, describe));
         (Window, Successions) = (new(context, Table, forwarder, Open, Expire), new(context, this, addresses));
+        Table.Reader.SpilledRead += Window.OnSpilledRead;
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), DamagedOwnCopy);
@@ -42,8 +43,12 @@ internal sealed class DurableOutbox
 
     public Successions Successions { get; }
 
-    /// <summary>Finds a message, also one that is spilled.</summary>
-    public OutgoingMessage? Find(DurableId id) => Table.Find(id) ?? Window.Find(id);
+    /// <summary>Finds a message, also one that is only on the disk.</summary>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public OutgoingMessage? Find(DurableId id) => FindListed(id) ?? Table.Archive.Find(id) as OutgoingMessage;
+
+    /// <summary>Finds a message that is not archived.</summary>
+    public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Find(id);
 
     /// <exception cref="MeshException">The addressee cannot be resolved, or there is no room.</exception>
     public void Enqueue(Enqueue call, Action<object> reply)
@@ -60,12 +65,10 @@ internal sealed class DurableOutbox
         OutgoingMessage? earlier = keyHash == 0 ? null : FindByKey(call, to, keyHash);
         if (earlier is { CanBeRevived: false })
         {
-            ReplyWithDuplicate(() => Find(earlier.MessageId)?.Row == earlier.Row ? Describe(earlier) : null, reply);
+            ReplyWithDuplicate(() => earlier.Block is not null || Find(earlier.MessageId)?.Row == earlier.Row ? Describe(earlier) : null, reply);
             return;
         }
 
-        if (earlier is null)
-            RequireRoomForKey(keyHash);
         DurableId id = NextId(to, call.Lifetime);
         MessageContent content = ContentOf(earlier?.MessageId ?? id, call);
         byte[] body = Seal(to, publicKey, id, content);
@@ -223,7 +226,8 @@ internal sealed class DurableOutbox
     public void OnReceipt(ItemKey receipt, DurableId messageId, Outcome outcome)
     {
         bool isHandled = outcome.State == QueueState.Handled;
-        if ((Find(messageId) ?? Table.FindFanOut(messageId)?.Parts.FirstOrDefault(part => part.Key.To == receipt.From)) is not { } message)
+        FanOut? fanOut = Table.FanOuts.Find(messageId);
+        if ((fanOut is null ? FindForOutcome(messageId) : Table.Reader.FindPart(fanOut, receipt.From)) is not { } message)
         {
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
@@ -239,7 +243,7 @@ internal sealed class DurableOutbox
 
     public void OnProgress(PeerId member, QueuePacket.Progress progress)
     {
-        if (Find(progress.Id) is { State: QueueState.Waiting } message && message.Key == new ItemKey(_context.Self, member, progress.Id))
+        if (FindListed(progress.Id) is { State: QueueState.Waiting } message && message.Key == new ItemKey(_context.Self, member, progress.Id))
             Note(message, progress.Attempts, progress.Reason);
     }
 
@@ -268,9 +272,9 @@ internal sealed class DurableOutbox
         long keepUntil = (message.IsWork ? _context.Now : CopiesEndAt(message)) + DurableId.Retention;
         foreach (DurableId id in (DurableId[])(isDamaged ? [] : message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
             _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
-        message.Parent?.FinishedAt = _context.Now;
         Table.Update(message, () =>
         {
+            message.Parent?.FinishedAt = _context.Now;
             message.Outcome = outcome.Attempts > 0 ? outcome : outcome with { Attempts = message.Outcome.Attempts };
             (message.FinishedAt, message.Item) = (_context.Now, null);
         });
@@ -329,18 +333,6 @@ internal sealed class DurableOutbox
             throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
         if (size > 0)
             Table.MakeRoom(to, size, revived);
-    }
-
-    /// <exception cref="MeshException">There is a key, and no room for it.</exception>
-    public void RequireRoomForKey(UInt128 keyHash)
-    {
-        if (keyHash != 0 && Table.Keys + Window.Keys is var keys && keys >= _context.Settings.QueueBytes / QueueQuota.Overhead)
-        {
-            throw new MeshException(
-                MeshErrors.StoreFull,
-                $"{keys} deduplication keys are remembered, which is the limit of one for every {QueueQuota.Overhead} bytes of "
-                + "storage.queue-bytes; raise it, or wait until keys end, 24 hours after their messages");
-        }
     }
 
     public void SendWhenStored(OutgoingMessage message, bool isOld)
@@ -423,9 +415,13 @@ internal sealed class DurableOutbox
         ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
         : message.Outcome with { State = QueueState.Expired });
 
+    // Repeated receipts are common, and cannot change a handled message, so they do not search the archive.
+    private OutgoingMessage? FindForOutcome(DurableId id) => FindListed(id)
+        ?? (_context.Ledger.Get(OutcomeLedger.Own, id) == QueueState.Handled ? null : Table.Archive.Find(id) as OutgoingMessage);
+
     // A transfer may still have a spilled item whose message has since been retried under another id.
     private OutgoingMessage? FindOwn(QueueItem item) => item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt
-        && Find(item.Key.Id) is { } message && (item.Key.IsNotice || message.Id == item.Key.Id) ? message : null;
+        && FindForOutcome(item.Key.Id) is { } message && (item.Key.IsNotice || message.Id == item.Key.Id) ? message : null;
 
     private void OnDone(QueueItem item, QueueState state)
     {

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <param name="id">The id that the sender's application and all addressees see.</param>
 /// <param name="to">The selection, as a work queue.</param>
 /// <param name="topic">Its topic.</param>
-internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJournaled
+internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArchivable
 {
     private const int MaxLabelBytes = 1024;
 
@@ -26,6 +26,8 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
     public RowKind Kind => RowKind.FanOut;
 
     public DurableId Id => id;
+
+    DurableId IArchivable.MessageId => id;
 
     public To To => to;
 
@@ -46,18 +48,21 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
     /// <inheritdoc cref="EnqueuedMessage.MayLackAddressees" />
     public bool MayLackAddressees { get; set; }
 
-    public DateTimeOffset ExpiresAt => Parts.Select(part => part.ExpiresAt).Append(id.ExpiresAt).Max();
-
     /// <summary>When a part last got an outcome.</summary>
     public long FinishedAt { get; set; }
 
-    /// <summary>The parts that are still listed, in the order of their ids.</summary>
-    public SortedSet<OutgoingMessage> Parts { get; } = new(OutgoingMessage.ByMessageId);
+    /// <summary>The listed parts that are neither failed nor spilled. <see cref="OutgoingReader.PartsOf"/> has all.</summary>
+    public SortedSet<OutgoingMessage> PartsInMemory { get; } = new(OutgoingMessage.ByMessageId);
+
+    public int ListedParts => _listed.Sum();
+
+    public bool HasForgottenAllParts => _forgotten.Sum() >= Addressees.Length;
 
     /// <summary>The number of parts that need the body, and of those among them that cannot be evicted.</summary>
-    public (int All, int Pinned) Users { get; set; }
+    public (int All, int Pinned) Users { get; private set; }
 
-    public Deadline? Timer { get; set; }
+    /// <summary>Whether the disk has refused to store it.</summary>
+    public bool IsRefused { get; set; }
 
     public QueueState State => Array.Find(Precedence, state => CountOf(state) > 0);
 
@@ -84,16 +89,16 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
 
     /// <summary>The number of addressees with this state. A part whose row was lost counts as rejected, and never as handled.</summary>
     public int CountOf(QueueState state) => _listed[(int)state] + _forgotten[(int)state]
-        + (state == QueueState.Rejected ? Math.Max(Addressees.Length - Parts.Count - _forgotten.Sum(), 0) : 0);
+        + (state == QueueState.Rejected ? Math.Max(Addressees.Length - ListedParts - _forgotten.Sum(), 0) : 0);
 
-    public void Count(OutgoingMessage part, int sign) => _listed[(int)part.State] += sign;
+    public DateTimeOffset LastExpiryOf(IEnumerable<OutgoingMessage> parts) => parts.Select(part => part.ExpiresAt).Append(id.ExpiresAt).Max();
+
+    public void Count(QueueState part, int sign) => _listed[(int)part] += sign;
+
+    public void CountUser(bool isEvictable, int sign) => Users = (Users.All + sign, Users.Pinned + (isEvictable ? 0 : sign));
 
     /// <summary>Keeps only the outcome of a part that is no longer listed.</summary>
-    public void Forget(OutgoingMessage part)
-    {
-        Parts.Remove(part);
-        _forgotten[(int)part.State]++;
-    }
+    public void Forget(OutgoingMessage part) => _forgotten[(int)part.State]++;
 
     public void Write(ArrayBufferWriter<byte> output)
     {

@@ -35,6 +35,10 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         {
             reply(new MeshProtocol.Refused(error.Code, error.Message));
         }
+        catch (IOException error)
+        {
+            reply(new MeshProtocol.Refused(MeshErrors.Busy, error.Message));
+        }
     }
 
     /// <summary>Whether a handled message that was enqueued in doubt has missed a member, or that is still unknown.</summary>
@@ -42,7 +46,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     {
         if (fanOut is not { MayLackAddressees: true, State: QueueState.Handled })
             return false;
-        HashSet<PeerIdentity> reached = [.. fanOut.Addressees, .. fanOut.Parts.Select(part => part.Key.To)];
+        HashSet<PeerIdentity> reached = [.. fanOut.Addressees, .. fanOut.PartsInMemory.Select(part => part.Key.To)];
         try
         {
             return FindDoubt(fanOut.To, fanOut.Topic) is not null || addresses.ResolveAll(fanOut.To, acceptsChange: false)
@@ -65,7 +69,6 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return;
         }
 
-        outbox.RequireRoomForKey(keyHash);
         (PeerId Id, string Key)[] found = addresses.ResolveAll(call.To, call.Options.AcceptChangedId);
         (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)
@@ -81,11 +84,11 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         fanOut.Size = body.Length + QueueQuota.Overhead;
         outbox.RequireRoom(fanOut.To, fanOut.Size + ((long)allowed.Length * QueueQuota.Overhead));
 
-        string? refusal = null;
         context.Journal.Add(fanOut, body, error =>
         {
+            fanOut.IsRefused = true;
             Table.Delete(fanOut);
-            reply(DurableOutbox.NotStored(refusal = error));
+            reply(DurableOutbox.NotStored(error));
         });
         ILookup<PeerId, string> names = addresses.FindNames();
         DeliveryTerms terms = content.Terms | (call.To.MemberId is null ? DeliveryTerms.ByName : DeliveryTerms.ById);
@@ -103,14 +106,15 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             outbox.SendWhenStored(part, isOld: false);
         }
 
-        Table.Add(fanOut);
+        Table.FanOuts.Add(fanOut);
+        EnqueuedMessage enqueued = Describe(fanOut, fanOut.PartsInMemory);
         context.Journal.AfterCommit(() =>
         {
-            if (refusal is not null)
+            if (fanOut.IsRefused)
                 return;
             if (doubt is not null)
                 MeshLog.AddresseesUncertain.To(context.Log, fanOut.Id, doubt);
-            context.Clock.Next(() => reply(Describe(fanOut)));
+            context.Clock.Next(() => reply(enqueued));
         });
     }
 
@@ -135,18 +139,22 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         context.FindFormer(member)?.Entry.Allows(Permission.Subscribe, topic)
         ?? context.Managed?.Access.Allows(member, Permission.Subscribe, topic) ?? true;
 
-    private static EnqueuedMessage Describe(FanOut fanOut) =>
-        new(fanOut.Id.ToString(), default, fanOut.ExpiresAt) { Addressees = fanOut.Addressees, MayLackAddressees = fanOut.MayLackAddressees };
+    private static EnqueuedMessage Describe(FanOut fanOut, IEnumerable<OutgoingMessage> parts) =>
+        new(fanOut.Id.ToString(), default, fanOut.LastExpiryOf(parts))
+        {
+            Addressees = fanOut.Addressees, MayLackAddressees = fanOut.MayLackAddressees,
+        };
 
     // The parts share their content, so it can change only while none of them is waiting or dead.
     private void Repeat(FanOut earlier, Enqueue call, Action<object> reply)
     {
+        OutgoingMessage[] parts = Table.Reader.PartsOf(earlier);
         (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived =
-            earlier.Parts.Any(part => part is { HasBody: true, CanBeRevived: false }) ? []
-            : [.. earlier.Parts.Where(MayRevive).Select(part => (part, AddresseeOf(part)))];
+            parts.Any(part => part is { HasBody: true, CanBeRevived: false }) ? []
+            : [.. parts.Where(MayRevive).Select(part => (part, AddresseeOf(part)))];
         if (revived.Length == 0)
         {
-            outbox.ReplyWithDuplicate(() => Table.FindFanOut(earlier.Id) == earlier ? Describe(earlier) : null, reply);
+            outbox.ReplyWithDuplicate(() => earlier.IsRefused ? null : Describe(earlier, parts), reply);
             return;
         }
 
@@ -163,7 +171,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         });
         foreach ((OutgoingMessage part, (PeerId id, string key)) in revived)
             outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, bodyBytes: 0);
-        context.Journal.AfterCommit(() => reply(Describe(earlier)));
+        context.Journal.AfterCommit(() => reply(Describe(earlier, parts)));
     }
 
     private (PeerId Id, string Key) AddresseeOf(OutgoingMessage part) => outbox.Successions.FindAccepted(part)

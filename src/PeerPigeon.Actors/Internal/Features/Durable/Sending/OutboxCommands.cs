@@ -6,18 +6,22 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Cancels, retries and purges this peer's messages. The id of a fan-out stands for all of its parts.</summary>
 internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox, OutboxReports reports)
 {
-    // A retry reads and rewrites each body, so a backlog is retried in several commits.
+    // A retry reads and rewrites each body, and each change stays in memory until its commit, so a backlog takes several commits.
     private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
 
     // A large backlog takes a while to expire. With the grace period, the limit stays below the minute for which an admin waits.
     private static readonly TimeSpan ExpiryPoll = TimeSpan.FromSeconds(1), MaxExpiryTime = TimeSpan.FromSeconds(10);
+
+    private OutgoingReader Reader => outbox.Table.Reader;
 
     /// <exception cref="MeshException">The id is unknown.</exception>
     public QueueState Cancel(string messageId)
     {
         if (reports.FindFanOut(messageId) is { } fanOut)
         {
-            Array.ForEach([.. fanOut.Parts], outbox.Cancel);
+            // One cancellation can move another part into the window, so each is looked up again.
+            foreach (OutgoingMessage part in Reader.PartsOf(fanOut).Where(part => part.State == QueueState.Waiting))
+                outbox.Cancel(outbox.FindListed(part.MessageId)!);
             return fanOut.State;
         }
 
@@ -28,11 +32,16 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     }
 
     /// <exception cref="MeshException">The id is not that of a failed message.</exception>
-    public Total Purge(PurgeMessages command)
+    public void Purge(PurgeMessages command, Action<object> reply)
     {
-        OutgoingMessage[] purged = Select(command.MessageId, command.Query);
-        Array.ForEach(purged, outbox.Table.Purge);
-        return new(purged.Length);
+        var purged = 0;
+        ForEach(Select(command.MessageId, command.Query), PurgeOne, () => reply(new Total(purged)));
+
+        void PurgeOne(OutgoingMessage message)
+        {
+            outbox.Table.Purge(message);
+            purged++;
+        }
     }
 
     /// <summary>Retries messages in their original order. One that cannot be retried does not stop the others, but fails the call.</summary>
@@ -65,7 +74,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         if (command.MessageId is { } id)
         {
             if (reports.FindFanOut(id) is { } fanOut)
-                return fanOut.Parts;
+                return Reader.PartsOf(fanOut);
             return reports.Find(id).Message is { } found ? [found] : [];
         }
 
@@ -73,7 +82,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         if (query.State is not (null or QueueState.Expired))
             return [];
         IEnumerable<OutgoingMessage> spilled = outbox.Window.After(id: null, first => reports.Matches(first, query.To)).SelectMany(queue => queue);
-        return outbox.Table.After(id: null).Concat(spilled).Where(message => Matches(message, query));
+        IEnumerable<OutgoingMessage> indexed = Reader.After(id: null, summary => reports.Matches(summary, QueueState.Waiting, query.To));
+        return outbox.Table.After(id: null).Concat(indexed).Concat(spilled).Where(message => Matches(message, query));
     }
 
     private bool Matches(OutgoingMessage message, FailedQuery query) =>
@@ -81,22 +91,10 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
 
     private void RetryFailed(RetryMessages command, Action<object> reply)
     {
-        Queue<OutgoingMessage> left = new(Select(command.MessageId, command.Query));
+        Selection selected = Select(command.MessageId, command.Query);
         int moved = command.Query is { To.MemberName: { } name, State: null, Topic: null } ? outbox.Successions.Follow(name) : 0;
         (int retried, int skipped, MeshProtocol.Refused? first) = (moved, 0, null);
-        RetrySome();
-
-        void RetrySome()
-        {
-            for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && left.TryDequeue(out OutgoingMessage? next); count++)
-            {
-                bytes += next.Parent?.Size ?? next.Size;
-                if (next.IsFailed && outbox.Table.Find(next.MessageId) == next)
-                    RetryOne(next);
-            }
-
-            context.Journal.AfterCommit(left.Count > 0 ? () => context.Clock.Next(RetrySome) : () => reply(Result()));
-        }
+        ForEach(selected, RetryOne, () => reply(Result()));
 
         void RetryOne(OutgoingMessage message)
         {
@@ -117,12 +115,31 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
             : new MeshProtocol.Refused(first.Code, $"{retried} messages were retried, and {skipped} could not be; the first: {first.Message}");
     }
 
-    private OutgoingMessage[] Select(string? messageId, FailedQuery query)
+    private void ForEach(Selection selected, Action<OutgoingMessage> change, Action then)
     {
-        if (messageId is null)
-            return [.. outbox.Table.Failed.Where(message => (query.State ?? message.State) == message.State && Matches(message, query))];
+        for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && selected.Left.Count > 0; count++)
+        {
+            if (Reader.FindFailed(selected.Left.Dequeue()) is not { } message || !selected.Includes(message))
+                continue;
+            bytes += message.Parent?.Size ?? message.Size;
+            change(message);
+        }
+
+        context.Journal.AfterCommit(selected.Left.Count > 0 ? () => context.Clock.Next(() => ForEach(selected, change, then)) : then);
+    }
+
+    private Selection Select(string? messageId, FailedQuery query)
+    {
+        if (messageId is not null)
+            return new Selection(new Queue<RowPosition>(FindFailed(messageId).Select(OutgoingIndex.PositionOf)), _ => true);
+        Queue<RowPosition> positions = new(Reader.SelectFailed(summary => reports.Matches(summary, query.State, query.To)));
+        return new Selection(positions, message => (query.State ?? message.State) == message.State && Matches(message, query));
+    }
+
+    private OutgoingMessage[] FindFailed(string messageId)
+    {
         if (reports.FindFanOut(messageId) is { } fanOut)
-            return fanOut.Parts.Where(part => part.IsFailed).ToArray() is { Length: > 0 } failed ? failed : throw NotFailed(fanOut.State);
+            return Array.FindAll(Reader.PartsOf(fanOut), part => part.IsFailed) is { Length: > 0 } failed ? failed : throw NotFailed(fanOut.State);
         return reports.Find(messageId) switch
         {
             ({ IsFailed: true } message, _) => [message],
@@ -136,4 +153,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
                 ? $"the content of message {messageId} has been purged or evicted; enqueue it again"
                 : $"message {messageId} is not a dead letter, and neither rejected nor expired: its state is {state}");
     }
+
+    /// <summary>The messages that had failed when a command began, and the test for each once its row has been read.</summary>
+    private sealed record Selection(Queue<RowPosition> Left, Func<OutgoingMessage, bool> Includes);
 }

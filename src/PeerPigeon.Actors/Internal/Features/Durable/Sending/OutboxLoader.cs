@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Compatibility.V040;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -10,63 +11,144 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     // No sender is switched off for so long, whereas a dead clock usually starts at an earlier date.
     private const long MaxDowntime = 5 * 365 * TimeSpan.MillisecondsPerDay;
 
-    private readonly List<OutgoingMessage> _messages = [];
-    private readonly Dictionary<long, FanOut> _fanOuts = [];
-    private readonly HashSet<UInt128> _keptKeys = [];
+    private readonly List<OutgoingMessage> _history = [];
+    private readonly List<(RowPosition Position, OutgoingMessage? InMemory)> _unsent = [];
+    private FanOut? _fanOut;      // the rows of its parts follow it
     private int _waiting;
     private long _lastSequence;
 
-    /// <summary>Loads a row. That of a fan-out must come before those of its parts.</summary>
+    private OutgoingTable Table => outbox.Table;
+
+    /// <summary>Prepares the archive, and returns the first page of rows.</summary>
+    public async ValueTask<IReadOnlyList<QueueRow>> LoadAsync()
+    {
+        IQueueStorage storage = context.Journal.Storage;
+        IReadOnlyList<QueueRow> page = await storage.LoadQueueAsync(context.Network);
+        if (context.Mesh.Ports.Key is null)
+            return page;
+        Table.Archive.LastBlock = storage.Archive.ReadLastBlockNumber(context.Network);
+        bool hasMorePages = page.Count > 0 && storage.ReadQueuePage(context.Network, page.Max(row => row.Number)).Count > 0;
+        if (hasMorePages)
+        {
+            await new ArchiveMigration(context, Table.Archive).RunAsync(storage.ReadAll(context.Network, page));
+            page = await storage.LoadQueueAsync(context.Network);
+        }
+
+        context.Journal.ReserveRows(Table.Archive.LastBlock);
+        return page;
+    }
+
+    /// <summary>Loads a row. Rows must come in the order of their numbers.</summary>
     public bool Load(RowKind kind, long row, ref BinaryFieldReader fields)
     {
         if (kind == RowKind.FanOut)
-            return FanOut.Read(row, ref fields) is { } fanOut && _fanOuts.TryAdd(row, fanOut);
+        {
+            EndFanOut();
+            _fanOut = FanOut.Read(row, ref fields);
+            if (_fanOut?.From == context.Self)
+                Table.FanOuts.Add(_fanOut);
+            return _fanOut is not null;
+        }
+
         (long parentRow, DurableId? after) = kind == RowKind.FanOutPart ? OutgoingMessage.ReadPart(ref fields) : default;
-        if (OutgoingMessage.Read(row, ref fields, outbox.Window.Intern) is not { } message)
+        if (OutgoingMessage.Read(row, ref fields, Table.Reader.Intern) is not { } message)
             return false;
 
         // A part whose fan-out is lost becomes a message with a damaged body.
-        (message.Parent, message.After) = (_fanOuts.GetValueOrDefault(parentRow), after);
+        message.Parent = _fanOut?.Row == parentRow ? _fanOut : null;
+        message.After = after;
         if (TryExtend(message) || (kind == RowKind.FanOutPart && message.Parent is null))
             context.Journal.Save(message);
-        if (kind == RowKind.FanOutPart || !TrySpill(message))
-            _messages.Add(message);
         context.Confirmed.Observe(message.FinishedAt);
-        if (kind == RowKind.Kept && message.KeyHash != 0)
-            _keptKeys.Add(message.KeyHash);
-        _lastSequence = message.From == context.Self ? Math.Max(_lastSequence, message.MessageId.Sequence) : _lastSequence;
+        if (message.From != context.Self)
+            KeepForeign(message);
+        else if (V040Downgrade.IsCopy(message, Table))
+            context.Journal.Delete(message.Row, message.HasBody);
+        else
+            Add(message);
         return true;
     }
 
     public void Start()
     {
-        V040Downgrade.Reconcile(_messages, context.Journal);
-
-        // The messages of a former key cannot be sent. They are kept, in case that key returns.
-        foreach (OutgoingMessage foreign in _messages.Where(message => message.From != context.Self))
+        EndFanOut();
+        foreach ((RowPosition position, OutgoingMessage? inMemory) in _unsent.OrderBy(unsent => unsent.Position.Sequence))
         {
-            if (foreign.HasBody)
-                context.Warn(foreign.MessageId, $"it was enqueued by peer {foreign.From}; start with the key of that peer to send it");
-            else if (foreign.Parent is null)
-                context.Deadlines.Add(foreign.FinishedAt + DurableId.Retention, () => context.Journal.Delete(foreign.Row, hasBody: false));
+            OutgoingMessage message = inMemory ?? Reload(position);
+            outbox.Window.Send(message, isOld: true);
+            if (message.Parent is { } parent)
+                Table.FanOuts.UnloadIfIdle(parent.Row);
         }
 
-        foreach (OutgoingMessage message in _messages.Where(message => message.From == context.Self)
-            .OrderBy(message => message.FinishedAt).ThenBy(message => message, OutgoingMessage.InOrder))
-        {
-            outbox.Ids.Observe(message.Id);
-            outbox.Table.Add(message);
-            if (message.State == QueueState.Waiting)
-                outbox.Window.Send(message, isOld: true);
-        }
-
-        foreach (FanOut fanOut in _fanOuts.Values.Where(fanOut => fanOut.From == context.Self))
-            outbox.Table.Add(fanOut);
+        foreach (OutgoingMessage message in _history.OrderBy(message => message.FinishedAt).ThenBy(message => message, OutgoingMessage.InOrder))
+            Table.History.Add(message);
         outbox.Window.Start();
-        _keptKeys.Clear();
-        _fanOuts.Clear();
-        _messages.Clear();
-        _messages.TrimExcess();
+        Table.Archive.Start();
+        _unsent.Clear();
+        _unsent.TrimExcess();
+        _history.Clear();
+        _history.TrimExcess();
+    }
+
+    private void Add(OutgoingMessage message)
+    {
+        V040Downgrade.CancelSuperseded(message, Table);
+        outbox.Ids.Observe(message.Id);
+        if (message.State == QueueState.Waiting)
+            AddWaiting(message);
+        else
+            Table.Add(message);
+        if (!message.HasBody)
+            _history.Add(message);
+        _lastSequence = Math.Max(_lastSequence, message.MessageId.Sequence);
+    }
+
+    // Retried and adopted messages are not in the order of their rows, so they join their queues when all rows have been read.
+    private void AddWaiting(OutgoingMessage message)
+    {
+        _waiting++;
+        bool fitsWindow = _waiting <= context.Settings.QueueWindow;
+        bool isInOrder = message.Id == message.MessageId && message.Id.Sequence > _lastSequence;
+        if (!fitsWindow && isInOrder)
+        {
+            outbox.Window.Load(message);
+            return;
+        }
+
+        Table.Add(message);
+        if (!fitsWindow)
+            Table.Unload(message);
+        _unsent.Add((message.Position, fitsWindow ? message : null));
+    }
+
+    private OutgoingMessage Reload(RowPosition position)
+    {
+        OutgoingMessage message = Table.Reader.Read(position.Row);
+        message.IsSpilled = false;
+        message.Item = null;
+        Table.Load(message);
+        return message;
+    }
+
+    private void EndFanOut()
+    {
+        if (_fanOut?.From != context.Self)
+            return;
+        if (_fanOut.ListedParts == 0)
+            Table.History.Retire(_fanOut);
+        else
+            Table.FanOuts.UnloadIfIdle(_fanOut.Row);
+        _fanOut = null;
+    }
+
+    // The messages of a former key cannot be sent. They are kept, in case that key returns.
+    private void KeepForeign(OutgoingMessage message)
+    {
+        long row = message.Row;
+        if (message.HasBody)
+            context.Warn(message.MessageId, $"it was enqueued by peer {message.From}; start with the key of that peer to send it");
+        else if (message.Parent is null)
+            context.Deadlines.Add(message.FinishedAt + DurableId.Retention, () => context.Journal.Delete(row, hasBody: false));
     }
 
     // The age of a message that was enqueued with a dead clock is unknown, so its lifetime starts again, once. Sequence numbers never decrease,
@@ -78,18 +160,6 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         if (!hadDeadClock || message is not { State: QueueState.Waiting, Extension: 0 } || message.Expires == DurableId.Never)
             return false;
         message.Extension = age;
-        return true;
-    }
-
-    // Some messages stay in memory until all rows have been read: retried and adopted ones, whose order differs from that of their rows, and
-    // those that reuse the deduplication key of a kept message after a downgrade.
-    private bool TrySpill(OutgoingMessage message)
-    {
-        if (message.State != QueueState.Waiting || message.From != context.Self || message.Id != message.MessageId
-            || message.Id.Sequence <= _lastSequence || _keptKeys.Contains(message.KeyHash) || ++_waiting <= context.Settings.QueueWindow)
-            return false;
-        outbox.Ids.Observe(message.Id);
-        outbox.Window.Load(message);
         return true;
     }
 }

@@ -24,7 +24,12 @@ internal sealed class OutboxReports
     public static DurableId? PositionOf(QueueQuery query) => query.After is null ? null : DurableId.Parse(query.After) ?? throw new MeshException(
         MeshErrors.BadContent, $"{Labels.Quote(query.After)} is not a message id; continue after the last message of the previous page");
 
-    public FanOut? FindFanOut(string messageId) => _table.FindFanOut(DurableId.Parse(messageId));
+    public FanOut? FindFanOut(string messageId)
+    {
+        if (DurableId.Parse(messageId) is not { } id)
+            return null;
+        return _table.FanOuts.Find(id) ?? (_outbox.FindListed(id) is null ? _table.Archive.Find(id) as FanOut : null);
+    }
 
     /// <summary>Finds a message, which is null if only its outcome is still known.</summary>
     /// <exception cref="MeshException">The id is unknown.</exception>
@@ -55,7 +60,7 @@ internal sealed class OutboxReports
     public TopicPayload GetContent(string messageId)
     {
         FanOut? fanOut = FindFanOut(messageId);
-        OutgoingMessage kept = (fanOut is null ? [Find(messageId).Message] : fanOut.Parts.AsEnumerable<OutgoingMessage?>())
+        OutgoingMessage kept = (fanOut is null ? [Find(messageId).Message] : _table.Reader.PartsOf(fanOut).AsEnumerable<OutgoingMessage?>())
             .FirstOrDefault(message => message?.HasBody == true) ?? throw new MeshException(
                 MeshErrors.NotFound, $"the content of message {messageId} is no longer kept: it was handled, cancelled, purged or evicted");
         return _outbox.Open(kept)?.Payload ?? throw DurableOutbox.Damaged(kept.MessageId);
@@ -64,6 +69,9 @@ internal sealed class OutboxReports
     /// <exception cref="MeshException">The message has failed, or is unknown.</exception>
     public ReceiptState GetReceipt(string messageId)
     {
+        // This outcome is final, so the archive need not be searched.
+        if (DurableId.Parse(messageId) is { } id && _context.Ledger.Get(OutcomeLedger.Own, id) == QueueState.Handled)
+            return new(Changed: null);
         if (FindFanOut(messageId) is { } fanOut)
             return fanOut.State == QueueState.Waiting ? Watch(fanOut.Id) : Explain(fanOut) is { } error ? throw error : new(Changed: null);
         (OutgoingMessage? message, QueueState state) = Find(messageId);
@@ -76,8 +84,9 @@ internal sealed class OutboxReports
     public QueuedMessage[] List(QueueQuery query)
     {
         DurableId? after = PositionOf(query);
-        IEnumerable<OutgoingMessage> listed = query.ParentId is null ? Merge([_table.After(after), .. Spilled(query, after)])
-            : FindFanOut(query.ParentId)?.Parts.Where(part => after is null || DurableId.BySequence.Compare(part.MessageId, after) > 0) ?? [];
+        IEnumerable<OutgoingMessage> listed = query.ParentId is null
+            ? Merge([_table.After(after), _table.Reader.After(after, summary => Matches(summary, query.State, query.To)), .. Spilled(query, after)])
+            : PartsOf(query.ParentId).Where(part => after is null || DurableId.BySequence.Compare(part.MessageId, after) > 0);
         return
         [
             .. listed.Where(message => (query.State ?? message.State) == message.State && Matches(message, query.To))
@@ -85,14 +94,10 @@ internal sealed class OutboxReports
         ];
     }
 
-    public bool Matches(OutgoingMessage message, To? selection) => selection switch
-    {
-        null => true,
-        { MemberName: { } name } => Labels.NameComparer.Equals(name, message.Name)
-            || (!message.IsWork && Labels.NameComparer.Equals(name, NameOf(message.To))),
-        { MemberId: { } id } => message.To.MemberId?.SameBytes(id) == true,
-        { } work => message.To == work.AsWorkQueue(),
-    };
+    public bool Matches(OutgoingMessage message, To? selection) => Matches(message.To, message.Name, selection);
+
+    public bool Matches(MessageSummary message, QueueState? state, To? selection) =>
+        (state ?? message.State) == message.State && Matches(message.To, message.Name, selection);
 
     public IEnumerable<QueueDepth> Depths() => _table.Addressees.Select(queue => new QueueDepth(NameOf(queue.Key), queue.Key.MemberId)
     {
@@ -132,6 +137,17 @@ internal sealed class OutboxReports
         }
     }
 
+    private bool Matches(To to, string storedName, To? selection) => selection switch
+    {
+        null => true,
+        { MemberName: { } name } => Labels.NameComparer.Equals(name, storedName)
+            || (to.MemberId is not null && Labels.NameComparer.Equals(name, NameOf(to))),
+        { MemberId: { } id } => to.MemberId?.SameBytes(id) == true,
+        { } work => to == work.AsWorkQueue(),
+    };
+
+    private OutgoingMessage[] PartsOf(string parentId) => FindFanOut(parentId) is { } fanOut ? _table.Reader.PartsOf(fanOut) : [];
+
     private IEnumerable<IEnumerable<OutgoingMessage>> Spilled(QueueQuery query, DurableId? after) =>
         query.State is null or QueueState.Waiting ? _outbox.Window.After(after, message => Matches(message, query.To)) : [];
 
@@ -150,15 +166,18 @@ internal sealed class OutboxReports
         FinishedAt = message.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(message.FinishedAt),
     };
 
-    private static QueuedMessage Describe(FanOut fanOut) => new(fanOut.Id.ToString(), fanOut.To.Label, fanOut.Topic, fanOut.State)
+    private QueuedMessage Describe(FanOut fanOut) => Describe(fanOut, _table.Reader.PartsOf(fanOut));
+
+    private static QueuedMessage Describe(FanOut fanOut, OutgoingMessage[] parts) => new(
+        fanOut.Id.ToString(), fanOut.To.Label, fanOut.Topic, fanOut.State)
     {
         Parts = Enum.GetValues<QueueState>().ToDictionary(state => state, fanOut.CountOf),
-        Attempts = fanOut.Parts.Select(part => part.Outcome.Attempts).DefaultIfEmpty().Max(),
-        Reason = fanOut.Parts.FirstOrDefault(part => part.State == fanOut.State && part.Outcome.Reason.Length > 0)?.Outcome.Reason,
+        Attempts = parts.Select(part => part.Outcome.Attempts).DefaultIfEmpty().Max(),
+        Reason = parts.FirstOrDefault(part => part.State == fanOut.State && part.Outcome.Reason.Length > 0)?.Outcome.Reason,
         Bytes = fanOut.Size,
         HasContent = fanOut.Users.All > 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
-        ExpiresAt = fanOut.ExpiresAt,
+        ExpiresAt = fanOut.LastExpiryOf(parts),
         FinishedAt = fanOut.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(fanOut.FinishedAt),
     };
 
@@ -190,7 +209,7 @@ internal sealed class OutboxReports
         QueueState state = finished.State;
         if (state == QueueState.Handled)
             return null;
-        OutgoingMessage? part = finished.Parts.FirstOrDefault(part => part.State == state);
+        OutgoingMessage? part = _table.Reader.PartsOf(finished).FirstOrDefault(part => part.State == state);
         MeshException first = Explain(part, part?.Outcome ?? new(state));
         return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
     }

@@ -21,11 +21,7 @@ internal sealed class OutboxWindow(
 
     private readonly Dictionary<(To To, string Topic), Lane> _lanes = [];
     private readonly List<Lane> _spilled = [];      // those with a tail
-
-    // Parts and retried messages have their place in a tail, but stay in memory, because they are also found by other ids.
-    private readonly Dictionary<long, (OutgoingMessage Message, bool IsOld)> _pinned = [];
-    private readonly TwoGenerationDictionary<string, string> _texts = new(1024);
-    private long _graceEnd;
+    private long _graceEnd, _lastOldSequence;
     private MonotonicTime? _loadedAt;
     private int _active;
     private bool _isSettled;
@@ -33,19 +29,11 @@ internal sealed class OutboxWindow(
     /// <summary>Raised when a message enters the window, with whether it is from an earlier run.</summary>
     public event Action<OutgoingMessage, bool>? Entered;
 
-    /// <summary>The number of deduplication keys of spilled messages.</summary>
-    public int Keys => _spilled.Sum(lane => lane.Tail.Keys);
-
     /// <summary>The time until overdue messages of an earlier run expire. It is negative afterwards, and null if none was loaded.</summary>
     public TimeSpan? GraceLeft => _loadedAt + TimeSpan.FromMilliseconds(ReceiptGrace) - context.Clock.Now;
 
-    /// <summary>Returns one instance for equal topics, names and public keys.</summary>
-    public string Intern(string text)
-    {
-        if (!_texts.TryPromote(text, out string? known))
-            _texts.Set(text, known = text);
-        return known;
-    }
+    /// <summary>Gives a spilled message that has been read its item.</summary>
+    public void OnSpilledRead(OutgoingMessage message) => message.Item = ItemOf(message, IsOld(message));
 
     /// <summary>Spills a message of an earlier run at once, before <see cref="Start"/>.</summary>
     public void Load(OutgoingMessage message)
@@ -73,7 +61,7 @@ internal sealed class OutboxWindow(
             _loadedAt = context.Clock.Now;
         Lane lane = LaneOf(message);
         bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position || !HasRoom(lane));
-        if (!spills || IsPinned(message))
+        if (!spills)
             SetExpiry(message, isOld ? context.Now + ReceiptGrace : 0);
         if (spills)
             Spill(lane, message, isOld);
@@ -122,9 +110,9 @@ internal sealed class OutboxWindow(
     /// <param name="id">Only later ones; null for all.</param>
     /// <param name="includes">Selects the queues by one of their messages.</param>
     public IEnumerable<IEnumerable<OutgoingMessage>> After(DurableId? id, Func<OutgoingMessage, bool> includes) =>
-        _spilled.Where(lane => lane.Tail.Count > lane.Pinned && includes(Read(lane.Tail.First!.Value)))
-            .Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)))
-                .Where(message => !IsPinned(message) && (id is null || DurableId.BySequence.Compare(message.Id, id) > 0)));
+        _spilled.Where(lane => lane.Tail.Count > lane.Indexed && includes(Read(lane.Tail.First!.Value)))
+            .Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)).Where(position => !table.Reader.IsIndexed(position)))
+                .Where(message => id is null || DurableId.BySequence.Compare(message.Id, id) > 0));
 
     /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
     public DurableId? Latest(To to, DurableId? id) =>
@@ -137,7 +125,12 @@ internal sealed class OutboxWindow(
     public bool HoldsBack(OutgoingMessage work) => _spilled.Count > 0 && LanesOf(work.To)
         .Any(lane => (work.Terms.HasFlag(DeliveryTerms.Strict) ? lane.Tail.First : lane.Tail.FirstStrict) < work.Position);
 
-    private static bool IsPinned(OutgoingMessage message) => message.Parent is not null || message.Id != message.MessageId;
+    private static void AddToTail(QueueTail tail, OutgoingMessage message, long expires) =>
+        tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), OutgoingIndex.Covers(message) ? 0 : message.KeyHash);
+
+    // A retry keeps the row, but has a new id.
+    private bool IsOld(OutgoingMessage spilled) =>
+        context.Journal.IsOld(spilled.Row) && (spilled.Id == spilled.MessageId || spilled.Id.Sequence <= _lastOldSequence);
 
     // Members of version 0.3.0 get messages as documents, which are written from the window.
     private bool HasRoom(Lane lane) => context.HasWindowRoom(_active, lane.Active)
@@ -163,11 +156,11 @@ internal sealed class OutboxWindow(
         {
             expire(message);
         }
-        else if (message.IsSpilled && !IsPinned(message))
+        else if (message.IsSpilled)
         {
             QueueTail tail = LaneOf(message).Tail;
             tail.Remove(message.Position);
-            tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), message.KeyHash);
+            AddToTail(tail, message, expires);
         }
         else
         {
@@ -187,18 +180,20 @@ internal sealed class OutboxWindow(
 
     private void Spill(Lane lane, OutgoingMessage message, bool isOld)
     {
-        bool isPinned = IsPinned(message);
-        _graceEnd = isOld ? context.Now + ReceiptGrace : _graceEnd;
-        long expires = isPinned ? DurableId.Never : Math.Max(message.Expires, isOld ? _graceEnd : 0);
-        lane.Tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), isPinned ? 0 : message.KeyHash);
+        if (isOld)
+        {
+            _graceEnd = context.Now + ReceiptGrace;
+            _lastOldSequence = Math.Max(_lastOldSequence, message.Id.Sequence);
+        }
+
+        AddToTail(lane.Tail, message, Math.Max(message.Expires, isOld ? _graceEnd : 0));
         if (lane.Tail.Count == 1)
             _spilled.Add(lane);
         if (lane.Tail.Last == message.Position)
             lane.LastSpilled = message.Id;
-        if (isPinned)
-            (_pinned[message.Row], lane.Pinned) = ((message, isOld), lane.Pinned + 1);
-        else
-            table.Unindex(message);
+        if (OutgoingIndex.Covers(message))
+            lane.Indexed++;
+        table.Unload(message);
         message.IsSpilled = true;
         if ((message.Item = ItemOf(message, isOld)) is { } item)
             forwarder.OnSpilled(item, new(lane.Tail, position => Read(position).Item!));
@@ -208,10 +203,9 @@ internal sealed class OutboxWindow(
     {
         lane.Tail.Remove(message.Position);
         message.IsSpilled = false;
-        if (_pinned.Remove(message.Row))
-            lane.Pinned--;
-        else
-            table.Index(message);
+        if (OutgoingIndex.Covers(message))
+            lane.Indexed--;
+        table.Load(message);
         if (lane.Tail.Count > 0)
             return;
         _spilled.Remove(lane);
@@ -229,10 +223,9 @@ internal sealed class OutboxWindow(
     private void Promote(Lane lane, RowPosition position)
     {
         OutgoingMessage message = Read(position);
-        bool isOld = _pinned.TryGetValue(message.Row, out (OutgoingMessage, bool IsOld) pinned) ? pinned.IsOld : context.Journal.IsOld(message.Row);
+        bool isOld = IsOld(message);
         Unspill(lane, message);
-        if (!IsPinned(message))
-            SetExpiry(message, isOld ? _graceEnd : 0);
+        SetExpiry(message, isOld ? _graceEnd : 0);
 
         // Work from an earlier run waits for late receipts after the start. Once they are in, work that was never assigned need not wait.
         Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
@@ -246,16 +239,7 @@ internal sealed class OutboxWindow(
 
     private IEnumerable<OutgoingMessage> Read(IEnumerable<RowPosition> positions) => positions.Select(Read);
 
-    private OutgoingMessage Read(RowPosition position)
-    {
-        if (_pinned.TryGetValue(position.Row, out (OutgoingMessage Message, bool) pinned))
-            return pinned.Message;
-        BinaryFieldReader fields = context.Journal.ReadHead(position.Row);
-        OutgoingMessage message = OutgoingMessage.Read(position.Row, ref fields, Intern)!;
-        message.IsSpilled = true;
-        message.Item = ItemOf(message, context.Journal.IsOld(position.Row));
-        return message;
-    }
+    private OutgoingMessage Read(RowPosition position) => table.Reader.Read(position.Row);
 
     private QueueItem? ItemOf(OutgoingMessage message, bool isOld)
     {
@@ -277,8 +261,8 @@ internal sealed class OutboxWindow(
         /// <summary>The number of messages in its window.</summary>
         public int Active { get; set; }
 
-        /// <summary>The number of messages in its tail that stay in memory.</summary>
-        public int Pinned { get; set; }
+        /// <summary>The number of messages in its tail that are also in the <see cref="OutgoingIndex"/>.</summary>
+        public int Indexed { get; set; }
 
         /// <summary>The highest sequence number that has been in its window.</summary>
         public long LastEntered { get; set; }

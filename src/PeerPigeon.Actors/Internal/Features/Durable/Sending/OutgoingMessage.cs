@@ -1,5 +1,7 @@
 using System.Buffers;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -9,7 +11,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <param name="messageId">The id that applications see.</param>
 /// <param name="to">The addressee's id in lower case, or the selection of a work queue.</param>
 /// <param name="topic">Its topic.</param>
-internal sealed class OutgoingMessage(long row, DurableId messageId, To to, string topic) : IJournaled
+internal sealed class OutgoingMessage(long row, DurableId messageId, To to, string topic) : IArchivable
 {
     private const int MaxTextBytes = 1024;
 
@@ -100,6 +102,10 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>When it expires. See also <see cref="QueueContext.ExpiryOf"/>.</summary>
     public long Expires => Id.Expires + Extension;
 
+    /// <summary>For an expired message: when its lifetime has passed even if the clock was ahead.</summary>
+    /// <remarks>After a start, such a clock looks like downtime. A message whose expiry was skipped may have had all of its lifetime left.</remarks>
+    public long SurelyOverAt => FinishedAt > Expires + ClockSteps.Tolerance ? FinishedAt + Lifetime : Expires;
+
     public DateTimeOffset ExpiresAt => Extension == 0 ? Id.ExpiresAt : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
 
     /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
@@ -113,7 +119,10 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>Whether it waits behind that window.</summary>
     public bool IsSpilled { get; set; }
 
-    /// <summary>Its expiry while it waits, and afterwards the end of its history.</summary>
+    /// <summary>The block that has it, if it is in the <see cref="KeyArchive"/>.</summary>
+    public ArchiveBlock? Block { get; set; }
+
+    /// <summary>Its expiry, while it waits in memory.</summary>
     public Deadline? Timer { get; private set; }
 
     /// <summary>The key for which its body is sealed.</summary>

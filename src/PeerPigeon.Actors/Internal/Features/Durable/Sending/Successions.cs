@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// </remarks>
 internal sealed class Successions(QueueContext context, DurableOutbox outbox, AddressBook addresses)
 {
-    private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
+    private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20, GivenUpPerCommit = 4096;
 
     private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10);
 
@@ -59,7 +59,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             else if (roster.Former.Unadmitted.GetValueOrDefault(id) is { } voided && roster.Named(voided.Name).ToArray() is [var holder])
                 Add(KeyOf(voided), KeyOf(holder));
             else if (former is not null && roster.Former.FindAwaiting(former.Name) is null)
-                GiveUp(id);
+                GiveUp(id, roster);
         }
     }
 
@@ -89,10 +89,19 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
 
     private static (PeerId Id, string Key) KeyOf(RosterEntry member) => (member.Id, member.Admission.Statement.SubjectKeyText);
 
-    private void GiveUp(PeerId removed)
+    // Each dead letter stays in memory until its commit. If the roster changes meanwhile, its review decides about the rest.
+    private void GiveUp(PeerId removed, Roster roster)
     {
-        while (Table.Addressees.GetValueOrDefault(removed)?.Waiting.Min is { } message)
+        for (var count = 0; roster == _roster && Table.Addressees.GetValueOrDefault(removed)?.Waiting.Min is { } message; count++)
+        {
+            if (count == GivenUpPerCommit)
+            {
+                context.Journal.AfterCommit(() => GiveUp(removed, roster));
+                return;
+            }
+
             GiveUp(message);
+        }
     }
 
     private void GiveUp(OutgoingMessage message) =>
@@ -100,8 +109,9 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
 
     private void Add((PeerId Id, string Key) from, (PeerId Id, string Key) to)
     {
-        Queue<OutgoingMessage> dead = new(Table.Addressees[from.Id].Failed == 0 ? [] : Table.Failed.Where(
-            message => message.To.MemberId == from.Id && message.Outcome is { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved }));
+        Queue<RowPosition> dead = new(Table.Addressees[from.Id].Failed == 0
+            ? []
+            : Table.Reader.SelectFailed(failed => failed.HasLostAddressee && failed.To.MemberId == from.Id));
         if (dead.Count == 0 && from.Id == to.Id)
             return;
         _moves.Add(new(from, to, dead));
@@ -126,9 +136,11 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
         {
             for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && _moves is [var move, ..]; count++)
             {
-                if (move.Dead.TryPeek(out OutgoingMessage? dead))
+                if (move.Dead.TryPeek(out RowPosition position))
                 {
-                    bytes += TryMove(dead, move) ? dead.Parent?.Size ?? dead.Size : 0;
+                    // The operator may have purged or retried it meanwhile.
+                    if (Table.Reader.FindFailed(position) is { } dead && TryMove(dead, move))
+                        bytes += dead.Parent?.Size ?? dead.Size;
                     move.Dead.Dequeue();
                 }
                 else if (move.From.Id == move.To.Id || Table.Addressees.GetValueOrDefault(move.From.Id)?.Waiting.Min is not { } waiting)
@@ -153,14 +165,13 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             context.Journal.AfterCommit(() => context.Clock.Next(MoveSome));
     }
 
-    // The operator may have purged or retried a dead letter meanwhile.
     private bool TryMove(OutgoingMessage message, Move move) =>
-        Table.Find(message.MessageId) == message && message.To.MemberId == move.From.Id
+        message.To.MemberId == move.From.Id
         && (message.State == QueueState.Waiting ? move.From.Id != move.To.Id : message.State == QueueState.Dead && message.Expires > context.Now)
         && (!message.Terms.HasFlag(DeliveryTerms.ById) || move.From.Id == move.To.Id)
         && context.Managed?.Access.Allows(move.To.Id, Permission.Subscribe, message.Topic) != false
         && outbox.TryReaddress(message, move.To);
 
     /// <summary>The messages for one machine, and the dead letters among them that its removal has caused.</summary>
-    private sealed record Move((PeerId Id, string Key) From, (PeerId Id, string Key) To, Queue<OutgoingMessage> Dead);
+    private sealed record Move((PeerId Id, string Key) From, (PeerId Id, string Key) To, Queue<RowPosition> Dead);
 }

@@ -9,11 +9,15 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// Keeps the rows of durable messages as notes in a document storage that has no tables for them: the in-memory one, or an application's own.
 /// They stay in memory.
 /// </summary>
+/// <remarks>An archived row keeps its note, which earlier versions can read, and is archived again after each start.</remarks>
 internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorage
 {
     private const string Head = "head", Body = "body";
 
     private readonly Dictionary<long, byte[]> _heads = [], _bodies = [];
+    private readonly MemoryQueueArchive _archive = new();
+
+    public IQueueArchive Archive => _archive;
 
     public async ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network)
     {
@@ -35,13 +39,23 @@ internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorag
 
     public byte[]? ReadQueueBody(NetworkName network, long number) => _bodies.GetValueOrDefault(number);
 
-    public ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve)
+    public ValueTask<string?> WriteQueueAsync(
+        NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks = null)
     {
+        // Every row that this write touches, with its head in the archive if it has one.
+        Dictionary<long, ReadOnlyMemory<byte>> archived = changes.ToDictionary(change => change.Number, _ => ReadOnlyMemory<byte>.Empty);
+        foreach (ArchiveBlock block in blocks ?? [])
+        {
+            foreach (ArchivedRow replaced in _archive.Write(network, block))
+                archived.TryAdd(replaced.Number, ReadOnlyMemory<byte>.Empty);
+            foreach (ArchivedRow row in block.Rows)
+                archived[row.Number] = row.Head;
+        }
+
         network = NetworkOf(network);
         List<StoredEntry> notes = [];
         foreach (QueueRow change in changes)
         {
-            notes.Add(NoteOf(network, Head, change.Number, change.Head ?? []));
             _heads.Remove(change.Number);
             if (change.Head is { } head)
                 _heads[change.Number] = head;
@@ -53,6 +67,8 @@ internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorag
                 _bodies[change.Number] = body;
         }
 
+        foreach ((long number, ReadOnlyMemory<byte> head) in archived)
+            notes.Add(NoteOf(network, Head, number, _heads.GetValueOrDefault(number) ?? head.ToArray()));
         return storage.WriteAsync(network, notes);
     }
 

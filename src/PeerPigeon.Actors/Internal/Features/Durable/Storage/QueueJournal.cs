@@ -60,6 +60,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <summary>Raised after each successful commit.</summary>
     public event Action? Committed;
 
+    public IQueueStorage Storage => storage;
+
     /// <summary>The number of failed commits.</summary>
     public long Failures { get; private set; }
 
@@ -88,10 +90,15 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         }
     }
 
-    public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => storage.LoadQueueAsync(network);
+    /// <summary>Keeps new rows from getting the numbers of archived ones. Call it before <see cref="ReadAll"/>.</summary>
+    public void ReserveRows(long last)
+    {
+        _lastRow = last;
+        _lastOldRow = last;
+    }
 
     /// <summary>The rows of earlier runs. No row may be added until all have been read.</summary>
-    /// <param name="firstPage">The result of <see cref="LoadAsync"/>.</param>
+    /// <param name="firstPage">The result of <see cref="IQueueStorage.LoadQueueAsync"/>.</param>
     public IEnumerable<QueueRow> ReadAll(IReadOnlyList<QueueRow> firstPage)
     {
         foreach (QueueRow row in storage.ReadAll(network, firstPage))
@@ -139,6 +146,23 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
             changes[row.Row] = earlier with { Head = row };
     }
 
+    public void Save(ArchiveBlock block)
+    {
+        Batch batch = Open;
+        batch.Blocks ??= [];
+        batch.Blocks[block.Number] = block;
+    }
+
+    /// <summary>Saves a row even if this transaction was going to delete it.</summary>
+    public void Undelete(IJournaled row)
+    {
+        if (Open.Changes.GetValueOrDefault(row.Row)?.Head is null)
+            Replace(row.Row, row, hasBody: false);
+    }
+
+    /// <summary>Whether a row has a change that is not on the disk yet.</summary>
+    public bool IsPending(long row) => _batches.Exists(batch => batch.Changes.ContainsKey(row));
+
     public void SaveWithoutBody(IJournaled row) => Replace(row.Row, row, hasBody: true);
 
     public void Delete(long row, bool hasBody) => Replace(row, head: null, hasBody);
@@ -154,7 +178,10 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <exception cref="InvalidDataException">
     /// It cannot be read. No caller handles that: the actor restarts and loads all rows again, which reports a damaged one as lost.
     /// </exception>
-    public BinaryFieldReader ReadHead(long row)
+    public BinaryFieldReader ReadHead(long row) => ReadHead(row, out _);
+
+    /// <inheritdoc cref="ReadHead(long)" />
+    public BinaryFieldReader ReadHead(long row, out RowKind kind)
     {
         byte[]? head;
         try
@@ -165,11 +192,11 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         }
         catch (IOException error)
         {
-            throw new InvalidDataException($"a waiting durable message cannot be read: {error.Message}", error);
+            throw new InvalidDataException($"a stored durable message cannot be read: {error.Message}", error);
         }
 
-        var fields = new BinaryFieldReader(head ?? throw new InvalidDataException($"the row {row} of a waiting durable message is damaged"));
-        fields.ReadCount();
+        var fields = new BinaryFieldReader(head ?? throw new InvalidDataException($"the row {row} of a stored durable message is damaged"));
+        kind = (RowKind)fields.ReadCount();
         return fields;
     }
 
@@ -185,7 +212,9 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         Batch batch = _batches[0];
         batch.IsStarted = true;
         QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.Body))];
-        ValueTask<string?> write = rows.Length == 0 ? default : storage.WriteQueueAsync(network, rows, mayUseReserve: !batch.HasNewMessages);
+        ArchiveBlock[]? blocks = batch.Blocks?.Values.ToArray();
+        bool isEmpty = rows.Length == 0 && blocks is null;
+        ValueTask<string?> write = isEmpty ? default : storage.WriteQueueAsync(network, rows, mayUseReserve: !batch.HasNewMessages, blocks);
         if (write.IsCompletedSuccessfully)
             OnCommitted(write.Result);
         else
@@ -194,7 +223,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         object Resume(string? error) => new ActorClock.Due(clock.UnlessStopped(() => OnCommitted(error)));
     }
 
-    private byte[]? Encode(IJournaled? row)
+    public byte[]? Encode(IJournaled? row)
     {
         if (row is null)
             return null;
@@ -267,6 +296,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     {
         public Dictionary<long, Change> Changes { get; } = [];
 
+        public Dictionary<long, ArchiveBlock>? Blocks { get; set; }
+
         public List<Action> Callbacks { get; } = [];
 
         public long Bytes { get; set; }
@@ -279,6 +310,12 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         {
             foreach ((long row, Change change) in later.Changes)
                 Changes[row] = change with { Body = change.Body ?? Changes.GetValueOrDefault(row)?.Body };
+            foreach ((long number, ArchiveBlock block) in later.Blocks ?? [])
+            {
+                Blocks ??= [];
+                Blocks[number] = block;
+            }
+
             Callbacks.AddRange(later.Callbacks);
         }
     }
