@@ -107,6 +107,9 @@ internal sealed class BucketStore
         _table.DocumentChanged += NotifyDocumentChanged;
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
         _pending.Shared += _commits.Rewrite;
+        _table.Replica.Changed += (_, _) => shared.InvalidateCounts();
+        _pending.CountChanged += shared.InvalidateCounts;
+        catchUp.StateChanged += shared.InvalidateCounts;
 
         bool HasV020Members() => Sync!.HasV020Members;
     }

@@ -24,6 +24,7 @@ internal sealed class HomeDocuments
     private readonly StoreOperations _operations;
     private ulong _storedIds;      // changes with the set of buckets that have entries
     private bool _hasCaughtUp;
+    private bool _areCountsCurrent;
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
@@ -34,7 +35,8 @@ internal sealed class HomeDocuments
         _run = new(context.Clock, context.Random);
         context.Documents.Former = context.Documents.Former.MoveTo(network, context.Mesh.Ports.Documents);
         _capacity = new(settings.Store, context.Mesh.Self) { Former = context.Documents.Former };
-        Buckets = new(context, network, new(_run, _capacity, new(settings.CacheBytes), PublishCounts));
+        SharedByBuckets shared = new(_run, _capacity, new CacheBudget(settings.CacheBytes), PublishCounts, () => _areCountsCurrent = false);
+        Buckets = new(context, network, shared);
         _keepers = new(context with { Clock = _clock }, network);
         _lists = settings.Buckets.KeepsAll ? new(context with { Clock = _clock }, _keepers, id => Buckets.Offer(id) is not null) : null;
         _operations = new(context, Buckets, _keepers, _capacity);
@@ -136,9 +138,11 @@ internal sealed class HomeDocuments
         }
     }
 
-    /// <summary>Publishes the current counts to the mesh view and the counters.</summary>
+    /// <summary>Publishes the current counts to the mesh view and the counters, if they have changed. That visits every bucket.</summary>
     public void PublishCounts()
     {
+        if (_areCountsCurrent && _hasCaughtUp)
+            return;
         (int entries, int pending, ulong stored, bool isCatchingUp) = (0, 0, 0, false);
         BucketStore? nearlyFull = null;
         foreach (BucketStore store in Buckets.All)
@@ -165,6 +169,9 @@ internal sealed class HomeDocuments
         _context.Documents.OnlyInMemory = _context.Mesh.HasState ? 0 : pending;
         if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
+
+        // Until then, readiness also depends on the members and their lists of buckets.
+        _areCountsCurrent = _hasCaughtUp;
     }
 
     /// <summary>Notifies the subscribers that this is no longer the home network.</summary>

@@ -12,7 +12,19 @@ internal sealed class PendingEntries
     /// <summary>Raised when another member is found to have a version.</summary>
     public event Action<EntryHead>? Shared;
 
-    public int Count { get; private set; }
+    public event Action? CountChanged;
+
+    public int Count
+    {
+        get;
+        private set
+        {
+            if (field == value)
+                return;
+            field = value;
+            CountChanged?.Invoke();
+        }
+    }
 
     /// <summary>Counts the writes of this run, and those that an earlier one left pending.</summary>
     public long LastWrite { get; private set; }

@@ -128,4 +128,5 @@ internal sealed class BucketTable
 /// <param name="Capacity">The limits of the whole store.</param>
 /// <param name="Cache">The limit of cached entries.</param>
 /// <param name="PublishCounts">Updates the mesh view, which must be current before a write is answered.</param>
-internal sealed record SharedByBuckets(RunClock Run, Capacity Capacity, CacheBudget Cache, Action PublishCounts);
+/// <param name="InvalidateCounts">Reports a change that the mesh view does not show yet.</param>
+internal sealed record SharedByBuckets(RunClock Run, Capacity Capacity, CacheBudget Cache, Action PublishCounts, Action InvalidateCounts);

@@ -18,7 +18,19 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     /// <summary>Raised when <see cref="HasCompared"/> has become true.</summary>
     public event Action? Reached;
 
-    public CatchUpState State => bucket.CatchUp;
+    public event Action? StateChanged;
+
+    public CatchUpState State
+    {
+        get => bucket.CatchUp;
+        private set
+        {
+            if (bucket.CatchUp == value)
+                return;
+            bucket.CatchUp = value;
+            StateChanged?.Invoke();
+        }
+    }
 
     /// <summary>Whether this run has compared with enough members, as <see cref="CatchUpSources"/> decides.</summary>
     public bool HasCompared { get; private set; }
@@ -30,7 +42,7 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     public void Begin()
     {
         if (State == CatchUpState.TimedOut)
-            bucket.CatchUp = CatchUpState.Pending;
+            State = CatchUpState.Pending;
         OnProgress();
         if (memory.IsAlone)
             OnAlone();
@@ -84,7 +96,7 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     private void Reach(CatchUpState state)
     {
         if (State == CatchUpState.Pending || state == CatchUpState.Compared)
-            bucket.CatchUp = state;
+            State = state;
         AnswerAll(new StorageProtocol.CaughtUp(State));
     }
 

@@ -1,0 +1,27 @@
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class PublishedCountsTests : MessagingSpec
+{
+    [Fact]
+    public void Counts_are_published_after_a_write_or_its_replication_but_not_after_a_read()
+    {
+        const int Marker = -1;
+        TestPeer peer = Add("first");
+        Pass(15);
+        DocumentsView view = ((PeerPigeonMesh)peer.Mesh).View.Documents;
+        view.OnlyInMemory = Marker;
+
+        World.Run(() => peer.Mesh.Storage.GetUsageAsync());
+        Pass(1);
+        Assert.Equal(Marker, view.OnlyInMemory);
+
+        World.Run(() => peer.Mesh.Storage.StoreAsync("note", 1, new StoreOptions { Space = DocumentSpace.Shared }));
+        Assert.Equal(1, view.OnlyInMemory);
+
+        Add("second");
+        World.WaitUntil(() => view.OnlyInMemory == 0);
+    }
+}
