@@ -1,7 +1,7 @@
 namespace PeerPigeon.Storage;
 
 /// <summary>
-/// A few threads for blocking file I/O, which all record files of a process share. On the thread pool, a slow flush would hold up the actors.
+/// A few threads for blocking file I/O, which all meshes of a process share. On the thread pool, a slow flush would hold up the actors.
 /// </summary>
 internal static class DiskThreads
 {
@@ -21,7 +21,7 @@ internal static class DiskThreads
             Monitor.Pulse(Work);
             if (Work.Count <= _idleThreads || _threads == MaxThreads)
                 return;
-            new Thread(RunUntilIdle) { IsBackground = true, Name = "pigeon-records" }.UnsafeStart();
+            new Thread(RunUntilIdle) { IsBackground = true, Name = "pigeon-disk" }.UnsafeStart();
             _threads++;
         }
     }

@@ -123,7 +123,7 @@ internal sealed class DocumentFile : IDisposable
     }
 
     /// <inheritdoc cref="IIndexedDocumentStorage.LoadIndexAsync" />
-    public IReadOnlyList<IndexedRow> LoadIndex(NetworkName network)
+    public IReadOnlyList<IndexedRow> LoadIndex(NetworkName network, Func<byte[], bool>? matches = null)
     {
         // The subquery finds the network's rows in the index and sorts them by rowid, so the table is neither scanned nor read in random order.
         using SqliteCommand command = _connection.Command(
@@ -136,7 +136,9 @@ internal sealed class DocumentFile : IDisposable
         {
             long number = rows.GetInt64(0);
             byte[] head = rows.GetValue(2) as byte[] ?? [];
-            found.Add(new(unchecked((ulong)number), DocumentLayout.ChecksumOf(number, head) == rows.GetInt64(3) ? head : [], rows.GetInt64(1) != 0));
+            byte[] index = DocumentLayout.ChecksumOf(number, head) == rows.GetInt64(3) ? head : [];
+            if (matches is null || matches(index))
+                found.Add(new IndexedRow(unchecked((ulong)number), index, rows.GetInt64(1) != 0));
         }
 
         return found;

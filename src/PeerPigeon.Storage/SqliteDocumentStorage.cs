@@ -88,6 +88,9 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
     }
 
+    async ValueTask<IReadOnlyList<IndexedRow>> IIndexedDocumentStorage.SearchIndexAsync(NetworkName network, Func<byte[], bool> matches) =>
+        await UseAsync(file => Reading(() => file.LoadIndex(network, matches)));
+
     async ValueTask<IReadOnlyList<NetworkName>> IDocumentStorage.ListNetworksAsync() => await UseAsync(file => Reading(file.ListNetworks));
 
     StoredEntry? IIndexedDocumentStorage.Read(NetworkName network, ulong number) => ReadNow(file =>

@@ -15,7 +15,7 @@ internal sealed class DurableCommands : IDisposable
     private readonly QueueView? _view;
     private readonly ConcurrentDictionary<string, bool> _watched = new(StringComparer.Ordinal);
 
-    // Only watched messages pass through it. It keeps a slow reader of the events from blocking the storage actor.
+    // Only watched messages pass through it. It keeps a slow reader of the events from blocking the durable actor.
     private readonly Channel<(string Id, MeshException? Failure)> _receipts =
         Channel.CreateUnbounded<(string, MeshException?)>(new() { SingleReader = true });
 

@@ -9,6 +9,10 @@ internal interface IIndexedDocumentStorage : IDocumentStorage
     /// <summary>All rows of a network, without their entries.</summary>
     ValueTask<IReadOnlyList<IndexedRow>> LoadIndexAsync(NetworkName network);
 
+    /// <summary>The rows whose index matches. A storage on a disk does not keep the others in memory.</summary>
+    async ValueTask<IReadOnlyList<IndexedRow>> SearchIndexAsync(NetworkName network, Func<byte[], bool> matches) =>
+        [.. (await LoadIndexAsync(network)).Where(row => matches(row.Index))];
+
     /// <summary>Reads one row, and waits for a commit that is under way.</summary>
     /// <returns>Null if it is missing, or was damaged and has been removed.</returns>
     /// <exception cref="IOException">The storage cannot be read.</exception>

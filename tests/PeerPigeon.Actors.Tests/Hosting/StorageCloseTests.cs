@@ -17,7 +17,7 @@ public sealed class StorageCloseTests : IAsyncLifetime
 
     private MeshHost _host = null!;
 
-    private IActorRef Storage => _host.Mesh.View.Queue.Storage!;
+    private IActorRef Storage => _host.Mesh.View.Documents.Actor!;
 
     public async Task InitializeAsync()
     {

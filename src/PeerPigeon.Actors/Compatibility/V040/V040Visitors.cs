@@ -24,16 +24,28 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
     private MembersChanged? _members;
     private LinkTable? _links;
 
+    /// <summary>The members that have not answered their probes.</summary>
+    public ImmutableHashSet<PeerIdentity> Silent { get; private set; } = [];
+
+    public static MembersChanged Hide(MembersChanged members, ImmutableHashSet<PeerIdentity> silent) => silent.IsEmpty ? members : members with
+    {
+        Members = [.. members.Members.Select(one => silent.Contains(one.Id) ? one with { Capabilities = Served(one.Capabilities) } : one)],
+    };
+
+    public static LinkTable Hide(LinkTable links, ImmutableHashSet<PeerIdentity> silent)
+    {
+        foreach (LinkEntry link in links.Entries.Values.Where(link => silent.Contains(link.Peer)))
+            links = links with { Entries = links.Entries.SetItem(link.Peer, link with { Capabilities = Served(link.Capabilities ?? []) }) };
+        return links;
+    }
+
     public MembersChanged Filter(MembersChanged members)
     {
         if (!context.Memory.Home.IsGlobal)
             return members;
         _members = members;
         Review();
-        return members with
-        {
-            Members = [.. members.Members.Select(one => IsSilent(one.Id) ? one with { Capabilities = Served(one.Capabilities) } : one)],
-        };
+        return Hide(members, Silent);
     }
 
     public LinkTable Filter(LinkTable links)
@@ -42,9 +54,7 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
             return links;
         _links = links;
         Review();
-        foreach (LinkEntry link in links.Entries.Values.Where(link => IsSilent(link.Peer)))
-            links = links with { Entries = links.Entries.SetItem(link.Peer, link with { Capabilities = Served(link.Capabilities ?? []) }) };
-        return links;
+        return Hide(links, Silent);
     }
 
     public void OnReceived(PeerId from)
@@ -52,7 +62,7 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         if (!_candidates.TryGetValue(from, out Candidate? candidate))
             return;
         context.Clock.Cancel(candidate);
-        SetSilent(candidate, isSilent: false);
+        SetSilent(from, isSilent: false);
     }
 
     public void Clear()
@@ -69,8 +79,6 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         !declared.Contains(Capabilities.Resident)
             && (declared.Contains(Capabilities.DocumentFeeds) || declared.Contains(Capabilities.CausalDocuments));
 
-    private bool IsSilent(PeerId member) => _candidates.GetValueOrDefault(member) is { IsSilent: true };
-
     private void Review()
     {
         SortedSet<PeerIdentity> present =
@@ -82,6 +90,7 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         {
             context.Clock.Cancel(candidate);
             _candidates.Remove(gone);
+            Silent = Silent.Remove(gone);
         }
 
         foreach (PeerIdentity member in present.Where(member => !_candidates.ContainsKey(member)))
@@ -95,15 +104,15 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         {
             Probe(member, candidate, attempt + 1, 2 * delay < MaxDelay ? 2 * delay : MaxDelay);
             if (attempt >= ProbesUntilSilent && !context.Mesh.Sending.Queues.IsCongested)
-                SetSilent(candidate, isSilent: true);
+                SetSilent(member, isSilent: true);
         });
     }
 
-    private void SetSilent(Candidate candidate, bool isSilent)
+    private void SetSilent(PeerId member, bool isSilent)
     {
-        if (candidate.IsSilent == isSilent)
+        if (Silent.Contains(member) == isSilent)
             return;
-        candidate.IsSilent = isSilent;
+        Silent = isSilent ? Silent.Add(member) : Silent.Remove(member);
         if (_members is not null)
             context.Memory.Set(Filter(_members));
         if (_links is not null)
@@ -111,8 +120,6 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         changed(!isSilent);
     }
 
-    private sealed class Candidate
-    {
-        public bool IsSilent { get; set; }
-    }
+    /// <summary>The key of a probe timer.</summary>
+    private sealed class Candidate;
 }

@@ -10,11 +10,16 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
 {
     public const string Prefix = "$pigeon-queue/";
 
+    /// <summary>The label of the address book's notes. The durable actor owns their rows, and the document table never has them.</summary>
+    public const string AddressLabel = Prefix + "names";
+
     public QueueKey Receipt => this with { IsReceipt = true };
 
     public QueueKey Message => this with { IsReceipt = false };
 
     public static bool IsReserved(ReadOnlySpan<char> label) => label.StartsWith(Prefix, StringComparison.Ordinal);
+
+    public static bool IsAddress(EntryHead head) => head is { Kind: DocumentKind.Note, Name: AddressLabel };
 
     /// <returns>Null if the entry belongs to neither a message nor a receipt.</returns>
     public static QueueKey? Of(EntryHead head) =>
@@ -27,14 +32,15 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
     public static long LimitFor(EntryHead head, MeshContext mesh)
     {
         QueueKey? key = Of(head);
-        bool isOwn = head.Kind == DocumentKind.Note || head.Owner == mesh.Self;
         bool isPayload = head.IsPrivate || head.Kind == DocumentKind.Part;
         long limit = mesh.Settings.Documents.QueueBytes;
-        if (isOwn)
+        if (head.Owner == mesh.Self)
             return isPayload ? limit : limit * 4;
         bool isPayloadForAnother = isPayload && key?.To != mesh.Self;
         return isPayloadForAnother ? limit : limit * 2;
     }
+
+    public bool Involves(PeerId peer) => From.SameBytes(peer) || To.SameBytes(peer);
 
     public DhtKey In(NetworkName network) =>
         IsReceipt ? DhtKey.Owned(network, To, $"{Prefix}r/{From}/{Id}") : DhtKey.Owned(network, From, $"{Prefix}m/{To}/{Id}");

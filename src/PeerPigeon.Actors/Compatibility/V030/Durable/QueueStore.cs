@@ -1,50 +1,32 @@
+using Akka.Actor;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Reads and writes durable messages as the documents of version 0.3.0 (docs/protocol.md, "Durable messages as documents").</summary>
-internal sealed class QueueStore(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes)
+/// <remarks>The storage actor has the documents, so each operation is a request. Reads are answered in order.</remarks>
+internal sealed class QueueStore(QueueContext context)
 {
     /// <summary>The outcome of a message that was handled. Every other outcome is an error code.</summary>
     public const string Handled = "ok";
 
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    public StorageContext Context => context;
+    private readonly Dictionary<Request, Action<object?>> _requests = [];
+    private bool _isStarted;
 
-    public NetworkName Network => table.Network;
+    /// <summary>Raised with the state of each stored message from or to this peer, and again whenever that may have changed.</summary>
+    public event Action<Snapshot>? Found;
 
-    public PeerId Self => context.Mesh.Self.ToLowerCase();
+    public event Action<PeerId, long>? ClockReported;
 
-    public long Now => writers.Run.Now;
-
-    /// <summary>Whether entries of other members may have been refused for lack of room.</summary>
-    public bool IsFull => table.Entries.QueueBytes >= context.Mesh.Settings.Documents.QueueBytes;
+    public event Action<PeerId>? Compared;
 
     /// <summary>Whether this peer has been the sender or the addressee of such a document in this run.</summary>
-    public bool IsUsed { get; set; }
-
-    /// <summary>The messages and receipts that are here.</summary>
-    public IEnumerable<QueueKey> Keys => table.Entries.QueueBytes == 0 ? [] : [.. table.Entries.All.Select(QueueKey.Of).OfType<QueueKey>()];
-
-    public EntryHead? Find(QueueKey key) => table.Replica.Visible(PlaceOf(key)) is [var head, ..] ? head : null;
-
-    public bool IsArriving(QueueKey key) => table.Arriving(PlaceOf(key)).Count > 0;
-
-    /// <summary>Whether the sender has deleted a message. The store remembers that for good, at almost no cost.</summary>
-    public bool IsDeleted(QueueKey key) =>
-        table.Replica.Origins.HasEnded(key.From, key.Id.Origin) || table.Entries.At(PlaceOf(key)).Any(head => head.IsDeleted);
-
-    /// <exception cref="MeshException">The disk cannot be read at the moment.</exception>
-    public RawJson Read(EntryHead head) => table.Open(head) is { IsArriving: false } opened
-        ? opened.Value
-        : throw new MeshException(MeshErrors.Busy, "a part of a durable message is damaged on this disk, and is being fetched again");
-
-    /// <summary>The public key of a message's sender or, for an own message, of its addressee.</summary>
-    public string? OtherKeyOf(QueueKey key, EntryHead head) =>
-        key.From == Self ? table.Open(head)?.Grants?.Keys.GetValueOrDefault(key.To) : table.Cache.Load(head).Entry.Signature?.Key;
+    public bool IsUsed { get; private set; }
 
     public static string CodeOf(QueueState state) =>
         state == QueueState.Handled ? Handled : state is QueueState.Expired or QueueState.Cancelled ? MeshErrors.Expired : MeshErrors.BadContent;
@@ -57,36 +39,61 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
         _ => new(QueueState.Rejected, Reason: "the addressee's log has the details", Cause: RejectionCause.Content),
     };
 
-    /// <summary>The outcome in a receipt, or in the marker that has replaced a failed message; null if there is none.</summary>
-    /// <inheritdoc cref="Read" path="/exception" />
-    public string? OutcomeOf(QueueKey key) => Find(key) is not { IsPrivate: false } head ? null
-        : Read(head).TryGetString(out string? code) && code is Handled or MeshErrors.Expired or MeshErrors.NoState ? code
-        : MeshErrors.BadContent;
-
-    /// <summary>Writes a document, and calls back with null once it is on the disk, or with the error.</summary>
-    public void Write(QueueKey key, RawJson value, Grants? readers, Action<MeshProtocol.Refused?> then) => Try(then, () =>
+    /// <param name="stored">The answer to <see cref="ListAll"/>; null to request it now.</param>
+    public void Start(Snapshot[]? stored)
     {
-        DhtKey stored = key.In(Network);
-        writes.Write(
-            new(stored) { Expires = key.Id.RetainedUntil, Origin = readers is null ? null : key.Id.Origin }, stored.Label,
-            $"durable message {key.Id}", value, readers,
-            answer => then(answer as MeshProtocol.Refused));
-    });
+        _isStarted = true;
+        if (stored is null)
+            Ask(new ListAll(), answer => Array.ForEach(answer as Snapshot[] ?? [], Raise));
+        else
+            Array.ForEach(stored, Raise);
+    }
 
-    public void Delete(QueueKey key, Action<MeshProtocol.Refused?> then) =>
-        Try(then, () => writers.Removals.Delete($"durable message {key.Id}", key.In(Network), table.Entries.At(PlaceOf(key)), with: [], then));
-
-    private static void Try(Action<MeshProtocol.Refused?> then, Action write)
+    public void On(IEvent received)
     {
-        try
+        switch (received)
         {
-            write();
-        }
-        catch (MeshException error)
-        {
-            then(new(error.Code, error.Message));
+            case Answered m:
+                _requests.Remove(m.Request, out Action<object?>? then);
+                then?.Invoke(m.Answer);
+                break;
+            case KeyChanged m when _isStarted && m.Network == context.Network: Review(m.Key); break;
+            case MemberClock m when m.Network == context.Network: ClockReported?.Invoke(m.Member, m.Time); break;
+            case MemberCompared m when m.Network == context.Network: Compared?.Invoke(m.Member); break;
         }
     }
 
-    private ulong PlaceOf(QueueKey key) => EntryHead.PlaceOf(key.In(Network));
+    /// <summary>Raises <see cref="Found"/> for a message, as soon as the documents can be read.</summary>
+    public void Review(QueueKey key) => Read(key, withContent: false, found =>
+    {
+        if (found is null)
+            ReviewLater(key);
+        else
+            Raise(found);
+    });
+
+    public void ReviewLater(QueueKey key) => context.Clock.Once(key, RetryDelay, () => Review(key));
+
+    /// <summary>Calls back with the state of a message, or with null if the documents cannot be read at the moment.</summary>
+    public void Read(QueueKey key, bool withContent, Action<Snapshot?> then) =>
+        Ask(new Inspect(key, withContent), answer => then(answer as Snapshot));
+
+    /// <summary>Writes a document, and calls back with null once it is on the disk, or with the error.</summary>
+    public void Write(QueueKey key, RawJson value, Grants? readers, Action<MeshProtocol.Refused?> then) =>
+        Ask(new Put(key, value, readers), answer => then(answer as MeshProtocol.Refused));
+
+    public void Delete(QueueKey key, Action<MeshProtocol.Refused?> then) => Ask(new Erase(key), answer => then(answer as MeshProtocol.Refused));
+
+    public void Ask(IOperation operation, Action<object?> then)
+    {
+        Request request = new(context.Network, operation, context.Actor.Self);
+        _requests[request] = then;
+        context.Actor.Storage.Tell(request, ActorRefs.NoSender);
+    }
+
+    private void Raise(Snapshot found)
+    {
+        IsUsed = true;
+        Found?.Invoke(found);
+    }
 }

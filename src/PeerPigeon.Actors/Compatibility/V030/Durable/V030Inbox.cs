@@ -1,6 +1,6 @@
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
@@ -10,32 +10,25 @@ internal sealed class V030Inbox
     private readonly QueueContext _context;
     private readonly QueueStore _store;
     private readonly DurableInbox _inbox;
-    private readonly DocumentSync _sync;
     private readonly Dictionary<PeerIdentity, V030Sender> _senders = [];
     private readonly HashSet<QueueKey> _writing = [];
 
-    public V030Inbox(QueueContext context, QueueStore store, DurableInbox inbox, DocumentSync sync)
+    public V030Inbox(QueueContext context, QueueStore store, DurableInbox inbox)
     {
-        (_context, _store, _inbox, _sync) = (context, store, inbox, sync);
-        sync.ClockReported += (member, time) => _senders.GetValueOrDefault(member)?.OnClock(time);
-        sync.Compared += member => _senders.GetValueOrDefault(member)?.OnCompared();
+        _context = context;
+        _store = store;
+        _inbox = inbox;
+        store.Found += Settle;
+        store.ClockReported += (member, time) => _senders.GetValueOrDefault(member)?.OnClock(time);
+        store.Compared += member => _senders.GetValueOrDefault(member)?.OnCompared();
         inbox.Finished += key =>
         {
             if (store.IsUsed)
-                Settle(new(key.From, key.To, key.Id));
+                store.Review(new QueueKey(key.From, key.To, key.Id));
         };
     }
 
     public static ItemKey ItemOf(QueueKey key) => new(key.From, key.To, key.Id);
-
-    public void Start()
-    {
-        foreach (QueueKey key in _store.Keys.Where(key => key.To == _store.Self))
-            Settle(key.Message);
-    }
-
-    /// <summary>A message for this peer, or its receipt, has a new version or is gone. The table may be in the middle of that change.</summary>
-    public void OnChanged(QueueKey key) => _context.Clock.Next(() => Settle(key.Message));
 
     public void WriteReceipt(QueueKey key, string code)
     {
@@ -45,27 +38,17 @@ internal sealed class V030Inbox
         {
             _writing.Remove(key);
             if (refused is not null)
-                SettleLater(key);
+                _store.ReviewLater(key);
         });
     }
 
-    public void SettleLater(QueueKey key) => _context.Clock.Once((this, key), QueueStore.RetryDelay, () => Settle(key));
-
-    private void Settle(QueueKey key)
+    private void Settle(Snapshot found)
     {
-        _store.IsUsed = true;
-        ItemKey item = ItemOf(key);
-        (EntryHead? head, bool isDeleted) = (_store.Find(key), _store.IsDeleted(key));
-        string? receipt;
-        try
-        {
-            receipt = isDeleted ? QueueStore.Handled : _store.OutcomeOf(key.Receipt);
-        }
-        catch (MeshException)
-        {
-            SettleLater(key);      // the disk cannot be read at the moment
+        QueueKey key = found.Key;
+        if (key.To != _context.Self)
             return;
-        }
+        ItemKey item = ItemOf(key);
+        string? receipt = found.Receipt;
 
         // An earlier version may have handled it, and an upgraded sender may now send it again.
         IncomingMessage? waiting = _inbox.Find(item);
@@ -73,22 +56,23 @@ internal sealed class V030Inbox
             _inbox.Finish(waiting, QueueStore.OutcomeOf(receipt).State);
         else if (receipt is not (null or MeshErrors.Expired) && !_inbox.Knows(item))
             _inbox.Record(item, QueueStore.OutcomeOf(receipt).State, key.Id.Expires);
-        else if (head is { IsPrivate: false } && waiting is not null)
+        else if (found.Failure is not null && waiting is not null)
             _inbox.OnCancellation(item);
 
         // The sender's deletion now prevents redelivery. If this write fails, the receipt expires by itself.
-        if (isDeleted && _store.Find(key.Receipt) is not null)
+        if (found.IsDeleted && found.HasReceipt)
             _store.Delete(key.Receipt, static _ => { });
         QueueState state = _inbox.OutcomeOf(item);
-        if (receipt is null && head is not null && (state == QueueState.Handled || (head.IsPrivate && state != QueueState.Waiting)))
+        bool needsReceipt = state == QueueState.Handled || (found.HasContent && state != QueueState.Waiting);
+        if (receipt is null && found.IsStored && needsReceipt)
             WriteReceipt(key, QueueStore.CodeOf(state));
-        SetWaiting(key, receipt is null && head is { IsPrivate: true } && !_inbox.Knows(item));
+        SetWaiting(key, receipt is null && found.HasContent && !_inbox.Knows(item));
     }
 
     private void SetWaiting(QueueKey key, bool isWaiting)
     {
         if (!_senders.TryGetValue(key.From, out V030Sender? sender) && isWaiting)
-            _senders[key.From] = sender = new(_context, _store, this, _inbox, key.From, _sync.CompareLater);
+            _senders[key.From] = sender = new(_context, _store, this, _inbox, key.From);
         sender?.Set(key, isWaiting);
         if (sender is { IsEmpty: true })
             _senders.Remove(key.From);

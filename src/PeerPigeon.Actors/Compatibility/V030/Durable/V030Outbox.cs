@@ -3,6 +3,7 @@ using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
@@ -20,10 +21,12 @@ internal sealed class V030Outbox
     private readonly DurableOutbox _outbox;
     private readonly Dictionary<PeerIdentity, Queue<OutgoingMessage>> _unwritten = [];
     private readonly HashSet<DurableId> _writing = [];
+    private DurableId? _handled;
 
     public V030Outbox(QueueContext context, QueueStore store, DurableOutbox outbox, Forwarder forwarder)
     {
         (_context, _store, _outbox) = (context, store, outbox);
+        store.Found += OnFound;
         forwarder.DocumentsNeeded += to =>
             Export(to, outbox.Table.Addressees[To.Peer(to)].Waiting.Where(message => message.Item is { IsSpilled: false }));
         outbox.Window.Entered += (message, _) =>
@@ -34,7 +37,7 @@ internal sealed class V030Outbox
         outbox.Finished += message =>
         {
             if (!message.IsWork && store.IsUsed)
-                OnChanged(KeyOf(message));
+                store.Review(KeyOf(message));
         };
     }
 
@@ -43,67 +46,77 @@ internal sealed class V030Outbox
 
     public bool IsWriting(PeerId to) => _unwritten.ContainsKey(to);
 
-    public bool WasHandled(DurableId id) => _store.IsDeleted(new(_store.Self, _store.Self, id));
+    /// <summary>Whether a message was handled as a document. That is known only during the callback of <see cref="LookUp"/>.</summary>
+    public bool WasHandled(DurableId id) => id == _handled;
 
-    /// <summary>Adopts the stored messages before any new one is enqueued, so that they stay in front.</summary>
-    public void Start()
+    public void LookUp(DurableId id, Action then) => _store.Read(new QueueKey(_context.Self, _context.Self, id), withContent: false, found =>
     {
-        foreach (QueueKey key in _store.Keys.Where(key => !key.IsReceipt && key.From == _store.Self).OrderBy(key => key.Id, DurableId.BySequence))
-            Settle(key);
-    }
-
-    /// <summary>A message of this peer, or its receipt, has a new version or is gone. The table may be in the middle of that change.</summary>
-    public void OnChanged(QueueKey key) => _context.Clock.Next(() => Settle(key.Message));
+        _handled = found is { IsDeleted: true } ? id : null;
+        then();
+        _handled = null;
+    });
 
     private static QueueKey KeyOf(OutgoingMessage message) => new(message.From, message.Key.To, message.Id);
 
-    private void Settle(QueueKey key)
+    private bool NeedsAdoption(Snapshot found) => found.IsStored && _outbox.Find(found.Key.Id) is null && !_outbox.HasFinished(found.Key.Id);
+
+    private void OnFound(Snapshot found)
     {
-        _store.IsUsed = true;
-        try
+        if (found.Key.From != _context.Self)
+            return;
+        if (!NeedsAdoption(found))
         {
-            EntryHead? head = _store.Find(key);
-            if (head is not null && _outbox.Find(key.Id) is null && !_outbox.HasFinished(key.Id))
-                Adopt(key, head);
-            string? receipt = _store.IsDeleted(key) ? QueueStore.Handled : _store.OutcomeOf(key.Receipt);
-            if (receipt is not null && _outbox.Find(key.Id) is { } message && KeyOf(message) == key)
-                _outbox.Finish(message, QueueStore.OutcomeOf(receipt));
-            QueueState state = receipt == QueueStore.Handled ? QueueState.Handled : _context.Ledger.Get(OutcomeLedger.Own, key.Id);
-            if (head is null || state == QueueState.Waiting || (state != QueueState.Handled && !head.IsPrivate) || !_writing.Add(key.Id))
-                return;
-            if (state == QueueState.Handled)
-                _store.Delete(key, OnWritten);
+            Settle(found);
+            return;
+        }
+
+        _store.Read(found.Key, withContent: true, whole =>
+        {
+            if (whole is null)
+                _store.ReviewLater(found.Key);
             else
-                _store.Write(key, RawJson.FromString(QueueStore.CodeOf(state)), readers: null, OnWritten);
-        }
-        catch (MeshException)
-        {
-            SettleLater(key);      // the disk cannot be read at the moment
-        }
+                Settle(whole);
+        });
+    }
+
+    private void Settle(Snapshot found)
+    {
+        QueueKey key = found.Key;
+        if (NeedsAdoption(found))
+            Adopt(found);
+        if (found.Receipt is { } receipt && _outbox.Find(key.Id) is { } message && KeyOf(message) == key)
+            _outbox.Finish(message, QueueStore.OutcomeOf(receipt));
+        QueueState state = found.Receipt == QueueStore.Handled ? QueueState.Handled : _context.Ledger.Get(OutcomeLedger.Own, key.Id);
+        bool isOutdated = state == QueueState.Handled ? found.IsStored : state != QueueState.Waiting && found.HasContent;
+        if (!isOutdated || !_writing.Add(key.Id))
+            return;
+        if (state == QueueState.Handled)
+            _store.Delete(key, OnWritten);
+        else
+            _store.Write(key, RawJson.FromString(QueueStore.CodeOf(state)), readers: null, OnWritten);
 
         void OnWritten(MeshProtocol.Refused? refused)
         {
             _writing.Remove(key.Id);
             if (refused is not null)
-                SettleLater(key);
+                _store.ReviewLater(key);
         }
     }
 
-    private void SettleLater(QueueKey key) => _context.Clock.Once(key, QueueStore.RetryDelay, () => Settle(key));
-
-    private void Adopt(QueueKey key, EntryHead head)
+    private void Adopt(Snapshot found)
     {
-        if (_store.OutcomeOf(key) is { } failure)
+        QueueKey key = found.Key;
+        if (found.Failure is { } failure)
         {
             _outbox.Adopt(key.To, key.Id, QueueStore.OutcomeOf(failure));
         }
-        else if (DurableEnvelope.Read(_store.Read(head)) is { } envelope && _store.OtherKeyOf(key, head) is { } publicKey)
+        else if (found.Content is var (envelope, publicKey, _))
         {
             MessageContent content = new(key.Id, envelope.FromName, envelope.Payload) { After = envelope.After is [var last, ..] ? last : null };
             _outbox.Adopt(key.To, publicKey, content, error =>
             {
                 if (error is not null)
-                    SettleLater(key);
+                    _store.ReviewLater(key);
             });
         }
     }
@@ -121,7 +134,7 @@ internal sealed class V030Outbox
     private void WriteNext(PeerId to)
     {
         Queue<OutgoingMessage> queue = _unwritten[to];
-        while (queue.TryPeek(out OutgoingMessage? done) && (done.State != QueueState.Waiting || _store.Find(KeyOf(done)) is not null))
+        while (queue.TryPeek(out OutgoingMessage? done) && done.State != QueueState.Waiting)
             queue.Dequeue();
         if (!queue.TryPeek(out OutgoingMessage? message))
         {
@@ -130,10 +143,22 @@ internal sealed class V030Outbox
             return;
         }
 
+        _store.Read(KeyOf(message), withContent: false, found => Write(to, message, found));
+    }
+
+    private void Write(PeerId to, OutgoingMessage message, Snapshot? found)
+    {
+        Queue<OutgoingMessage> queue = _unwritten[to];
         QueueKey key = KeyOf(message);
         try
         {
-            if (_store.IsDeleted(key))
+            if (found is null)
+                _context.Clock.Once(queue, QueueStore.RetryDelay, () => WriteNext(to));
+            else if (message.State != QueueState.Waiting || found.Key != key)
+                WriteNext(to);      // it has finished, or was retried, during the read
+            else if (found.IsStored)
+                OnWritten(refused: null);
+            else if (found.IsDeleted)
                 End(QueueStore.OutcomeOf(QueueStore.Handled));
             else if (_outbox.Open(message) is { } content)
                 _store.Write(key, Envelope(message, content).ToJson(), Grants.None.Grant(to, message.PublicKey), OnWritten);

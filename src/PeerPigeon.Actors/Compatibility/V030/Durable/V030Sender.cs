@@ -1,6 +1,7 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
@@ -10,9 +11,7 @@ namespace PeerPigeon.Actors.Compatibility.V030;
 /// <param name="receipts">Writes receipts.</param>
 /// <param name="inbox">Delivers the messages.</param>
 /// <param name="sender">The sender.</param>
-/// <param name="compareWith">Fetches missing messages from the sender.</param>
-internal sealed class V030Sender(
-    QueueContext context, QueueStore store, V030Inbox receipts, DurableInbox inbox, PeerId sender, Action<PeerId> compareWith)
+internal sealed class V030Sender(QueueContext context, QueueStore store, V030Inbox receipts, DurableInbox inbox, PeerId sender)
 {
     // A message that this many comparisons with its sender did not bring is lost, for example because the sender was restored from a backup.
     private const int ComparisonsUntilLost = 6;
@@ -20,9 +19,10 @@ internal sealed class V030Sender(
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly SortedSet<DurableId> _waiting = new(DurableId.BySequence);
-    private readonly SenderClock _clock = new(store, sender);
+    private readonly SenderClock _clock = new(context, sender);
     private (DurableId Id, int Missing, long Since)? _gap;
     private long _comparisons;
+    private bool _isReading, _wasWoken;
 
     public bool IsEmpty => _waiting.Count == 0;
 
@@ -40,29 +40,44 @@ internal sealed class V030Sender(
 
     public void OnCompared() => _comparisons++;
 
-    private void WakeAfter(TimeSpan delay) => context.Clock.Once(this, delay, () =>
+    private void WakeAfter(TimeSpan delay) => context.Clock.Once(this, delay, ReadNext);
+
+    private void ReadNext()
     {
-        try
+        _wasWoken = _isReading;
+        if (_isReading || IsEmpty)
+            return;
+        if (context.IsCatchingUp || _waiting.FirstOrDefault(IsDecidable) is not { } id)
         {
-            while (!context.IsCatchingUp && _waiting.FirstOrDefault(IsDecidable) is { } id && TryPass(new(sender, store.Self, id)))
-                _waiting.Remove(id);
-        }
-        catch (MeshException)
-        {
-            // The disk cannot be read at the moment.
+            WakeAfter(context.IsCatchingUp ? CatchUpPoll : QueueStore.RetryDelay);
+            return;
         }
 
-        if (!IsEmpty)
-            WakeAfter(context.IsCatchingUp ? CatchUpPoll : QueueStore.RetryDelay);
-    });
+        _isReading = true;
+        store.Read(new QueueKey(sender, context.Self, id), withContent: true, found => OnRead(id, found));
+    }
+
+    private void OnRead(DurableId id, Snapshot? found)
+    {
+        _isReading = false;
+        bool isStillNext = _waiting.FirstOrDefault(IsDecidable) == id;
+        bool hasPassed = isStillNext && found is not null && TryPass(found);
+        if (hasPassed)
+            _waiting.Remove(id);
+        if (hasPassed || _wasWoken || !isStillNext)
+            ReadNext();
+        else if (!context.Clock.IsRunning(this))
+            WakeAfter(QueueStore.RetryDelay);
+    }
 
     // A receipt is final, and this peer's clock may be ahead. A message that has expired only by that clock is skipped until its sender reports.
     private bool IsDecidable(DurableId id) => _clock.IsReported || _clock.HasExpired(id) != true;
 
-    private bool TryPass(QueueKey key)
+    private bool TryPass(Snapshot found)
     {
+        QueueKey key = found.Key;
         ItemKey item = V030Inbox.ItemOf(key);
-        if (store.Find(key) is not { IsPrivate: true } head || inbox.Knows(item))
+        if (!found.HasContent || inbox.Knows(item))
             return true;
         if (_clock.HasExpired(key.Id) is not { } hasExpired)
             return AskSender();
@@ -72,40 +87,41 @@ internal sealed class V030Sender(
             return true;
         }
 
-        if (DurableEnvelope.Read(store.Read(head)) is not { } envelope || store.OtherKeyOf(key, head) is not { } publicKey)
+        if (found.Content is not var (envelope, publicKey, predecessors))
         {
             context.Warn(key.Id, $"it came from {context.View.LabelOf(sender)}, and cannot be decrypted or is malformed");
             receipts.WriteReceipt(key, MeshErrors.BadContent);
             return true;
         }
 
-        if (HasGap(key, envelope))
-            return !store.IsFull && AskSender();
+        if (HasGap(found, predecessors))
+            return !found.IsStoreFull && AskSender();
         MessageContent content = new(key.Id, envelope.FromName, envelope.Payload);
         byte[] body = context.Cipher.Seal(item, publicKey, content.Encode().Span);
         if (context.Journal.Fault is not null || !inbox.Quota.Allows(sender, item.To, body.Length + QueueQuota.Overhead))
             return false;
-        inbox.Intake.Add(item, content, body, _clock.ExpiryOf(key.Id) - context.ClockStep, onRefused: () => receipts.SettleLater(key)).IsDocument = true;
+        long deadline = _clock.ExpiryOf(key.Id) - context.ClockStep;
+        inbox.Intake.Add(item, content, body, deadline, onRefused: () => store.ReviewLater(key)).IsDocument = true;
         return true;
     }
 
-    private bool HasGap(QueueKey message, DurableEnvelope envelope)
+    private bool HasGap(Snapshot message, IEnumerable<Snapshot> predecessors)
     {
-        QueueKey[] missing =
+        Snapshot[] missing =
         [
-            .. envelope.After.Select(id => message with { Id = id }).Where(key => !inbox.Knows(V030Inbox.ItemOf(key))
-                && store.Find(key) is not { IsPrivate: false } && store.Find(key.Receipt) is null && !store.IsDeleted(key)
-                && _clock.HasExpired(key.Id) != true),
+            .. predecessors.Where(earlier => earlier is { Failure: null, HasReceipt: false, IsDeleted: false })
+                .Where(earlier => !inbox.Knows(V030Inbox.ItemOf(earlier.Key)) && _clock.HasExpired(earlier.Key.Id) != true),
         ];
         if (missing.Length == 0)
             return false;
-        if (_gap is not var (id, count, _) || id != message.Id || count != missing.Length || store.IsFull
-            || Array.Exists(missing, key => store.IsArriving(key) || store.Find(key) is not null))
-            _gap = (message.Id, missing.Length, _comparisons);
-        if (_comparisons - _gap.Value.Since < ComparisonsUntilLost)
+        bool isSameGap = _gap?.Id == message.Key.Id && _gap?.Missing == missing.Length;
+        bool mayClose = message.IsStoreFull || Array.Exists(missing, earlier => earlier.IsArriving || earlier.IsStored);
+        if (!isSameGap || mayClose)
+            _gap = (message.Key.Id, missing.Length, _comparisons);
+        if (_comparisons - _gap!.Value.Since < ComparisonsUntilLost)
             return true;
-        foreach (QueueKey lost in missing)
-            context.Warn(lost.Id, $"its sender {sender} no longer has it, so later messages go ahead");
+        foreach (Snapshot lost in missing)
+            context.Warn(lost.Key.Id, $"its sender {sender} no longer has it, so later messages go ahead");
         return false;
     }
 
@@ -113,7 +129,7 @@ internal sealed class V030Sender(
     private bool AskSender()
     {
         if (_clock.IsSenderPresent)
-            compareWith(sender);
+            store.Ask(new Compare(sender), static _ => { });
         return false;
     }
 }

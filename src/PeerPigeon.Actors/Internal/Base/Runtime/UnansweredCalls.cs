@@ -21,6 +21,12 @@ internal interface IHasPromise
 /// <summary>Fails the calls that can no longer be answered.</summary>
 internal static class UnansweredCalls
 {
+    public static void RefuseAll(IStash stash, MeshProtocol.Refused refused)
+    {
+        foreach (Envelope call in stash.ClearStash())
+            Refuse(call.Message, call.Sender, refused.Code, refused.Message);
+    }
+
     public static void Refuse(object message, IActorRef asker, string code, string reason)
     {
         if (message is IHasPromise call)

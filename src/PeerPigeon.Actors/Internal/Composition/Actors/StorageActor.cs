@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Compatibility.V040;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
@@ -7,7 +8,6 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Actors;
 using PeerPigeon.Actors.Internal.Features.Documents;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
@@ -20,7 +20,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Runs the documents and the durable messages of a mesh's home network (docs/documents.md).</summary>
+/// <summary>Runs the documents of a mesh's home network (docs/documents.md).</summary>
 /// <remarks>
 /// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. A member has all
 /// documents of the buckets that it keeps.
@@ -32,6 +32,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private readonly StorageContext _context;
     private readonly MeshView _view;
+    private readonly StorageProblems _problems;
     private readonly RequestRateLimiter _rateLimiter;
     private readonly V040Visitors _visitors;
     private readonly RosterWatch? _watch;
@@ -39,24 +40,24 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private int? _keysAtStart;       // null once the roster has been compared
     private bool _isLoaded;
     private bool _isListed;
-    private bool _knowsOtherQueues;
-    private (bool Disk, bool Messages) _problems;
     private bool _isSwitching;      // waits for the commits of the former home network
     private string? _fault;
-    private (HomeStorage? Home, string? Fault) _lastFailure;
+    private (HomeDocuments? Home, string? Fault) _lastFailure;
     private IActorRef? _awaitingCommits;
-    private HomeStorage _home;
+    private QueueDocuments? _v030Queues;      // null until the documents are loaded
+    private Roster? _roster;
 
-    private StorageActor(MeshContext mesh, MeshView view, StorageMemory memory)
+    private StorageActor(MeshContext mesh, MeshView view, StorageProblems problems, StorageMemory memory)
     {
         _view = view;
+        _problems = problems;
         _context = new(
             mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, mesh.ClockOf(Context)), mesh.Ports.NewRandom(), Self,
             mesh.LogOf(Context));
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
-        _home = new(_context, view, memory.Home);
+        Documents = new(_context, memory.Home);
         _visitors = new(_context, (member, probe) => Documents.Default.Sync.Send(member, probe), OnMembers);
     }
 
@@ -66,19 +67,20 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <inheritdoc />
     public IStash Stash { get; set; } = null!;
 
-    private HomeDocuments Documents => _home.Documents;
+    private HomeDocuments Documents { get; set; }
 
     /// <summary>Creates the props for this actor.</summary>
-    public static Props Props(MeshContext mesh, MeshView view, NetworkName home)
+    public static Props Props(MeshContext mesh, MeshView view, NetworkName home, StorageProblems problems)
     {
         StorageMemory memory = new() { Home = home, IgnoresV030 = mesh.Ports.Managed is not null };
-        return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, memory));
+        return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, problems, memory));
     }
 
     /// <inheritdoc />
     protected override void PreStart()
     {
         Load();
+        PublishFacts();
         RegisterWithRouter();
         _context.Clock.Every("maintenance", MaintenanceInterval, () => ForEachStore(store => store.RunMaintenance()));
     }
@@ -95,9 +97,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _watch?.Stop();
         if (HasFailed || _context.Mesh.Fault.IsSet)
-            _home.End("the call was interrupted by an internal error", error: null);
+            End("the call was interrupted by an internal error", error: null);
         else
-            _home.End("the call was interrupted by the shutdown of the mesh", MeshShutdown.HasEnded());
+            End("the call was interrupted by the shutdown of the mesh", MeshShutdown.HasEnded());
     }
 
     /// <inheritdoc />
@@ -122,25 +124,23 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
             case MeshProtocol.UseStorage when _context.Memory.AwaitsKeys && _context.Mesh.Ports.Managed!.Admission.Error is null: AwaitKeys(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
+            case QueueDocumentProtocol.Request m: OnQueueRequest(m); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
-            case MoveHome when _isLoaded && _home.IsCommitting: _isSwitching = true; Stash.Stash(); break;
+            case MoveHome when _isLoaded && Documents.IsCommitting: _isSwitching = true; Stash.Stash(); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
             case Connecting: IfLoaded(Documents.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m); break;
-            case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Links; break;
+            case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Links; TellDurable(m); break;
             case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
-            case QueueSessions.Received m: OnQueuePacket(m); break;
-            case QueueSessions.Sending m: IfLoaded(() => Array.ForEach(m.Peers, _home.Queues.OnSending)); break;
-            case QueueSessions.Closed m: IfLoaded(() => _home.Queues.OnSessionLost(m.Peer)); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => Documents.Default.Sync.OnReceived(m, _rateLimiter)); break;
-            case UnicastReceived m when m.Network == _home.Network: _visitors.OnReceived(m.From); IfLoaded(() => Documents.OnMessage(m)); break;
-            case LegacyStored m when m.Record.Network == _home.Network && Documents.Default.Bucket.IsKept:
+            case UnicastReceived m when m.Network == Documents.Network: _visitors.OnReceived(m.From); IfLoaded(() => Documents.OnMessage(m)); break;
+            case LegacyStored m when m.Record.Network == Documents.Network && Documents.Default.Bucket.IsKept:
                 IfLoaded(() => Documents.Default.Legacy.OnStore(m.Record)); break;
-            case LegacyLinked m when m.Network == _home.Network: IfLoaded(Documents.Default.OnLegacyLinked); break;
+            case LegacyLinked m when m.Network == Documents.Network: IfLoaded(Documents.Default.OnLegacyLinked); break;
             case UnicastReceived or LegacyStored or LegacyLinked: break;      // from a former home network, or not kept
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
             case ActorClock.Due m: m.Call(); break;
@@ -148,10 +148,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
 
         Documents.PublishCounts();
-        NotifyMonitor();
+        PublishFacts();
+        _problems.Review();
         if (hadUnshared && _view.Documents.OnlyInMemory == 0 && _view.Endpoints.IsStopping)
             _view.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
-        if (_isSwitching && !_home.IsCommitting)
+        if (_isSwitching && !Documents.IsCommitting)
         {
             _isSwitching = false;
             Stash.UnstashAll();
@@ -180,7 +181,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _fault = null;
         _context.Clock.Cancel(nameof(Load));
-        HomeStorage home = _home;
+        HomeDocuments home = Documents;
         IDocumentStorage storage = _context.Mesh.Ports.Documents;
         Loaded? step;
         do
@@ -193,38 +194,23 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             {
                 return Await(storage.ListNetworksAsync(), names =>
                 {
-                    home.Documents.Buckets.AddStored(names);
+                    home.Buckets.AddStored(names);
                     _isListed = true;
                 });
             }
 
-            if (home.Documents.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
+            if (home.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
             {
                 return storage is IIndexedDocumentStorage indexed
                     ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
                     : Await(storage.LoadAsync(next.Network), next.Restore);
             }
 
-            if (!home.Queues.IsLoaded)
-                return Await(home.Queues.LoadAsync(), home.Queues.Restore);
-            if (!_knowsOtherQueues)
-            {
-                return Await(_view.Queue.OtherNetworks.ReloadAsync(storage, home.Network, _context.Log), found =>
-                    (_view.Queue.OtherNetworks, _knowsOtherQueues) = (found, true));
-            }
-
-            (_isLoaded, _context.Memory.AwaitsKeys) = (true, _startedAsNewcomer && _keysAtStart is not null && HasUnreadable());
-            try
-            {
-                home.Start();
-            }
-            catch (IOException error)
-            {
-                // The later pages of a backlog are read only now.
-                Unload(home.Network, error.Message);
-                return new(_home, Use: null, error);
-            }
-
+            _isLoaded = true;
+            _context.Memory.AwaitsKeys = _startedAsNewcomer && _keysAtStart is not null && HasUnreadable();
+            home.Start();
+            _v030Queues = new(home.Default, TellDurable);
+            _v030Queues.Start();
             _lastFailure = default;
             Stash.UnstashAll();
             if (_watch is not null)
@@ -245,7 +231,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnLoaded(Loaded loaded)
     {
-        if (loaded.Home == _home && !_isLoaded && Apply(loaded))
+        if (loaded.Home == Documents && !_isLoaded && Apply(loaded))
             Load();
     }
 
@@ -264,11 +250,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         if (_fault is null)
             return true;
-        if (_lastFailure.Home != _home)
+        if (_lastFailure.Home != Documents)
             Documents.OnJoining();      // only once, so that a wait for the catch-up times out
         if (_lastFailure.Fault != _fault)
             MeshLog.DocumentsUnusable.To(_context.Log, _fault);
-        _lastFailure = (_home, _fault);
+        _lastFailure = (Documents, _fault);
 
         // A peer that only receives makes no call that would try again.
         _context.Clock.Once(nameof(Load), LoadRetryDelay, Load);
@@ -278,9 +264,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnMoveHome(NetworkName home)
     {
-        if (home == _home.Network)
+        if (home == Documents.Network)
             return;
-        MeshException changed = NetworkRules.Changed(_home.Network);
+        MeshException changed = NetworkRules.Changed(Documents.Network);
         RefuseStashed(new(changed.Code, changed.Message));
         Documents.ResetFeeds();
         _visitors.Clear();
@@ -297,9 +283,18 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         bool hasNewKeys = managed.HasCompared && managed.KeyCount > _keysAtStart;
         _keysAtStart = managed.HasCompared ? null : _keysAtStart;
         if (_context.Memory.AwaitsKeys ? managed.HasCompared : hasNewKeys && HasUnreadable())
-            Reload(_home.Network, "the keys of the documents have arrived");
-        else
-            _home.OnRosterChanged(managed.Roster);
+        {
+            Reload(Documents.Network, "the keys of the documents have arrived");
+            return;
+        }
+
+        if (managed.Roster != _roster)
+        {
+            _roster = managed.Roster;
+            Documents.OnMembers(isAnyNew: false);
+        }
+
+        Documents.RetryRefused();
     }
 
     private bool HasUnreadable() => Documents.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0);
@@ -311,27 +306,29 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (_context.Clock.IsRunning(nameof(AwaitKeys)))
             return;
         _context.Clock.Once(nameof(AwaitKeys), KeysTimeout, () => IfLoaded(() => RefuseStashed(
-            new(MeshErrors.NotConnected, $"waiting for a member of '{_home.Network}' to send the keys of the documents"))));
+            new(MeshErrors.NotConnected, $"waiting for a member of '{Documents.Network}' to send the keys of the documents"))));
     }
 
     private void Reload(NetworkName home, string reason, MeshException? error = null)
     {
-        Unload(home, reason, error);
+        End(reason, error);
+        _isLoaded = false;
+        _isListed = false;
+        _v030Queues = null;
+        _roster = null;
+        Documents = new(_context, home);
         Load();
     }
 
-    private void Unload(NetworkName home, string reason, MeshException? error = null)
-    {
-        _home.End(reason, error);
-        (_isLoaded, _isListed, _knowsOtherQueues) = (false, false, false);
-        _home = new(_context, _view, home);
-    }
+    // Fails all pending calls. Those that only wait get the error, or an internal one if that is null.
+    private void End(string reason, MeshException? error) =>
+        Documents.End(reason, new MeshProtocol.Refused(error?.Code ?? MeshErrors.Internal, error?.Message ?? $"{reason}; try again"));
 
     // The registration is lost if the network's actors have not started; they request it again when they start.
     private void RegisterWithRouter()
     {
         _context.Networks.Tell(
-            new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
+            new NetworkProtocol.ToRouter(Documents.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
         IfLoaded(Documents.OnJoining);
     }
 
@@ -362,28 +359,49 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             ForEachStore(store => store.Sync.CatchUp.OnAlone());
     }
 
-    private void OnMembers(bool isAnyNew) => IfLoaded(() => _home.OnMembers(isAnyNew));
+    private void OnMembers(bool isAnyNew) => IfLoaded(() => Documents.OnMembers(isAnyNew));
 
-    private void OnQueuePacket(QueueSessions.Received received)
+    private void OnQueueRequest(QueueDocumentProtocol.Request request)
     {
-        received.Channel.OnRead(received);
-        if (_isLoaded && received.Network == _home.Network)
-            _home.Queues.OnReceived(received);
+        if (request.Network != Documents.Network)
+            request.Fail(NetworkRules.Changed(request.Network));
+        else if (_v030Queues is not null)
+            _v030Queues.Execute(request);
+        else if (_fault is not null)
+            request.Fail(new MeshException(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+        else
+            Stash.Stash();
     }
 
-    private void NotifyMonitor()
+    private void TellDurable(object message) => _view.Queue.Durable?.Tell(message, ActorRefs.NoSender);
+
+    private void PublishFacts()
     {
-        (bool, bool) before = _problems;
-        _problems = ((_view.StorageFault() ?? _view.Documents.Shortage) is not null, _view.Queue.Warnings.Length > 0);
-        if (_problems != before)
-            _context.Mesh.Monitor?.Tell(new MonitorProtocol.Review());
+        DocumentFacts facts = new(Documents.Network, _isLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _visitors.Silent);
+        if (facts == _view.Documents.Facts)
+            return;
+        Interlocked.Exchange(ref _view.Documents.Facts, facts);
+        TellDurable(new DocumentFacts.Changed());
     }
+
+    // The durable actor passes the answer on, so the caller continues only when the block also applies to messages.
+    private void OnBlock(Block block, IActorRef replyTo) => Documents.Block(block, answer =>
+    {
+        PublishFacts();
+        _view.Queue.Durable!.Tell(new DocumentFacts.Changed(answer), replyTo);
+    });
 
     private void OnCall(MeshProtocol.UseStorage call)
     {
         try
         {
-            _home.Execute(call, Sender);
+            // A call that comes through the durable actor can arrive behind a switch.
+            if (call.Network is { } begunIn && begunIn != Documents.Network)
+                throw NetworkRules.Changed(begunIn);
+            if (call.Command is Block block)
+                OnBlock(block, Sender);
+            else
+                Documents.Execute(call, Sender);
         }
         catch (MeshException refused)
         {
@@ -391,18 +409,14 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
     }
 
-    private void RefuseStashed(MeshProtocol.Refused refused)
-    {
-        foreach (Envelope call in Stash.ClearStash())
-            UnansweredCalls.Refuse(call.Message, call.Sender, refused.Code, refused.Message);
-    }
+    private void RefuseStashed(MeshProtocol.Refused refused) => UnansweredCalls.RefuseAll(Stash, refused);
 
     private void OnFindForLegacyPeer(FindForLegacyPeer find)
     {
-        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? Documents.Default.Legacy.OnLookUp(find.Query.Key) : null;
+        DhtRecord? found = _isLoaded && find.Query.Key.Network == Documents.Network ? Documents.Default.Legacy.OnLookUp(find.Query.Key) : null;
         Sender.Tell(new FoundForLegacyPeer(find, found));
     }
 
     /// <summary>The result of one step of loading: an action that uses what was read, or the error.</summary>
-    private sealed record Loaded(HomeStorage Home, Action? Use, Exception? Error) : IDeadLetterSuppression;
+    private sealed record Loaded(HomeDocuments Home, Action? Use, Exception? Error) : IDeadLetterSuppression;
 }

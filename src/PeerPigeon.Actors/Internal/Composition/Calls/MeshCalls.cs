@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -15,6 +16,7 @@ internal sealed class MeshCalls(MeshView view)
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _starting = new();
     private readonly List<MeshProtocol.ICommand> _beforeStart = [];
+    private readonly QueueCallCollector _queueCalls = new(view.Ending.Ended);
     private int _maxInFlight;
     private int _inFlight;
     private TaskCompletionSource? _idle;
@@ -66,52 +68,16 @@ internal sealed class MeshCalls(MeshView view)
         }
 
         if (_actor.Task.IsCompletedSuccessfully)
-            _actor.Task.Result.Tell(command, ActorRefs.NoSender);
+            _queueCalls.TellInOrder(_actor.Task.Result, command);
     }
 
     /// <summary>Sends a request that counts against the in-flight limit.</summary>
-    public async Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
-    {
-        await WhenStarted().WaitAsync(cancellationToken);
-        if (view.Managed?.Admission is { IsPending: true } admission)
-            await admission.FirstAttempt.WaitAsync(cancellationToken);
-        if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
-        {
-            OnPublicationEnded();
-            throw new MeshException(
-                MeshErrors.Busy, $"{_maxInFlight} publications (publications.in-flight) are in progress at once; await some of them first");
-        }
-
-        try
-        {
-            return await AskAsync<T>(command, cancellationToken);
-        }
-        finally
-        {
-            OnPublicationEnded();
-        }
-    }
+    public Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken) =>
+        CallAsync<T>(command, isPublication: true, cancellationToken);
 
     /// <summary>Sends a request and waits for the reply.</summary>
-    public async Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
-    {
-        IActorRef actor = await WhenStarted().WaitAsync(cancellationToken);
-        bool mayBeOutdated = view.Managed?.MayBeOutdated == true;
-        object answer = await AskUntilEndedAsync(actor, command, cancellationToken);
-        if (mayBeOutdated && answer is MeshProtocol.Refused { Code: MeshErrors.Forbidden })
-        {
-            await view.Managed!.WaitForComparisonAsync(cancellationToken);
-            answer = await AskUntilEndedAsync(actor, command, cancellationToken);
-        }
-
-        return answer switch
-        {
-            T expected => expected,
-            MeshProtocol.Refused refused => throw new MeshException(refused.Code, refused.Message),
-            NetworkRouterProtocol.PublishFailed failed => throw new MeshException(failed.Code, failed.Message),
-            _ => throw new MeshException(MeshErrors.Internal, $"unexpected answer {answer.GetType().Name} to {command.GetType().Name}"),
-        };
-    }
+    public Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken) =>
+        CallAsync<T>(command, isPublication: false, cancellationToken);
 
     /// <summary>Completes when no call of <see cref="PublishAsync{T}"/> is in progress. For one caller at a time.</summary>
     public Task WhenIdleAsync()
@@ -119,6 +85,55 @@ internal sealed class MeshCalls(MeshView view)
         var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _idle, idle);
         return Volatile.Read(ref _inFlight) == 0 ? Task.CompletedTask : idle.Task;
+    }
+
+    private async Task<T> CallAsync<T>(MeshProtocol.ICommand command, bool isPublication, CancellationToken cancellationToken)
+    {
+        IActorRef actor = await WhenStarted().WaitAsync(cancellationToken);
+        if (isPublication && view.Managed?.Admission is { IsPending: true } admission)
+            await admission.FirstAttempt.WaitAsync(cancellationToken);
+        if (isPublication)
+            BeginPublication();
+        try
+        {
+            bool mayBeOutdated = view.Managed?.MayBeOutdated == true;
+            object answer = await AskOnceAsync(actor, command, cancellationToken);
+            if (mayBeOutdated && answer is MeshProtocol.Refused { Code: MeshErrors.Forbidden })
+            {
+                await view.Managed!.WaitForComparisonAsync(cancellationToken);
+                answer = await AskOnceAsync(actor, command, cancellationToken);
+            }
+
+            return answer switch
+            {
+                T expected => expected,
+                MeshProtocol.Refused refused => throw new MeshException(refused.Code, refused.Message),
+                NetworkRouterProtocol.PublishFailed failed => throw new MeshException(failed.Code, failed.Message),
+                _ => throw new MeshException(MeshErrors.Internal, $"unexpected answer {answer.GetType().Name} to {command.GetType().Name}"),
+            };
+        }
+        finally
+        {
+            if (isPublication)
+                OnPublicationEnded();
+        }
+    }
+
+    private Task<object> AskOnceAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
+    {
+        if (command is MeshProtocol.UseStorage { Command: StorageProtocol.IQueueCommand } call)
+            return _queueCalls.AskAsync(actor, call, cancellationToken);
+        _queueCalls.Flush();
+        return AskUntilEndedAsync(actor, command, cancellationToken);
+    }
+
+    private void BeginPublication()
+    {
+        if (Interlocked.Increment(ref _inFlight) <= _maxInFlight)
+            return;
+        OnPublicationEnded();
+        throw new MeshException(
+            MeshErrors.Busy, $"{_maxInFlight} publications (publications.in-flight) are in progress at once; await some of them first");
     }
 
     private void OnPublicationEnded()

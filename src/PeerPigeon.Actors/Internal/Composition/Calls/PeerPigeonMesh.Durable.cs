@@ -43,7 +43,7 @@ public sealed partial class PeerPigeonMesh
             try
             {
                 await changed.WaitAsync(scope.Token);
-                await Task.Yield();      // the storage actor completes that task
+                await Task.Yield();      // the durable actor completes that task
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
-/// <summary>Implements <see cref="IMeshQueue"/> with calls to the storage actor.</summary>
+/// <summary>Implements <see cref="IMeshQueue"/> with calls to the durable actor.</summary>
 internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
 {
     public async Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default) =>

@@ -55,7 +55,7 @@ internal sealed partial class MeshHost
                 .ConfigureAwait(SuppressThrowing);
             await CommitQueueAsync();
             // Other members may already count this peer's copies of their documents.
-            await AskStorageAsync(new StorageProtocol.CommitDocuments());
+            await AskAsync(_view.Documents.Actor, new StorageProtocol.CommitDocuments());
         }
         finally
         {
@@ -123,14 +123,15 @@ internal sealed partial class MeshHost
     }
 
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
-    private Task CommitQueueAsync() =>
-        _view.Queue.Usage is null ? Task.CompletedTask : AskStorageAsync(new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue()));
+    private Task CommitQueueAsync() => _view.Queue.Usage is null
+        ? Task.CompletedTask
+        : AskAsync(_view.Queue.Durable, new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue()));
 
-    private async Task AskStorageAsync(object message)
+    private static async Task AskAsync(IActorRef? actor, object message)
     {
-        if (_view.Queue.Storage is not { } storage)
+        if (actor is null)
             return;
-        Task answered = storage.Ask(message, CancellationToken.None);
+        Task answered = actor.Ask(message, CancellationToken.None);
         await answered.WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
     }
 
@@ -156,7 +157,8 @@ internal sealed partial class MeshHost
         if (_documents is not null)
         {
             await _closing.CancelAsync();
-            await AskStorageAsync(new Identify(null));      // waits for the message in progress, which may still read the file
+            // Waits for the messages in progress, which may still read the file.
+            await Task.WhenAll(AskAsync(_view.Documents.Actor, new Identify(null)), AskAsync(_view.Queue.Durable, new Identify(null)));
             await _documents.DisposeAsync();
         }
 

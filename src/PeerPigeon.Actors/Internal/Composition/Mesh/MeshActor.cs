@@ -6,6 +6,8 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Composition.Actors;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Mesh;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Messaging;
@@ -38,6 +40,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly NetworkDispatch _dispatch;
     private readonly IActorRef _fallback;
     private readonly IActorRef _storage;
+    private readonly IActorRef _durable;
     private readonly IActorRef _messaging;
     private readonly IActorRef _globalRouter;
     private readonly IActorRef _monitor;
@@ -86,9 +89,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         mesh = mesh with { Monitor = _monitor = Context.ActorOf(MonitorActor.Props(mesh, view), "monitor") };
         _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
         NetworkName home = Status.OriginalNetworkName;
-        _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, home) ?? StorageActor.Props(mesh, view, home), "storage");
+        StorageProblems problems = new(view, _monitor);
+        Props? standIn = mesh.Ports.StandIn?.Storage(mesh, home);
+        _storage = Context.ActorOf(standIn ?? StorageActor.Props(mesh, view, home, problems), "storage");
+        view.Documents.Actor = _storage;
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
-        (view.Queue.Storage, view.Queue.Messaging) = (_storage, _messaging);
+        view.Queue.Messaging = _messaging;
+        _durable = standIn is null ? Context.ActorOf(DurableActor.Props(Context.System, mesh, view, home, _storage, problems), "durable") : _storage;
+        view.Queue.Durable = _durable;
         IActorRef? roster = mesh.Ports.Managed is { } managed ? Context.ActorOf(RosterActor.Props(mesh, managed, view.Overlay), "roster") : null;
         _mesh = mesh = mesh with
         {
@@ -112,6 +120,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;
             case ICommand when MustWait: Stash.Stash(); break;
+            case QueueCallCollector.Batch: _durable.Forward(message); break;
             case ListNetworks: OnListNetworks(); break;
             case ConnectMesh m: OnConnect(m); break;
             case DisconnectMesh: OnDisconnect(); break;
@@ -246,11 +255,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         switch (call)
         {
-            case UseStorage { Command: StorageProtocol.AwaitCopies } when _view.Overlay.AwaitsServer:
-                _networks.Tell(new NetworkProtocol.MembersWanted(Members: null));
-                _storage.Forward(call);
-                break;
-            case UseStorage: _storage.Forward(call); break;
+            case UseStorage m: OnUseStorage(m); break;
             case var _ when (SendRefusals.OfPolicy(call, _mesh.ManagedIn(network)) ?? SendRefusals.Of(call, Status, IsConnected)) is { } refused:
                 Sender.Tell(refused);
                 break;
@@ -265,6 +270,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(network, m.To, m.Stream)); break;
             default: Unhandled(call); break;
         }
+    }
+
+    private void OnUseStorage(UseStorage call)
+    {
+        if (call.Command is StorageProtocol.AwaitCopies && _view.Overlay.AwaitsServer)
+            _networks.Tell(new NetworkProtocol.MembersWanted(Members: null));
+        IActorRef owner = DurableActor.Handles(call) ? _durable : _storage;
+        owner.Forward(call);
     }
 
     private void OnSendToGroup(SendBroadcast command, string group)
@@ -287,7 +300,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void NotifyStorage(NetworkName network, object fact)
     {
         if (network == Status.OriginalNetworkName)
-            _storage.Tell(fact);
+            NotifyStorage(fact);
+    }
+
+    // The storage actor comes first, so that it knows of a new home network before the durable actor asks for its documents.
+    private void NotifyStorage(object fact)
+    {
+        _storage.Tell(fact);
+        _durable.Tell(fact);
     }
 
     private void OnLinks(LinkTable links)
@@ -343,7 +363,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (IsConnected && network == Status.OriginalNetworkName)
             _dispatch.Synchronize(network);
-        NotifyStorage(network, new StorageProtocol.RouterStarted());
+        if (network == Status.OriginalNetworkName)
+            _storage.Tell(new StorageProtocol.RouterStarted());
         SendAll(_subscriptions.In(network));
     }
 
@@ -561,7 +582,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void Move(string reason, MeshStatus next)
     {
         if (next.OriginalNetworkName != Status.OriginalNetworkName)
-            _storage.Tell(new StorageProtocol.MoveHome(next.OriginalNetworkName));
+            NotifyStorage(new StorageProtocol.MoveHome(next.OriginalNetworkName));
         _report.Change(MeshStatusChange.Network, reason, next);
         SendAll(_subscriptions.Follow(Status));
     }

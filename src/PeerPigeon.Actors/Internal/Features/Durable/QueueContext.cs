@@ -3,6 +3,7 @@ using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
@@ -11,24 +12,28 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>The shared state of the durable messaging components. They all run on the storage actor.</summary>
+/// <summary>The shared state of the durable messaging components. They all run on the durable actor.</summary>
 internal sealed class QueueContext
 {
     private const int MinQueueWindow = 64;
 
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
 
-    private readonly StorageContext _storage;
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
     private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private readonly long _startOffset;
+    private readonly MonotonicTime _createdAt;
     private int _suppressed;
 
-    public QueueContext(StorageContext storage, NetworkName network)
+    public QueueContext(DurableActorContext actor, NetworkName network)
     {
-        (_storage, Network, Self, Clock) = (storage, network, storage.Mesh.Self.ToLowerCase(), new(storage.Clock));
-        Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, storage.Self);
-        (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, storage.Transport.Network));
+        Actor = actor;
+        Network = network;
+        Self = actor.Mesh.Self.ToLowerCase();
+        Clock = new(new BatchingClock(actor.Clock));
+        _createdAt = Clock.Now;
+        Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, actor.Self);
+        (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, actor.Memory));
         _startOffset = Now - Clock.ElapsedMilliseconds;
         Confirmed = new(Clock, ErasureTime.MinDelay);
         (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
@@ -40,15 +45,25 @@ internal sealed class QueueContext
     /// <summary>Raised for a packet that this peer has sent to itself.</summary>
     public event Action<QueuePacket>? Looped;
 
-    public MeshContext Mesh => _storage.Mesh;
+    public DurableActorContext Actor { get; }
 
-    public OverlayView View => _storage.View;
+    public QueueMemory Memory => Actor.Memory;
+
+    /// <summary>The latest snapshot of this network's documents; null until there is one.</summary>
+    public DocumentFacts? Documents { get; set; }
+
+    /// <summary>The senders that the application has blocked.</summary>
+    public SortedSet<PeerIdentity> Blocked { get; set; } = [];
+
+    public MeshContext Mesh => Actor.Mesh;
+
+    public OverlayView View => Actor.View;
 
     public required QueueView Queue { get; init; }
 
     public required EndpointRegistry Endpoints { get; init; }
 
-    public ILoggingAdapter Log => _storage.Log;
+    public ILoggingAdapter Log => Actor.Log;
 
     public DocumentSettings Settings => Mesh.Settings.Documents;
 
@@ -90,7 +105,10 @@ internal sealed class QueueContext
     public long ClockStep => Now - Steady;
 
     /// <summary>Whether other members may still deliver updates from the time when this peer was not running.</summary>
-    public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
+    /// <remarks>Documents that do not load are awaited only for as long as members that do not answer.</remarks>
+    public bool IsCatchingUp => Documents is { IsLoaded: true }
+        ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
+        : Clock.Now - _createdAt < Settings.CatchUpTimeout;
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>
@@ -131,6 +149,22 @@ internal sealed class QueueContext
         Queue.Messaging?.Tell(command, ActorRefs.NoSender);
     }
 
+    /// <summary>Calls back on the actor with the result of a storage operation or its error, unless the queues have ended by then.</summary>
+    public void Await<T>(ValueTask<T> operation, Action<T> then, Action<string> onFailure)
+    {
+        if (operation.IsCompletedSuccessfully)
+        {
+            then(operation.Result);
+            return;
+        }
+
+        operation.AsTask().PipeTo(
+            Actor.Self, useConfigureAwait: true, success: result => new ActorClock.Due(Clock.UnlessStopped(() => then(result))),
+            failure: error => new ActorClock.Due(Clock.UnlessStopped(() => onFailure(error.Message))));
+    }
+
+    public bool IsBlocked(PeerId sender) => Blocked.Contains(sender);
+
     public bool IsRemoved(PeerId member) => member != Self && Managed?.Roster.RemovalOf(member) is not null;
 
     /// <summary>Whether an admin has discarded the stored messages of a removed member.</summary>
@@ -149,8 +183,8 @@ internal sealed class QueueContext
     public bool MayBeLastCopy(ItemKey key) => !key.IsNotice
         && (IsRemoved(key.From) || (IsRemoved(key.To) && (SuccessorOf(key.To) is not null || !Members.IsPresent(key.From))));
 
-    /// <summary>Whether a sender's stored messages must wait. The arrival of this peer's keys would interrupt a delivery, and repeat it.</summary>
-    public bool HoldsBack(PeerId sender) => Managed is not null && (_storage.Transport.Network.AwaitsKeys || IsOnHold(sender));
+    /// <summary>Whether a sender's stored messages must wait. Until this peer's keys arrive, a handler could not use the documents.</summary>
+    public bool HoldsBack(PeerId sender) => Managed is not null && (Documents is { AwaitsKeys: true } || IsOnHold(sender));
 
     /// <summary>Null unless it is another member that has been removed.</summary>
     public FormerMember? FindFormer(PeerId member) => member == Self ? null : Managed?.Roster.Former.Find(member);

@@ -4,7 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Queues;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>The state of durable messaging that any thread may read. The storage actor updates it within a second of a change.</summary>
+/// <summary>The state of durable messaging that any thread may read. The durable actor updates it within a second of a change.</summary>
 internal sealed class QueueView
 {
     /// <summary>Computes the usage from the latest snapshot, with ages as of now. Null until the messages have been loaded.</summary>
@@ -17,10 +17,10 @@ internal sealed class QueueView
     internal volatile OtherNetworkQueues OtherNetworks = new();
 
     /// <summary>The two actors that exchange queue packets. The mesh actor sets them.</summary>
-    internal volatile IActorRef? Storage, Messaging;
+    internal volatile IActorRef? Durable, Messaging;
 
     /// <summary>
-    /// Raised on the storage actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
+    /// Raised on the durable actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
     /// </summary>
     public event Action<string, MeshException?>? Finished;
 

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>The storage actor's clock for one bucket. Its timer keys are the bucket's own, and no callback runs after it has stopped.</summary>
+/// <summary>An actor's clock for one bucket, or for the queues. Its timer keys are its own, and no callback runs after it has stopped.</summary>
 internal sealed class BucketClock(IActorClock clock) : IActorClock
 {
     private bool _isStopped;

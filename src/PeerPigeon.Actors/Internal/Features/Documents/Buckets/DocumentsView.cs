@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
@@ -21,6 +22,12 @@ internal sealed class DocumentsView
 
     /// <summary>Kept here because it must outlive a restart of the actors, as the storage does.</summary>
     internal volatile FormerNetworks Former = FormerNetworks.None;
+
+    /// <summary>The storage actor. The mesh actor sets it.</summary>
+    internal volatile IActorRef? Actor;
+
+    /// <summary>Null until the storage actor has started.</summary>
+    internal volatile DocumentFacts? Facts;
 
     /// <summary>Null until the mesh has started.</summary>
     internal volatile DocumentSettings? Settings;

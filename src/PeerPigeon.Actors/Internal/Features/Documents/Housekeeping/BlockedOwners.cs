@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <remarks>The notes are in the default bucket. The instance of another bucket follows that one, its <c>home</c>.</remarks>
 internal sealed class BlockedOwners
 {
-    private const string Label = "blocked";
+    public const string Label = "blocked";
+
     private const int MaxOwners = 1024;
 
     private readonly MeshContext _mesh;
@@ -27,7 +28,7 @@ internal sealed class BlockedOwners
     /// <inheritdoc cref="ISyncHost.Blocked" />
     public ImmutableArray<ulong> Prefixes { get => _home?.Prefixes ?? field; private set; } = [];
 
-    public ImmutableArray<PeerId> Owners => [.. _notes.Keys.Select(owner => owner.Id)];
+    public ImmutableArray<PeerId> Owners { get => _home?.Owners ?? field; private set; } = [];
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
 
@@ -81,6 +82,7 @@ internal sealed class BlockedOwners
         if (!IsNote(head) || !PeerId.TryParse(head.Item, out PeerId owner))
             return;
         _ = isBlocked ? _notes.TryAdd(owner, head) : _notes.Remove(owner);
+        Owners = [.. _notes.Keys.Select(blocked => blocked.Id)];
         Prefixes = [.. Owners.Select(OwnerPrefix.Of).Distinct().Order()];
     }
 }

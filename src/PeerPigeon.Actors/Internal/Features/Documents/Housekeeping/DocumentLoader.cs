@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -17,7 +18,7 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, Entr
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public int Restore(IReadOnlyList<object> rows, Action<EntryHead> onPending, DocumentCommits commits)
     {
-        Row[] read = [.. rows.Select(Read).OfType<Row>()];
+        Row[] read = [.. rows.Select(Read).OfType<Row>().Where(row => !QueueKey.IsAddress(row.Head))];
         // Load parts before their documents, whose metadata depends on them. Entries are not validated again, so lowered limits lose nothing.
         // Load sums before removals, so that CounterUpkeep sees a deleted sum whose additions the last run could not repeat.
         foreach (Row row in read.OrderBy(row => row.Head.Kind is not (DocumentKind.Part or DocumentKind.Counter)))

@@ -11,6 +11,17 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
 {
     private const byte Format = 1;
 
+    /// <summary>Reads only <see cref="EntryHead.Name"/>, which needs no key.</summary>
+    /// <returns>Null if the entry has to be read instead.</returns>
+    public static string? ReadName(byte[] index)
+    {
+        if (index is not [Format, ..])
+            return null;
+        using BinaryReader input = new(new MemoryStream(index), Encoding.UTF8);
+        input.BaseStream.Position = sizeof(byte) + sizeof(ulong);
+        return input.ReadString();
+    }
+
     public byte[] Encode(EntryHead head) => Write(output =>
     {
         output.Write(Format);

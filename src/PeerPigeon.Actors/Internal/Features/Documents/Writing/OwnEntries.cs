@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -14,7 +15,14 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 internal sealed class OwnEntries(
     MeshContext mesh, DocumentTable table, DocumentCommits commits, Action<IReadOnlyList<EntryHead>> publish, Action makeRoom)
 {
-    private readonly IPeerKey? _key = mesh.Ports.Key;
+    /// <summary>Signs an entry, if this peer has a key.</summary>
+    public static EntryHead Sign(MeshContext mesh, DocumentEntry entry)
+    {
+        if (mesh.Ports.Key is not { } key)
+            return EntryHead.Of(new ProvenEntry(entry, RecordProof.Unsigned));
+        RecordProof proof = new(key.Id.SameBytes(mesh.Self) ? ProofLevel.Verified : ProofLevel.Unproven, key.Id);
+        return EntryHead.Of(new ProvenEntry(key.Sign(entry), proof));
+    }
 
     /// <summary>Makes an entry and signs it.</summary>
     /// <exception cref="MeshException">Its value cannot be written.</exception>
@@ -35,9 +43,7 @@ internal sealed class OwnEntries(
             throw new MeshException(
                 MeshErrors.TooLarge,
                 $"document '{name}' of {entry.Value.Utf8.Length} bytes exceeds the limit of {maxBytes} bytes (storage.value-bytes); split it");
-        return EntryHead.Of(_key is null
-            ? new(entry, RecordProof.Unsigned)
-            : new(_key.Sign(entry), new(_key.Id.SameBytes(mesh.Self) ? ProofLevel.Verified : ProofLevel.Unproven, _key.Id)));
+        return Sign(mesh, entry);
     }
 
     /// <summary>Writes entries, all or none.</summary>

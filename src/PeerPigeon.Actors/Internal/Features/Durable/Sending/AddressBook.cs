@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Compatibility.Legacy;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -8,20 +7,18 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Remembers the id, public key and tags behind each name, in local notes. A name is pinned to the first id seen.</summary>
-internal sealed partial class AddressBook(
-    StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, BlockedOwners blocked, TemporaryAddressees temporary)
+internal sealed partial class AddressBook(QueueContext context, AddressNotes notes, TemporaryAddressees temporary)
 {
-    private const string Label = QueueKey.Prefix + "names";
-
     // Beyond these, only names that the application uses are added. Evicting would let a flood of names erase a pin.
     private const int MaxAddressees = 4096, MaxEntries = 4 * MaxAddressees;
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
     private readonly Dictionary<PeerIdentity, bool> _isV030 = [];
+    private readonly Dictionary<To, (PeerId Id, string Key)> _resolved = [];
+    private (Roster? Roster, string? OwnName) _resolvedWith;
     private Dictionary<string, (PeerId, bool, string)> _observed = new(StringComparer.Ordinal);
     private ImmutableArray<MemberFact> _observedMembers = [];
     private Dictionary<PeerIdentity, MemberFact>? _present;
-    private long _revision;
 
     /// <summary>The stored entries, by the item of their note.</summary>
     public IReadOnlyDictionary<string, Address> Entries => Addresses;
@@ -29,24 +26,34 @@ internal sealed partial class AddressBook(
     public TemporaryAddressees Temporary => temporary;
 
     // Keyed by the stored form of the name, which is a keyed hash in a private network.
-    private Dictionary<string, Address> Addresses => field ??= Load();
+    private Dictionary<string, Address> Addresses { get; } = new(StringComparer.Ordinal);
 
-    private ImmutableArray<MemberFact> Members => context.Transport.Network.Members;
+    private ImmutableArray<MemberFact> Members => context.Memory.Members;
 
     private Dictionary<PeerIdentity, MemberFact> Present =>
         _present ??= Members.DistinctBy(member => (PeerIdentity)member.Id).ToDictionary(member => (PeerIdentity)member.Id);
-
-    private IEnumerable<EntryHead> Notes => table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At);
 
     private MeshContext Mesh => context.Mesh;
 
     private bool HasRoom => Addresses.Count < MaxAddressees
         || (Addresses.Count < MaxEntries && Addresses.Values.Count(address => address.IsAddressee) < MaxAddressees);
 
+    /// <summary>Takes the notes of earlier runs.</summary>
+    public void Restore(IEnumerable<DocumentEntry> stored)
+    {
+        temporary.Changed += _resolved.Clear;
+        foreach (DocumentEntry note in notes.Restore(stored))
+        {
+            if (Address.Read(note.Value) is { } address)
+                Addresses[note.Item] = address;
+        }
+    }
+
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
     {
         _isV030.Clear();
+        _resolved.Clear();
         if (_observedMembers == Members)
             return;
         Dictionary<string, (PeerId, bool, string)> before = _observed;
@@ -88,18 +95,17 @@ internal sealed partial class AddressBook(
         temporary.Observe(Members.Where(IsTemporary).Select(DescribeTemporary).OfType<Address>(), HasCeased);
 
         bool HasCeased(PeerId id) => Present.GetValueOrDefault(id) is { Profile.IsTemporary: false }
-            || context.Transport.Network.Directory?.Stopped.Any(id.SameBytes) == true;
+            || context.Memory.Directory?.Stopped.Any(id.SameBytes) == true;
     }
 
     /// <summary>Erases the entries of the members that were removed from a managed network.</summary>
     public void Remove(Func<PeerId, bool> isRemoved)
     {
-        HashSet<string> items = [.. Addresses.Where(entry => isRemoved(entry.Value.Id)).Select(entry => entry.Key)];
-        if (items.Count == 0)
-            return;
-        foreach (string item in items)
+        foreach (string item in Addresses.Where(entry => isRemoved(entry.Value.Id)).Select(entry => entry.Key).ToArray())
+        {
             Addresses.Remove(item);
-        Array.ForEach([.. Notes.Where(note => items.Contains(note.Item))], table.Replica.Drop);
+            notes.Write(item, value: default, static _ => { });      // after a failure, the next start erases it
+        }
     }
 
     /// <summary>Whether a member was last seen with a version that receives durable messages only as documents.</summary>
@@ -110,33 +116,26 @@ internal sealed partial class AddressBook(
             _isV030[id] = isV030 = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null
                 && (Present.GetValueOrDefault(id) is { } present
                     ? IsV030(present)
-                    : FindById(id)?.IsV030 ?? context.Transport.Network.HasV030Holder);
+                    : FindById(id)?.IsV030 ?? context.Memory.HasV030Holder);
         }
 
         return isV030;
     }
 
+    /// <summary>The id and key of an addressee. The result is cached until the members, the roster or an entry change.</summary>
     /// <exception cref="MeshException">The addressee is unknown, ambiguous or changed, or cannot receive durable messages.</exception>
     public (PeerId Id, string Key) Resolve(To to, bool acceptsChange)
     {
-        // The roster has every member's key, and proves its name, so nothing needs pinning.
-        if (Mesh.Ports.Managed?.Access.Resolve(to) is { } member)
-            return (member.Id, member.Admission.Statement.SubjectKeyText);
-        string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
-        Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
-        Address? found = FindPresent(to) ?? known ?? temporary.FindOnly(to) ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null);
-        if (found is null)
-            throw LegacyAddressee.Explain(to, context.Transport.Network.Links) ?? NeverSeen(to);
-        if (!found.HasState)
-            throw NoState($"the {to}");
-        if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
-            throw NameChanged($"the name '{name}'", known.Pinned, found.Id);
-        Address? own = Find(name);
-        string? tags = to.MemberName is not null && Present.GetValueOrDefault(found.Id)?.Profile is { } profile ? TextOf(profile.Tags)
-            : own?.Id == found.Id ? own.Tags
-            : null;
-        Save(name, found with { Pinned = found.Id, Tags = tags });
-        return (found.Id, found.Key);
+        (Roster?, string?) current = (Mesh.Ports.Managed?.Roster, context.View.Status.Name);
+        if (_resolvedWith != current || _resolved.Count >= MaxAddressees)
+            _resolved.Clear();
+        _resolvedWith = current;
+        if (_resolved.TryGetValue(to, out (PeerId Id, string Key) addressee))
+            return addressee;
+        addressee = ResolveAndPin(to, acceptsChange);
+        if (_unsaved.Count == 0 || !IsUnsaved(ItemOf(to.Label)))
+            _resolved[to] = addressee;
+        return addressee;
     }
 
     /// <summary>The other members of a selection, whether they are present or not, unless they are blocked. There is at least one.</summary>
@@ -180,10 +179,10 @@ internal sealed partial class AddressBook(
 
         return found.Count > 0 ? [.. found.Select(member => (member.Key, member.Value)).OrderBy(member => member.Key)] : throw new MeshException(
             MeshErrors.UnknownPeer,
-            $"this peer has never seen another {to} with a state directory in '{table.Network}', or has forgotten it; "
+            $"this peer has never seen another {to} with a state directory in '{context.Network}', or has forgotten it; "
             + "check the spelling, or run both at the same time once");
 
-        bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self) && !blocked.Blocks(id)
+        bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self) && !context.IsBlocked(id)
             && to.Matches(id, name: null, TagsOf(id, known), roles);
 
         IReadOnlyDictionary<string, string> TagsOf(PeerId id, Address? known) =>
@@ -213,7 +212,7 @@ internal sealed partial class AddressBook(
     public bool IsListed(PeerId id) => id.SameBytes(Mesh.Self) || Members.Any(member => member.Id.SameBytes(id));
 
     public bool HasKeyOf(PeerId id) =>
-        id.SameBytes(Mesh.Self) || temporary.Contains(id) || (FindById(id)?.Key ?? writes.FindPublicKey(id)) is not null;
+        id.SameBytes(Mesh.Self) || temporary.Contains(id) || (FindById(id)?.Key ?? FindPublicKey(id)) is not null;
 
     /// <summary>Whether the last change of an entry is only in memory, because the store refused it.</summary>
     public bool IsUnsaved(string item) => _unsaved.Contains(item);
@@ -237,6 +236,14 @@ internal sealed partial class AddressBook(
         return true;
     }
 
+    /// <summary>Adds a member that this peer knows only as the writer of a stored document.</summary>
+    public void AddWriter(PeerId id, string key)
+    {
+        id = id.ToLowerCase();
+        if (FindById(id) is null)
+            Save(id.ToString(), new Address(id, key, HasState: true, id, IsV030(id)));
+    }
+
     /// <summary>Changes an entry at once, and calls back with null when it is on the disk, or with the error.</summary>
     public void SaveItem(string item, Address address, Action<MeshProtocol.Refused?>? then = null)
     {
@@ -247,31 +254,51 @@ internal sealed partial class AddressBook(
         }
 
         Addresses[item] = address;
-        try
+        _resolved.Clear();
+        notes.Write(item, address.ToJson(), error =>
         {
-            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                DhtKey.Plain(table.Network, Label), address.ToJson(), Mesh.Self, time: ++_revision, kind: DocumentKind.Note, item: item));
-            writers.Entries.Write(Label, [note], deleted: [], OnWritten);
-        }
-        catch (MeshException error)
-        {
-            OnWritten(new MeshProtocol.Refused(error.Code, error.Message));
-        }
+            // The store is full. The next use of the name tries again.
+            if (error is not null)
+            {
+                _unsaved.Add(item);
+                _resolved.Clear();
+            }
 
-        void OnWritten(MeshProtocol.Refused? refused)
-        {
-            if (refused is not null)
-                _unsaved.Add(item);      // the store is full; the next use of the name tries again
-            then?.Invoke(refused);
-        }
+            then?.Invoke(error is null ? null : new MeshProtocol.Refused(MeshErrors.StoreFull, $"the address book was not changed: {error}"));
+        });
     }
 
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
+    private (PeerId Id, string Key) ResolveAndPin(To to, bool acceptsChange)
+    {
+        // The roster has every member's key, and proves its name, so nothing needs pinning.
+        if (Mesh.Ports.Managed?.Access.Resolve(to) is { } member)
+            return (member.Id, member.Admission.Statement.SubjectKeyText);
+        string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
+        Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
+        Address? found = FindPresent(to) ?? known ?? temporary.FindOnly(to) ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null);
+        if (found is null)
+            throw LegacyAddressee.Explain(to, context.Memory.Links) ?? NeverSeen(to);
+        if (!found.HasState)
+            throw NoState($"the {to}");
+        if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
+            throw NameChanged($"the name '{name}'", known.Pinned, found.Id);
+        Address? own = Find(name);
+        string? tags = to.MemberName is not null && Present.GetValueOrDefault(found.Id)?.Profile is { } profile ? TextOf(profile.Tags)
+            : own?.Id == found.Id ? own.Tags
+            : null;
+        Save(name, found with { Pinned = found.Id, Tags = tags });
+        return (found.Id, found.Key);
+    }
+
+    private string? FindPublicKey(PeerId peer) =>
+        Mesh.Ports.PeerKeys.Identity.Find(peer) is { } key && Mesh.Ports.Verifier.TryGetId(key, out PeerId id) && id.SameBytes(peer) ? key : null;
+
     private MeshException NeverSeen(To to) => new(
         MeshErrors.UnknownPeer,
-        $"this peer has never seen a {to} with a state directory in '{table.Network}', or it was temporary and has left; check the spelling, or "
+        $"this peer has never seen a {to} with a state directory in '{context.Network}', or it was temporary and has left; check the spelling, or "
         + (Mesh.Settings.NodeType == NodeType.Leaf ? "let it run once together with a server of this leaf" : "run both at the same time once"));
 
     private static MeshException NameChanged(string name, PeerId pinned, PeerId seen) => new(
@@ -288,9 +315,9 @@ internal sealed partial class AddressBook(
 
     // Version 0.3.0 stored each name as it was spelt.
     private Address? Find(string name) =>
-        Addresses.GetValueOrDefault(ItemOf(name)) ?? Addresses.GetValueOrDefault(table.Encryption.HideItem(name));
+        Addresses.GetValueOrDefault(ItemOf(name)) ?? Addresses.GetValueOrDefault(notes.ItemOf(name));
 
-    private string ItemOf(string name) => table.Encryption.HideItem(Labels.NormalizeName(name));
+    private string ItemOf(string name) => notes.ItemOf(Labels.NormalizeName(name));
 
     private Address? FindPresent(To to)
     {
@@ -300,7 +327,7 @@ internal sealed partial class AddressBook(
         {
             string ids = string.Join(", ", self.Concat(members.Select(member => member.Id)).Take(16));
             throw new MeshException(
-                MeshErrors.AmbiguousName, $"'{table.Network}' has more than one {to}: {ids}; use an id, or give each member its own name");
+                MeshErrors.AmbiguousName, $"'{context.Network}' has more than one {to}: {ids}; use an id, or give each member its own name");
         }
 
         if (members is not [var found])
@@ -314,7 +341,7 @@ internal sealed partial class AddressBook(
     private bool IsTemporary(MemberFact? member) =>
         Mesh.Ports.Managed is null && member is { IsProven: true, Profile: { HasState: true, IsTemporary: true } };
 
-    private Address? Describe(PeerId id, bool hasState) => writes.FindPublicKey(id) is { } key
+    private Address? Describe(PeerId id, bool hasState) => FindPublicKey(id) is { } key
         ? new Address(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) { IsTemporary = IsTemporary(Present.GetValueOrDefault(id)) }
         : null;
 
@@ -343,19 +370,6 @@ internal sealed partial class AddressBook(
         if (Find(name) is { } former && former.Id != address.Id && former.Id == former.Pinned)
             SaveItem(ItemOf(former.Id.ToString()), former with { Tags = null, Name = null });
         SaveItem(ItemOf(name), address with { Name = name == address.Id.ToString() ? null : Labels.NormalizeName(name) });
-    }
-
-    private Dictionary<string, Address> Load()
-    {
-        Dictionary<string, Address> addresses = new(StringComparer.Ordinal);
-        foreach (EntryHead note in Notes)
-        {
-            _revision = Math.Max(_revision, note.Time);
-            if (table.Cache.Find(note) is { } found && Address.Read(found.Entry.Value) is { } address)
-                addresses[note.Item] = address;
-        }
-
-        return addresses;
     }
 
     /// <summary>Answered with the result of <see cref="FindKey"/>.</summary>

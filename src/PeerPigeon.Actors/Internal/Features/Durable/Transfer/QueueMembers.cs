@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The members with <c>queue/1</c> that can be reached now, and the choice of custodians among them.</summary>
-internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
+internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
 {
     public const int Custodians = 3;
 

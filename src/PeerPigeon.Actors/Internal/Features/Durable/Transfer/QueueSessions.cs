@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>
-/// Carries the packets of durable messaging between the storage actor and other members. It uses sessions of its own, in both directions, so that a
+/// Carries the packets of durable messaging between the durable actor and other members. It uses sessions of its own, in both directions, so that a
 /// receipt needs no second handshake and requests do not wait behind a backlog.
 /// </summary>
 internal sealed class QueueSessions(NetworkContext network, ServiceDirectory directory, QueueView view)
@@ -78,7 +78,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             _isWatching = false;
             Channel[] busy = [.. _clients.Values.Concat(_servers.Values).Where(channel => !channel.IsIdle)];
             if (Array.FindAll(busy, channel => channel.TakeProgress()) is { Length: > 0 } sending)
-                view.Storage?.Tell(new Sending(Array.ConvertAll(sending, channel => channel.Peer)), ActorRefs.NoSender);
+                view.Durable?.Tell(new Sending(Array.ConvertAll(sending, channel => channel.Peer)), ActorRefs.NoSender);
             if (busy.Length > 0)
                 WatchProgress();
         });
@@ -91,19 +91,19 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         if (channel.Session is ServerSession)
             _servers[channel.Peer] = channel;
         Interlocked.Add(ref _unreadBytes, data.Packet.Length + PacketOverhead);
-        view.Storage?.Tell(new Received(network.Name, channel, data.Packet, network.Now - sentAt + data.Waited), ActorRefs.NoSender);
+        view.Durable?.Tell(new Received(network.Name, channel, data.Packet, network.Now - sentAt + data.Waited), ActorRefs.NoSender);
     }
 
     private void OnClosed(Channel channel)
     {
         Dictionary<PeerIdentity, Channel> channels = channel.Session is ServerSession ? _servers : _clients;
         if (channels.GetValueOrDefault(channel.Peer) == channel && channels.Remove(channel.Peer))
-            view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
+            view.Durable?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
     }
 
     private bool IsGone(Channel channel) => channel.Session.Retries >= RetriesWithoutMember && !directory.IsReachable(channel.Peer);
 
-    /// <summary>From the storage actor.</summary>
+    /// <summary>From the durable actor.</summary>
     public interface ICommand : IDeadLetterSuppression
     {
         NetworkName Network { get; }
@@ -118,13 +118,13 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     /// <summary>Makes a leaf follow these members.</summary>
     public sealed record Learn(NetworkName Network, MemberSelector Members) : ICommand;
 
-    /// <summary>To the storage actor, which must call <see cref="Channel.OnRead"/>. The age is the time since the member queued it.</summary>
+    /// <summary>To the durable actor, which must call <see cref="Channel.OnRead"/>. The age is the time since the member queued it.</summary>
     public sealed record Received(NetworkName Network, Channel Channel, ReadOnlyMemory<byte> Packet, TimeSpan Age) : IDeadLetterSuppression;
 
-    /// <summary>To the storage actor: packets for these members are on their way, and nothing suggests that they are lost.</summary>
+    /// <summary>To the durable actor: packets for these members are on their way, and nothing suggests that they are lost.</summary>
     public sealed record Sending(PeerId[] Peers) : IDeadLetterSuppression;
 
-    /// <summary>To the storage actor: a session has ended, and packets may have been lost.</summary>
+    /// <summary>To the durable actor: a session has ended, and packets may have been lost.</summary>
     public sealed record Closed(NetworkName Network, PeerId Peer) : IDeadLetterSuppression;
 
     /// <summary>The packets of one session. Other actors may use only <see cref="Peer"/> and <see cref="OnRead"/>.</summary>

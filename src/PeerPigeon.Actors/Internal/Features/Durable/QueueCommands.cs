@@ -1,0 +1,194 @@
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
+
+/// <summary>Executes the application's calls. Each is tracked until it is answered, so that none is left waiting for a disk that fails.</summary>
+internal sealed class QueueCommands(QueueContext context)
+{
+    private readonly Dictionary<long, Action<object>> _calls = [];
+    private long _lastCall;
+
+    public required AddressBook Addresses { get; init; }
+
+    public required AddressNotes Notes { get; init; }
+
+    public required FormerAddressees Former { get; init; }
+
+    public required DurableOutbox Outbox { get; init; }
+
+    public required FanOutSender FanOuts { get; init; }
+
+    public required OutboxReports Reports { get; init; }
+
+    public required OutboxCommands Outgoing { get; init; }
+
+    public required InboxCommands Incoming { get; init; }
+
+    public required PredecessorMessages Predecessor { get; init; }
+
+    public required Receipts Receipts { get; init; }
+
+    public required QueueMonitor Monitor { get; init; }
+
+    public required QueueStore V030Store { get; init; }
+
+    public required V030Outbox V030Outbox { get; init; }
+
+    private bool CanSend => context.Mesh.Ports.Key is not null && context.Mesh.HasState;
+
+    /// <summary>Replies exactly once, with the result or with <see cref="MeshProtocol.Refused"/>.</summary>
+    public void Execute(IQueueCommand command, Action<object> reply)
+    {
+        long call = ++_lastCall;
+        _calls[call] = reply;
+        Execute(command, call, mayAskDocuments: true);
+    }
+
+    public void RefuseAll(MeshProtocol.Refused refused)
+    {
+        Action<object>[] replies = [.. _calls.Values];
+        _calls.Clear();
+        Array.ForEach(replies, reply => reply(refused));
+    }
+
+    private static bool IsRead(IQueueCommand command) => command is GetReceipt or ListQueue or GetMessage or GetContent or GetQueueUsage;
+
+    private static string? MessageIdOf(IQueueCommand command) => command switch
+    {
+        GetReceipt m => m.MessageId,
+        GetMessage m => m.MessageId,
+        GetContent m => m.MessageId,
+        CancelMessage m => m.MessageId,
+        RetryMessages m => m.MessageId,
+        PurgeMessages m => m.MessageId,
+        _ => null,
+    };
+
+    private void Execute(IQueueCommand command, long call, bool mayAskDocuments)
+    {
+        try
+        {
+            if (command is Enqueue or GetReceipt)
+                RequireState();
+            if (IsRead(command))
+                AnswerRead(call, Read(command));
+            else
+                Change(command, answer => Answer(call, answer));
+        }
+        catch (Exception error) when (error is MeshException or IOException)
+        {
+            MeshProtocol.Refused refused = new((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message);
+            if (mayAskDocuments && TryAskDocuments(command, call, refused.Code))
+                return;
+            if (IsRead(command))
+                AnswerRead(call, refused);
+            else
+                Answer(call, refused);
+        }
+    }
+
+    private void RequireState()
+    {
+        if (context.Mesh.Ports.Key is null)
+            throw new MeshException(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
+        if (!context.Mesh.HasState)
+            throw AddressBook.NoState("this peer");
+    }
+
+    // The documents may have the key of an unknown id, or the outcome of a message that version 0.3.0 has sent.
+    private bool TryAskDocuments(IQueueCommand command, long call, string error)
+    {
+        if (error == MeshErrors.NotFound && MessageIdOf(command) is { } text && DurableId.Parse(text) is { } id)
+        {
+            V030Outbox.LookUp(id, Repeat);
+            return true;
+        }
+
+        if (error != MeshErrors.UnknownPeer || context.Managed is not null || command is not Enqueue { To.MemberId: { } member })
+            return false;
+        V030Store.Ask(new QueueDocumentProtocol.FindWriter(member), answer =>
+        {
+            if (answer is string key)
+                Addresses.AddWriter(member, key);
+            Repeat();
+        });
+        return true;
+
+        void Repeat()
+        {
+            if (_calls.ContainsKey(call))
+                Execute(command, call, mayAskDocuments: false);
+        }
+    }
+
+    private object Read(IQueueCommand command) => command switch
+    {
+        GetReceipt m => Reports.GetReceipt(m.MessageId),
+        ListQueue { Query.From: not null } m => Incoming.List(m.Query),
+        GetMessage m when FindIncoming(m.MessageId) is { } message => Incoming.Describe(message),
+        GetContent m when FindIncoming(m.MessageId) is { } message => Incoming.GetContent(message),
+        ListQueue m => Reports.List(m.Query),
+        GetMessage m => Reports.Get(m.MessageId) with { MayHaveMissedMember = FanOuts.MayHaveMissedMember(Reports.FindFanOut(m.MessageId)) },
+        GetContent m => Reports.GetContent(m.MessageId),
+        _ => Monitor.Measure(),
+    };
+
+    // A state that a crash could still undo is not reported, unless the disk fails.
+    private void AnswerRead(long call, object answer)
+    {
+        Action<object> reply = _calls[call];
+        _calls[call] = _ => reply(answer);
+        if (context.Journal.Fault is null)
+            context.Journal.AfterCommit(() => Answer(call, answer));
+        else
+            Answer(call, answer);
+    }
+
+    private void Change(IQueueCommand command, Action<object> reply)
+    {
+        switch (command)
+        {
+            case Enqueue { IsForAll: true } m: FanOuts.Enqueue(m, reply); break;
+            case Enqueue m: Outbox.Enqueue(m, reply); break;
+            case RetryMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Retry(m, reply); break;
+            case PurgeMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Purge(m, reply); break;
+            case GetPinnedId m: reply(new PinnedId(CanSend ? Addresses.FindPin(m.Name) : null)); break;
+            case AddressBook.GetKey m: reply(CanSend ? Addresses.FindKey(m.NameOrId) : ""); break;
+            case AddressBook.AddKey m: reply(Addresses.Introduce(m.Member, m.Key)); break;
+            case FormerAddressees.ForgetMembers m: Former.Forget(m.Members, reply); break;
+            case CommitQueue: CommitAll(reply); break;
+            default: ReplyAfterCommit(Apply(command), reply); break;
+        }
+    }
+
+    private void CommitAll(Action<object> reply)
+    {
+        Receipts.StoreUnconfirmed();
+        Notes.AfterCommit(() => ReplyAfterCommit(new Done(), reply));
+    }
+
+    private void ReplyAfterCommit(object answer, Action<object> reply) => context.Journal.AfterCommit(() => reply(answer));
+
+    private void Answer(long call, object answer)
+    {
+        if (_calls.Remove(call, out Action<object>? reply))
+            reply(answer);
+    }
+
+    private object Apply(IQueueCommand command) => command switch
+    {
+        CancelMessage m => Outgoing.Cancel(m.MessageId),
+        RetryMessages m => Incoming.Retry(m),
+        PurgeMessages m => Incoming.Purge(m),
+        DecryptMessages m => new Total(Predecessor.Decrypt(m.OldKey)),
+        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),
+    };
+
+    // A message to this peer itself is managed as an outgoing one.
+    private IncomingMessage? FindIncoming(string messageId) =>
+        Incoming.Find(messageId) is { } found && found.Key.From != context.Self ? found : null;
+
+    private bool IsIncoming(string? messageId, FailedQuery query) => messageId is null ? query.From is not null : FindIncoming(messageId) is not null;
+}
