@@ -11,7 +11,8 @@ internal static class CommandBenchmarks
         "Broadcasts",
         """
         `pigeon bench gossip --seconds 1`: one of five peer processes sends signed 300-byte messages to the other four over WebSocket links.
-        Latency is measured from the sender's standard input to a receiver's standard output.
+        Latency is measured from the sender's standard input to a receiver's standard output. The rate includes that input and output, which the
+        microbenchmark `mesh` leaves out.
         """,
         run => RunAsync(
             run,

@@ -1,16 +1,22 @@
 using NATS.Client.JetStream;
 using NATS.Client.JetStream.Models;
 using NATS.Net;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>A JetStream work-queue stream in files, with a durable pull consumer that acknowledges each message.</summary>
-internal sealed class JetStreamClient(string url, string product) : QueueClient
+/// <summary>A JetStream stream in files that deletes acknowledged messages, with a durable pull consumer.</summary>
+internal sealed class JetStreamClient(string url, QueueProduct product) : QueueClient
 {
-    public const string OnePending = "jetstream-one", Default = "jetstream";
+    private const string Subject = "orders";
 
-    private readonly NatsClient _nats = new(url);
+    private readonly NatsClient _nats = NatsClients.Create(url, usesNewtonsoft: product == QueueProduct.JetStreamMatched);
     private INatsJSContext _streams = null!;
+
+    private bool AcknowledgesBatches => product == QueueProduct.JetStreamMatched;
+
+    public static bool Serves(QueueProduct product) =>
+        product is QueueProduct.JetStream or QueueProduct.JetStreamOnePending or QueueProduct.JetStreamMatched;
 
     public override ValueTask DisposeAsync() => _nats.DisposeAsync();
 
@@ -18,22 +24,39 @@ internal sealed class JetStreamClient(string url, string product) : QueueClient
     {
         _streams = _nats.CreateJetStreamContext();
         if (!isReceiver)
+        {
+            await _streams.GetStreamAsync(Subject);
             return;
-        await _streams.CreateStreamAsync(new(product, [product]) { Storage = StreamConfigStorage.File, Retention = StreamConfigRetention.Workqueue });
-        ConsumerConfig config = new(Receiver);
-        if (product == OnePending)
+        }
+
+        // A work-queue stream requires an acknowledgement for each message.
+        StreamConfigRetention retention = AcknowledgesBatches ? StreamConfigRetention.Interest : StreamConfigRetention.Workqueue;
+        await _streams.CreateStreamAsync(new StreamConfig(Subject, [Subject]) { Storage = StreamConfigStorage.File, Retention = retention });
+        ConsumerConfig config = new(Receiver) { AckPolicy = AcknowledgesBatches ? ConsumerConfigAckPolicy.All : ConsumerConfigAckPolicy.Explicit };
+        if (product == QueueProduct.JetStreamOnePending)
             config.MaxAckPending = 1;
-        _ = ConsumeAsync(await _streams.CreateOrUpdateConsumerAsync(product, config));
+        _ = ConsumeAsync(await _streams.CreateOrUpdateConsumerAsync(Subject, config));
     }
 
-    protected override async ValueTask EnqueueAsync(Sample message, string command) =>
-        (await _streams.PublishAsync(product, message)).EnsureSuccess();
+    protected override async ValueTask EnqueueAsync(QueueLoad load)
+    {
+        NatsJSPubOpts? options = load == QueueLoad.Keyed ? new() { MsgId = NextKey() } : null;
+        (await _streams.PublishAsync(Subject, Message, opts: options)).EnsureSuccess();
+    }
+
+    protected override async Task<bool> AwaitsReceiptsAsync() => (await _streams.GetConsumerAsync(Subject, Receiver)).Info.NumAckPending > 0;
 
     private async Task ConsumeAsync(INatsJSConsumer consumer)
     {
+        int batchSize = AcknowledgesBatches ? ReceiveOptions.Default.MaxBatchSize : 1;
+        var unacknowledged = 0;
         await foreach (INatsJSMsg<Sample> message in consumer.ConsumeAsync<Sample>())
         {
             OnHandled();
+            unacknowledged++;
+            if (unacknowledged < batchSize && message.Metadata?.NumPending > 0)
+                continue;
+            unacknowledged = 0;
             await message.AckAsync();
         }
     }

@@ -7,23 +7,26 @@ internal abstract class QueueClient : IAsyncDisposable
 {
     public const string Sender = "sender", Receiver = "receiver";
 
-    /// <summary>The commands. Each has a number as its argument, and is answered with a number.</summary>
-    public const string Send = "send", SendWork = "work", Expect = "expect", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
-    public const string Receipts = "receipts", SendBatched = "batched";
+    /// <summary>The commands, beside each <see cref="QueueLoad"/>. Each has a number as its argument, and is answered with a number.</summary>
+    public const string Expect = "expect", Receipts = "receipts", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
 
-    private const int Callers = 64;
+    private const int Callers = 64, ListLength = 100;
 
-    private static readonly Sample Message = new(0, new('x', 80));
+    protected static readonly Sample Message = new(0, new('x', 80));
 
     private long _handled;
     private long _expected;
+    private long _lastKey;
 
-    public static async Task RunAsync(string product, string url, bool isReceiver, string directory)
+    public static async Task RunAsync(QueueProduct product, string url, string name, string directory)
     {
-        await using QueueClient client = product is JetStreamClient.OnePending or JetStreamClient.Default
-            ? new JetStreamClient(url, product)
-            : new MeshQueueClient(url, product, isReceiver, directory);
-        await client.StartAsync(isReceiver);
+        await using QueueClient client = product switch
+        {
+            QueueProduct.EntityFramework => new OutboxClient(url, name, directory),
+            _ when JetStreamClient.Serves(product) => new JetStreamClient(url, product),
+            _ => new MeshQueueClient(url, product, name, directory),
+        };
+        await client.StartAsync(isReceiver: name == Receiver);
         Console.WriteLine("ready");
         while (await Task.Factory.StartNew(Console.ReadLine, default, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } line)
         {
@@ -31,12 +34,11 @@ internal abstract class QueueClient : IAsyncDisposable
             int count = int.Parse(words[1], CultureInfo.InvariantCulture);
             await (words[0] switch
             {
-                Send or SendWork or SendBatched => Parallel.ForAsync(
-                    0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, (_, _) => client.EnqueueAsync(Message, words[0])),
                 Expect => client.ExpectAsync(count),
                 Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
-                _ => Task.CompletedTask,
+                Heap => Task.CompletedTask,
+                _ => client.SendAsync(Enum.Parse<QueueLoad>(words[0]), count),
             });
             Console.WriteLine(words[0] == Heap ? GC.GetTotalMemory(forceFullCollection: true) : 0);
         }
@@ -44,17 +46,33 @@ internal abstract class QueueClient : IAsyncDisposable
 
     public abstract ValueTask DisposeAsync();
 
+    protected static IEnumerable<Sample[]> ListsOf(int count) => Enumerable.Repeat(Message, count).Chunk(ListLength);
+
     protected abstract Task StartAsync(bool isReceiver);
 
+    protected virtual Task SendAsync(QueueLoad load, int count)
+    {
+        ParallelOptions callers = new() { MaxDegreeOfParallelism = load == QueueLoad.OneCaller ? 1 : Callers };
+        return Parallel.ForAsync(0, count, callers, (_, _) => EnqueueAsync(load));
+    }
+
     /// <summary>Completes when the product has confirmed that the message is stored.</summary>
-    protected abstract ValueTask EnqueueAsync(Sample message, string command);
+    protected abstract ValueTask EnqueueAsync(QueueLoad load);
 
     protected virtual Task SetConnectedAsync(bool isConnected) => throw new NotSupportedException();
 
-    /// <summary>Completes when no message that this process has enqueued is waiting any more.</summary>
-    protected virtual Task WaitForReceiptsAsync() => throw new NotSupportedException();
+    /// <summary>Whether a handled message is not yet confirmed to the process that stores it.</summary>
+    protected abstract Task<bool> AwaitsReceiptsAsync();
+
+    protected string NextKey() => $"order-{Interlocked.Increment(ref _lastKey)}";
 
     protected void OnHandled(int count = 1) => Interlocked.Add(ref _handled, count);
+
+    private async Task WaitForReceiptsAsync()
+    {
+        while (await AwaitsReceiptsAsync())
+            await Task.Delay(5);
+    }
 
     private async Task ExpectAsync(int more)
     {

@@ -5,6 +5,7 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>Measures what idle peers cost, how a fleet recovers, and what a roster costs.</summary>
 internal static class FleetBenchmark
 {
+    private const int IdleLeaves = 3;
     private const int Leaves = 500, Members = 100;
     private const string Column = "PeerPigeon";
 
@@ -15,7 +16,7 @@ internal static class FleetBenchmark
         "fleet",
         "Idle traffic and fleets",
         $"""
-        Two servers and {SectionRun.FullRounds} leaves run as processes, each behind its own NAT, with direct WebRTC links. After at least
+        Two servers and {IdleLeaves} leaves run as processes, each behind its own NAT, with direct WebRTC links. After at least
         {SettleTime.TotalSeconds} s, each peer's IPv4 bytes in both directions are counted for {Window.TotalSeconds} s, including its hub connection.
         The ranges are over the peers. The second table comes from one run each of `pigeon sim fleet --nodes {Leaves}`, with two servers and
         leaves on slow lines, and of `pigeon sim removal --nodes {Members}`. Their times are virtual, and their bytes exclude transport headers and
@@ -27,7 +28,7 @@ internal static class FleetBenchmark
     {
         ResultTable idle = run.AddTable("Idle peer");
         await using IdleFleet fleet = new(run.Stop);
-        await fleet.StartAsync(run.Rounds);
+        await fleet.StartAsync(run.Quick ? 1 : IdleLeaves);
 
         // The other measurements use the time in which the fleet settles.
         Task settled = Task.Delay(run.Quick ? TimeSpan.Zero : SettleTime, run.Stop);

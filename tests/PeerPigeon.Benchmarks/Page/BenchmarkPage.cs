@@ -11,14 +11,15 @@ internal static class BenchmarkPage
 
     public static IReadOnlyList<Section> Sections { get; } =
     [
-        ServicesBenchmark.Services, DurableBenchmark.Throughput, DurableBenchmark.Backlog, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
+        ServicesBenchmark.Services, ServicesBenchmark.Topics, DurableBenchmark.Section, BacklogBenchmark.Section, DocumentRateBenchmark.Section,
+        StartBenchmark.Section, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
         CommandBenchmarks.Records, CommandBenchmarks.Hub, DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
         ShopLineBenchmark.MixedLoad, ShopLineBenchmark.Bytes, FleetBenchmark.Section,
     ];
 
-    /// <summary>Prints each section as it completes, and then writes the page to <paramref name="path"/> unless that is null.</summary>
+    /// <summary>Prints each section as it completes, and then writes them to the page <paramref name="path"/> unless that is null.</summary>
     /// <returns>False if a section failed. A missing tool is not a failure.</returns>
-    public static async Task<bool> RunAsync(IEnumerable<Section> sections, bool quick, string? npm, string? path, TextWriter output)
+    public static async Task<bool> RunAsync(IReadOnlyList<Section> sections, RunOptions options, string? path, TextWriter output)
     {
         string machine = DescribeMachine();
         var watch = Stopwatch.StartNew();
@@ -26,7 +27,7 @@ internal static class BenchmarkPage
         var passed = true;
         foreach (Section section in sections)
         {
-            (string results, bool failed) = await MeasureAsync(section, quick, npm);
+            (string results, bool failed) = await MeasureAsync(section, options);
             passed &= !failed;
             texts.Add($"## {section.Title}\n\n{section.Method.ReplaceLineEndings(" ")}\n\n{results}");
             output.WriteLine($"{texts[^1]}\n\n({watch.Elapsed.TotalSeconds:0} s elapsed)\n");
@@ -34,20 +35,41 @@ internal static class BenchmarkPage
 
         if (path is null)
             return passed;
-        string run = $"The run took {watch.Elapsed.TotalMinutes:0.0} minutes on {DateTime.UtcNow:yyyy-MM-dd}. {machine}"
-            + (quick ? " **This is a `--quick` run with a single round. Do not quote its figures.**" : "");
+        string warning = options.Quick ? " **This is a `--quick` run. Do not quote its figures.**" : "";
+        if (sections.Count < Sections.Count)
+        {
+            string note = $"Measured separately on {DateTime.UtcNow:yyyy-MM-dd}, in {options.Rounds} rounds.{warning}";
+            foreach ((Section section, string text) in sections.Zip(texts))
+                await ReplaceAsync(path, section, $"{text}\n\n{note}");
+            return passed;
+        }
+
+        string run = $"The run took {watch.Elapsed.TotalMinutes:0.0} minutes on {DateTime.UtcNow:yyyy-MM-dd}. {machine}{warning}";
         string template = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Page", "template.txt"));
         await File.WriteAllTextAsync(path, template
             .Replace("{run}", run, StringComparison.Ordinal)
-            .Replace("{rounds}", $"{SectionRun.FullRounds}", StringComparison.Ordinal)
+            .Replace("{rounds}", $"{options.Rounds}", StringComparison.Ordinal)
             .Replace("{sections}", string.Join("\n\n", texts), StringComparison.Ordinal));
         return passed;
     }
 
-    private static async Task<(string Markdown, bool Failed)> MeasureAsync(Section section, bool quick, string? npm)
+    /// <summary>Replaces one section of a page. If the page lacks it, it goes before the next one that the page has.</summary>
+    private static async Task ReplaceAsync(string path, Section section, string text)
+    {
+        List<string> parts = [.. (await File.ReadAllTextAsync(path)).Replace("\n## ", "\n\0## ", StringComparison.Ordinal).Split('\0')];
+        int index = Sections.SkipWhile(earlier => earlier != section).Select(IndexOf).FirstOrDefault(found => found >= 0, parts.Count);
+        if (index == IndexOf(section))
+            parts.RemoveAt(index);
+        parts.Insert(index, $"{text}\n\n");
+        await File.WriteAllTextAsync(path, string.Concat(parts));
+
+        int IndexOf(Section wanted) => parts.FindIndex(part => part.StartsWith($"## {wanted.Title}\n", StringComparison.Ordinal));
+    }
+
+    private static async Task<(string Markdown, bool Failed)> MeasureAsync(Section section, RunOptions options)
     {
         using CancellationTokenSource timeout = new(SectionTimeout);
-        SectionRun run = new(quick, npm, timeout.Token);
+        SectionRun run = new(options with { Rows = [.. options.Rows.Intersect(section.Rows)] }, timeout.Token);
         try
         {
             await section.RunAsync(run);

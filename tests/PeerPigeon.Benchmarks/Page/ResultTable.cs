@@ -2,7 +2,7 @@ namespace PeerPigeon.Benchmarks;
 
 /// <summary>Collects one value per cell and round, and formats medians, ranges and ratios as Markdown. It is not thread-safe.</summary>
 /// <param name="heading">The heading of the first column.</param>
-/// <param name="ratios">The pairs of columns whose medians are divided.</param>
+/// <param name="ratios">The pairs of columns that are divided, round by round.</param>
 internal sealed class ResultTable(string heading, (string Column, string Baseline)[] ratios)
 {
     private const string Empty = "–";
@@ -29,8 +29,12 @@ internal sealed class ResultTable(string heading, (string Column, string Baselin
         : Values<double>(row, column) is [var only] ? Spread.Format(only)
         : SpreadOf(row, column)?.ToString() ?? Empty;
 
-    private string Ratio(string row, string column, string baseline) =>
-        SpreadOf(row, column)?.Median / SpreadOf(row, baseline)?.Median is { } ratio ? Spread.Format(ratio) : Empty;
+    // The machine's speed drifts, so each value is divided by that of the same round.
+    private string Ratio(string row, string column, string baseline)
+    {
+        double[] quotients = [.. Values<double>(row, column).Zip(Values<double>(row, baseline), (value, divisor) => value / divisor)];
+        return quotients.Length == 0 ? Empty : Spread.Format(Spread.Of(quotients).Median);
+    }
 
     private Spread? SpreadOf(string row, string column) => Values<double>(row, column) is [_, ..] values ? Spread.Of(values) : null;
 

@@ -12,12 +12,18 @@ internal sealed class MeshServiceClient : ServiceClient
     private readonly IHost _host;
     private readonly IPeerPigeonMesh _mesh;
 
-    public MeshServiceClient(string hub, string link)
+    public MeshServiceClient(string hub, string link, string serializer)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddPeerPigeon().AddAkka("bench", akka => akka
             .AddHocon(HoconConfig.Parse($"akka {{ loglevel = OFF, stdout-loglevel = OFF }}, peerpigeon.links = [{link}]"), HoconAddMode.Prepend)
-            .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl) = (link, false, new(hub))));
+            .WithPeerPigeon(mesh =>
+            {
+                mesh.NetworkName = $"{link}-{serializer}";
+                mesh.AllowGlobalFallback = false;
+                mesh.SignalingUrl = new(hub);
+                mesh.Serializer = serializer == SystemTextJson ? PayloadSerializer.SystemTextJson() : null;
+            }));
         _host = builder.Build();
         _mesh = _host.Services.GetRequiredService<IPeerPigeonMesh>();
     }

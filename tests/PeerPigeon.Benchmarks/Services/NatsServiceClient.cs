@@ -3,12 +3,12 @@ using NATS.Net;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>NATS.Net with its default settings: JSON, without TLS.</summary>
-internal sealed class NatsServiceClient(string url) : ServiceClient
+/// <summary>Topics and requests of NATS.Net.</summary>
+internal sealed class NatsServiceClient(string url, string serializer) : ServiceClient
 {
     public const string Product = "nats";
 
-    private readonly NatsClient _nats = new(url);
+    private readonly NatsClient _nats = NatsClients.Create(url, usesNewtonsoft: serializer == NewtonsoftJson);
 
     public override ValueTask DisposeAsync() => _nats.DisposeAsync();
 

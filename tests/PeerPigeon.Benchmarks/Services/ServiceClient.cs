@@ -10,6 +10,7 @@ internal sealed record Sample(long Number, string Text);
 internal abstract class ServiceClient : IAsyncDisposable
 {
     public const string Latency = "latency", Requests = "requests", Deliveries = "deliveries";
+    public const string OwnSerializer = "default", SystemTextJson = "System.Text.Json", NewtonsoftJson = "Newtonsoft.Json";
 
     // Bursts keep every product within its buffers, so that none gains speed by dropping messages.
     private const int Callers = 64, Burst = 10_000;
@@ -19,13 +20,13 @@ internal abstract class ServiceClient : IAsyncDisposable
     private long _received;
 
     /// <summary>Runs a client. Each input line names a load and its seconds, and is answered with the seconds per operation.</summary>
-    public static async Task RunAsync(string product, string url, bool isServer)
+    public static async Task RunAsync(string product, string url, string serializer, bool isServer)
     {
         await using ServiceClient client = product switch
         {
-            NatsServiceClient.Product => new NatsServiceClient(url),
+            NatsServiceClient.Product => new NatsServiceClient(url, serializer),
             RemotingClient.DotNetty or RemotingClient.Mesh => new RemotingClient(product, url),
-            _ => new MeshServiceClient(url, product),
+            _ => new MeshServiceClient(url, product, serializer),
         };
         await client.StartAsync(isServer);
         Console.WriteLine("ready");

@@ -1,7 +1,5 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Hub;
 
 namespace PeerPigeon.Benchmarks;
@@ -11,11 +9,11 @@ internal static class ServicesBenchmark
 {
     // On two cores, .NET needs about ten seconds under load to optimize any of the products.
     // Round trips need little warm-up, because the first load has already run their code.
-    private static readonly (string Load, string Title, Unit Unit, int WarmUpSeconds)[] Loads =
+    private static readonly Load[] Loads =
     [
-        (ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 12),
-        (ServiceClient.Deliveries, "One-way messages/s", Unit.PerSecond, 3),
-        (ServiceClient.Latency, "Median round trip, µs", Unit.Microseconds, 1),
+        new(ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 12),
+        new(ServiceClient.Deliveries, "One-way messages/s", Unit.PerSecond, 3),
+        new(ServiceClient.Latency, "Median round trip, µs", Unit.Microseconds, 1),
     ];
 
     public static Section Services { get; } = new(
@@ -26,6 +24,17 @@ internal static class ServicesBenchmark
         either WebRTC or a direct WebSocket. NATS.Net uses its defaults: a server between the two processes, and no TLS.
         """,
         RunServicesAsync);
+
+    public static Section Topics { get; } = new(
+        "topics",
+        "Topics with the same serializer",
+        """
+        The one-way messages of the previous section, with one serializer for all. NATS.Net defaults to the first, and PeerPigeon to the second.
+        """,
+        RunTopicsAsync)
+    {
+        Rows = [ServiceClient.SystemTextJson, ServiceClient.NewtonsoftJson],
+    };
 
     public static Section Remoting { get; } = new(
         "remoting",
@@ -38,13 +47,30 @@ internal static class ServicesBenchmark
 
     private static async Task RunServicesAsync(SectionRun run)
     {
-        await using NatsServer nats = await NatsServer.StartAsync(run);
+        await using NatsServer nats = await NatsServer.StartAsync(run, hasTls: false);
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
         await CompareAsync(
             run,
             new("WebRTC", "webrtc", hub.Urls[0]),
             new("WebSocket", "direct", hub.Urls[0]),
             new("NATS", NatsServiceClient.Product, await nats.Url.WaitAsync(run.Stop)));
+    }
+
+    private static async Task RunTopicsAsync(SectionRun run)
+    {
+        await using NatsServer nats = await NatsServer.StartAsync(run, hasTls: false);
+        await using NatsServer encrypted = await NatsServer.StartAsync(run, hasTls: true);
+        await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
+        Product[] products =
+        [
+            new("WebRTC", "webrtc", hub.Urls[0]),
+            new("WebSocket", "direct", hub.Urls[0]),
+            new("NATS", NatsServiceClient.Product, await nats.Url.WaitAsync(run.Stop)),
+            new("NATS, TLS", NatsServiceClient.Product, await encrypted.Url.WaitAsync(run.Stop)),
+        ];
+        ResultTable table = run.AddTable("Messages/s", ("WebRTC", "NATS"), ("WebSocket", "NATS"), ("WebRTC", "NATS, TLS"));
+        foreach (string serializer in Topics.Rows.Where(run.Includes))
+            await CompareAsync(run, table, products, serializer, [new Load(ServiceClient.Deliveries, serializer, Unit.PerSecond, WarmUpSeconds: 8)]);
     }
 
     private static async Task RunRemotingAsync(SectionRun run)
@@ -65,38 +91,42 @@ internal static class ServicesBenchmark
     }
 
     /// <summary>Runs every load on every product. The last product is the baseline.</summary>
-    private static async Task CompareAsync(SectionRun run, params Product[] products)
+    private static Task CompareAsync(SectionRun run, params Product[] products)
     {
-        List<ChildProcess> servers = [], callers = [];
+        ResultTable table = run.AddTable("Measurement", [.. products[..^1].Select(product => (product.Title, products[^1].Title))]);
+        return CompareAsync(run, table, products, ServiceClient.OwnSerializer, Loads);
+    }
+
+    private static async Task CompareAsync(SectionRun run, ResultTable table, Product[] products, string serializer, Load[] loads)
+    {
+        List<ClientProcess> servers = [], callers = [];
         try
         {
             foreach (Product product in products)
             {
-                await StartAsync(servers, product, "server", run.Stop);
-                await StartAsync(callers, product, "caller", run.Stop);
+                await StartAsync(servers, product, serializer, "server", run.Stop);
+                await StartAsync(callers, product, serializer, "caller", run.Stop);
             }
 
-            await MeasureAsync(run, products, callers);
+            await MeasureAsync(run, table, products, callers, loads);
         }
         finally
         {
-            foreach (ChildProcess process in callers.Concat(servers))
+            foreach (ClientProcess process in callers.Concat(servers))
                 await process.DisposeAsync();
         }
     }
 
-    private static async Task MeasureAsync(SectionRun run, Product[] products, List<ChildProcess> callers)
+    private static async Task MeasureAsync(SectionRun run, ResultTable table, Product[] products, List<ClientProcess> callers, Load[] loads)
     {
-        ResultTable table = run.AddTable("Measurement", [.. products[..^1].Select(product => (product.Title, products[^1].Title))]);
-        foreach ((string load, string title, Unit unit, int warmUpSeconds) in Loads)
+        foreach ((string load, string title, Unit unit, int warmUpSeconds) in loads)
         {
             // Round 0 is the warm-up.
             for (int round = run.Quick ? 1 : 0; round <= run.Rounds; round++)
             {
-                foreach ((Product product, ChildProcess caller) in products.Zip(callers))
+                foreach ((Product product, ClientProcess caller) in products.Zip(callers))
                 {
-                    caller.WriteLine($"{load} {(round == 0 ? warmUpSeconds : 1)}");
-                    double seconds = double.Parse(await Tool.ReadLineAsync(caller, run.Stop), CultureInfo.InvariantCulture);
+                    double seconds = await caller.CallAsync(load, round == 0 ? warmUpSeconds : 1);
                     if (round > 0)
                         table.Add(title, product.Title, unit.From(seconds));
                 }
@@ -104,11 +134,13 @@ internal static class ServicesBenchmark
         }
     }
 
-    private static Task<string> StartAsync(List<ChildProcess> started, Product product, string role, CancellationToken stop)
+    private static Task StartAsync(List<ClientProcess> started, Product product, string serializer, string role, CancellationToken stop)
     {
-        started.Add(new(OwnProgram.With(typeof(ServiceClient).Assembly.Location, ["--client", product.Client, product.Url, role])));
-        return Tool.ReadLineAsync(started[^1], stop);
+        started.Add(new ClientProcess(["--client", product.Client, product.Url, serializer, role], stop));
+        return started[^1].WaitUntilReadyAsync();
     }
+
+    private sealed record Load(string Name, string Title, Unit Unit, int WarmUpSeconds);
 
     private sealed record Product(string Title, string Client, string Url);
 }
