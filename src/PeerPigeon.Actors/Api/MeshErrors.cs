@@ -215,6 +215,8 @@ public sealed class MeshException : Exception
 
     internal MeshException(string code, IOException cause) : base(cause.Message, cause) => Code = code;
 
+    private MeshException(string message, MeshException cause) : base(message, cause) => Code = cause.Code;
+
     /// <summary>The error code: one of the constants in <see cref="MeshErrors"/>.</summary>
     public string Code { get; }
 
@@ -224,6 +226,17 @@ public sealed class MeshException : Exception
     /// <summary>For <see cref="MeshErrors.HandlerFailed"/>, the message of that exception; otherwise null.</summary>
     public string? RemoteMessage { get; init; }
 
+    /// <summary>
+    /// The index of the message for which <see cref="IPeerPigeonMesh.EnqueueBatchAsync"/> was refused; null if no one message is the cause.
+    /// </summary>
+    public int? BatchIndex { get; init; }
+
     /// <summary>Whether a read has found nothing, and has given up waiting for the peer to catch up.</summary>
     internal bool IsCatchingUp { get; init; }
+
+    /// <summary>The same error, caused by one message of a batch.</summary>
+    internal MeshException At(int index) => new(Code, Message) { BatchIndex = index };
+
+    /// <summary>The same error, with a text that names that message.</summary>
+    internal MeshException ForBatch() => new($"nothing was enqueued, because of messages[{BatchIndex}]: {Message}", this) { BatchIndex = BatchIndex };
 }

@@ -28,6 +28,19 @@ public partial interface IPeerPigeonMesh
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw NoMessaging();
 
+    /// <summary>Enqueues durable messages in one commit and in their order: all of them, or none, also after a crash.</summary>
+    /// <remarks>
+    /// Each is then delivered like a message of <see cref="EnqueueAsync"/>, and has its own id, expiry and outcome. A deduplication key also
+    /// matches the messages before it in the batch (docs/reference/queues.md).
+    /// </remarks>
+    /// <param name="messages">Up to 1,000 messages with 8 MiB in all, none of them for <see cref="To.All"/>. They are enumerated once.</param>
+    /// <param name="cancellationToken">Cancels the wait. The batch may still be stored.</param>
+    /// <returns>One result for each message, in the same order.</returns>
+    /// <exception cref="MeshException">As <see cref="EnqueueAsync"/>. <see cref="MeshException.BatchIndex"/> identifies the message.</exception>
+    /// <exception cref="ArgumentException">A message is null, is for <see cref="To.All"/>, or has an invalid expiry.</exception>
+    Task<IReadOnlyList<EnqueuedMessage>> EnqueueBatchAsync(IEnumerable<MeshPubSub.Enqueue> messages, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement EnqueueBatchAsync; a decorator must forward it to its mesh");
+
     /// <summary>Sends a durable message to every other member of a selection, including those that are absent.</summary>
     /// <remarks>
     /// It is enqueued for all of them or for none, and its value is stored once. The returned id shows, awaits, cancels and retries it for all.

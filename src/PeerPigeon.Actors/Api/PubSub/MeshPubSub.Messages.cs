@@ -103,6 +103,7 @@ public sealed partial class MeshPubSub
     }
 
     /// <summary>Sends a durable message. The reply is an <see cref="EnqueuedMessage"/>.</summary>
+    /// <remarks>It is also an element of <see cref="IPeerPigeonMesh.EnqueueBatchAsync"/>.</remarks>
     public sealed record Enqueue(To To, string Topic, object? Message, TimeSpan ExpiresIn, CallOptions? Options = null) : IMediatorCall
     {
         async Task<object?> IMediatorCall.RunAsync(IPeerPigeonMesh mesh) => await mesh.EnqueueAsync(To, Topic, Message, ExpiresIn, Options);

@@ -15,5 +15,9 @@ public static partial class MeshProtocol
     /// <summary>Reply: the command failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
     /// <param name="Message">A description that names the subject, the value, the limit and the remedy.</param>
-    public sealed record Refused(string Code, string Message) : IDeadLetterSuppression;
+    public sealed record Refused(string Code, string Message) : IDeadLetterSuppression
+    {
+        /// <inheritdoc cref="MeshException.BatchIndex" />
+        internal int? BatchIndex { get; init; }
+    }
 }

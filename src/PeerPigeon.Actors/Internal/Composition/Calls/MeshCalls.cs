@@ -107,7 +107,7 @@ internal sealed class MeshCalls(MeshView view)
             return answer switch
             {
                 T expected => expected,
-                MeshProtocol.Refused refused => throw new MeshException(refused.Code, refused.Message),
+                MeshProtocol.Refused refused => throw new MeshException(refused.Code, refused.Message) { BatchIndex = refused.BatchIndex },
                 NetworkRouterProtocol.PublishFailed failed => throw new MeshException(failed.Code, failed.Message),
                 _ => throw new MeshException(MeshErrors.Internal, $"unexpected answer {answer.GetType().Name} to {command.GetType().Name}"),
             };

@@ -136,11 +136,14 @@ internal static class StorageProtocol
     /// <summary>A call about durable messages.</summary>
     public interface IQueueCommand : ICommand;
 
-    /// <summary>Answered with <see cref="EnqueuedMessage"/>.</summary>
-    public sealed record Enqueue(To To, TopicPayload Payload, long Lifetime, CallOptions Options) : IQueueCommand
+    /// <summary>A durable message. Outside a batch, it is for every selected member, and is answered with <see cref="EnqueuedMessage"/>.</summary>
+    public sealed record Enqueue(To To, TopicPayload Payload, long Lifetime, CallOptions Options) : IQueueCommand;
+
+    /// <summary>One or more messages, each for one addressee or worker. Answered with an array of <see cref="EnqueuedMessage"/>.</summary>
+    public sealed record EnqueueBatch(Enqueue[] Messages) : IQueueCommand
     {
-        /// <summary>Whether it is for every member of the selection, and not for one.</summary>
-        public bool IsForAll { get; init; }
+        /// <summary>The limits, which bound one turn of the actor and one transaction.</summary>
+        public const int MaxMessages = 1000, MaxBytes = 8 << 20;
     }
 
     /// <summary>Answered with an array of <see cref="QueuedMessage"/>.</summary>

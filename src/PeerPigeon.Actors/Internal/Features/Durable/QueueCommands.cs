@@ -16,7 +16,7 @@ internal sealed class QueueCommands(QueueContext context)
 
     public required FormerAddressees Former { get; init; }
 
-    public required DurableOutbox Outbox { get; init; }
+    public required Enqueuer Enqueuer { get; init; }
 
     public required FanOutSender FanOuts { get; init; }
 
@@ -43,7 +43,7 @@ internal sealed class QueueCommands(QueueContext context)
     {
         long call = ++_lastCall;
         _calls[call] = reply;
-        Execute(command, call, mayAskDocuments: true);
+        Execute(command, call, firstUnasked: 0);
     }
 
     public void RefuseAll(MeshProtocol.Refused refused)
@@ -66,11 +66,12 @@ internal sealed class QueueCommands(QueueContext context)
         _ => null,
     };
 
-    private void Execute(IQueueCommand command, long call, bool mayAskDocuments)
+    // The documents are asked at most once for each message of a batch.
+    private void Execute(IQueueCommand command, long call, int firstUnasked)
     {
         try
         {
-            if (command is Enqueue or GetReceipt)
+            if (command is Enqueue or EnqueueBatch or GetReceipt)
                 RequireState();
             if (IsRead(command))
                 AnswerRead(call, Read(command));
@@ -79,8 +80,9 @@ internal sealed class QueueCommands(QueueContext context)
         }
         catch (Exception error) when (error is MeshException or IOException)
         {
-            MeshProtocol.Refused refused = new((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message);
-            if (mayAskDocuments && TryAskDocuments(command, call, refused.Code))
+            var known = error as MeshException;
+            MeshProtocol.Refused refused = new(known?.Code ?? MeshErrors.Busy, error.Message) { BatchIndex = known?.BatchIndex };
+            if ((refused.BatchIndex ?? 0) >= firstUnasked && TryAskDocuments(command, call, refused))
                 return;
             if (IsRead(command))
                 AnswerRead(call, refused);
@@ -98,15 +100,17 @@ internal sealed class QueueCommands(QueueContext context)
     }
 
     // The documents may have the key of an unknown id, or the outcome of a message that version 0.3.0 has sent.
-    private bool TryAskDocuments(IQueueCommand command, long call, string error)
+    private bool TryAskDocuments(IQueueCommand command, long call, MeshProtocol.Refused refused)
     {
-        if (error == MeshErrors.NotFound && MessageIdOf(command) is { } text && DurableId.Parse(text) is { } id)
+        int index = refused.BatchIndex ?? 0;
+        if (refused.Code == MeshErrors.NotFound && MessageIdOf(command) is { } text && DurableId.Parse(text) is { } id)
         {
             V030Outbox.LookUp(id, Repeat);
             return true;
         }
 
-        if (error != MeshErrors.UnknownPeer || context.Managed is not null || command is not Enqueue { To.MemberId: { } member })
+        Enqueue? request = command is EnqueueBatch batch ? batch.Messages[index] : command as Enqueue;
+        if (refused.Code != MeshErrors.UnknownPeer || context.Managed is not null || request?.To.MemberId is not { } member)
             return false;
         V030Store.Ask(new QueueDocumentProtocol.FindWriter(member), answer =>
         {
@@ -119,7 +123,7 @@ internal sealed class QueueCommands(QueueContext context)
         void Repeat()
         {
             if (_calls.ContainsKey(call))
-                Execute(command, call, mayAskDocuments: false);
+                Execute(command, call, index + 1);
         }
     }
 
@@ -150,8 +154,8 @@ internal sealed class QueueCommands(QueueContext context)
     {
         switch (command)
         {
-            case Enqueue { IsForAll: true } m: FanOuts.Enqueue(m, reply); break;
-            case Enqueue m: Outbox.Enqueue(m, reply); break;
+            case Enqueue m: FanOuts.Enqueue(m, reply); break;
+            case EnqueueBatch m: Enqueuer.Enqueue(m, reply); break;
             case RetryMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Retry(m, reply); break;
             case PurgeMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Purge(m, reply); break;
             case GetPinnedId m: reply(new PinnedId(CanSend ? Addresses.FindPin(m.Name) : null)); break;

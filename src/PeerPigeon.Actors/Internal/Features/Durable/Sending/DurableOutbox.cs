@@ -8,7 +8,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Takes this peer's messages from enqueueing to their outcome, which a late receipt or a retry can still change.</summary>
+/// <summary>Takes this peer's messages from their first commit to their outcome, which a late receipt or a retry can still change.</summary>
 internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";
@@ -17,10 +17,12 @@ internal sealed class DurableOutbox
 
     public static readonly Outcome DamagedOwnCopy = Outcome.Unreadable with { Reason = OwnCopyDamaged };
 
+    public static readonly MeshProtocol.Refused EarlierNotStored =
+        new(MeshErrors.StoreFull, "an earlier call with this deduplication key could not be stored; try again");
+
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
-    private bool _hasWarnedOfTag;
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
     {
@@ -50,54 +52,6 @@ internal sealed class DurableOutbox
     /// <summary>Finds a message that is not archived.</summary>
     public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Find(id);
 
-    /// <exception cref="MeshException">The addressee cannot be resolved, or there is no room.</exception>
-    public void Enqueue(Enqueue call, Action<object> reply)
-    {
-        CallOptions options = call.Options;
-        (To to, string publicKey) = (call.To, _context.Mesh.Ports.Key!.PublicKey);
-        _context.Managed?.Access.Require(Permission.Publish, call.Payload.Topic);
-        if (to.IsSingle)
-            (to, publicKey) = Successions.Resolve(to, options.AcceptChangedId);
-        else
-            WarnOfTag(to);
-        RequireSubscriber(to, call.Payload.Topic);
-        UInt128 keyHash = HashOf(to.Label, call);
-        OutgoingMessage? earlier = keyHash == 0 ? null : FindByKey(call, to, keyHash);
-        if (earlier is { CanBeRevived: false })
-        {
-            ReplyWithDuplicate(() => earlier.Block is not null || Find(earlier.MessageId)?.Row == earlier.Row ? Describe(earlier) : null, reply);
-            return;
-        }
-
-        DurableId id = NextId(to, call.Lifetime);
-        MessageContent content = ContentOf(earlier?.MessageId ?? id, call);
-        byte[] body = Seal(to, publicKey, id, content);
-        int size = body.Length + QueueQuota.Overhead;
-        RequireRoom(to, size - (earlier is { HasBody: true } ? earlier.Size : 0), earlier);
-        if (earlier is not null)
-        {
-            Action undo = UndoOf(earlier);
-            earlier.WorkTimeout = options.WorkTimeout;
-            _context.Journal.Add(earlier, body, error =>
-            {
-                undo();
-                reply(NotStored(error));
-            });
-            Requeue(earlier, (to, publicKey), id, content, body.Length);
-            _context.Journal.AfterCommit(() => reply(Describe(earlier)));
-            return;
-        }
-
-        OutgoingMessage message = new(_context.Journal.NewRow(), id, to, call.Payload.Topic)
-        {
-            From = _context.Self, PublicKey = publicKey, KeyHash = keyHash, EnqueuedAt = _context.Now, MaxAttempts = content.MaxAttempts,
-            Name = call.To.MemberName ?? (to.MemberId is { } member ? _context.Members.NameOf(member) : null) ?? "",
-            WorkTimeout = options.WorkTimeout, Size = size,
-            Terms = content.Terms | (call.To.MemberId is not null ? DeliveryTerms.ById : call.To.IsSingle ? DeliveryTerms.ByName : default),
-        };
-        Store(message, body, isOld: false, error => reply(error is null ? Describe(message) : NotStored(error)));
-    }
-
     /// <summary>Takes over a message that an earlier version has stored as a document. Quotas do not apply to it.</summary>
     public void Adopt(PeerId to, string publicKey, MessageContent content, Action<string?> then)
     {
@@ -105,7 +59,7 @@ internal sealed class DurableOutbox
         message.PublicKey = publicKey;
         byte[] body = _context.Cipher.Seal(message.Key, publicKey, content.Encode().Span);
         message.Size = body.Length + QueueQuota.Overhead;
-        Store(message, body, isOld: true, then);
+        StoreAdopted(message, body, then);
     }
 
     /// <summary>Takes over the failure of such a message.</summary>
@@ -153,7 +107,7 @@ internal sealed class DurableOutbox
         RequireRoom(to, size: 0);
         MessageContent content = Open(message) ?? throw Damaged(message.MessageId);
         DurableId id = NextId(to, lifetime ?? message.Lifetime);
-        byte[] body = message.Parent is null ? Seal(to, publicKey, id, content) : [];
+        byte[] body = message.Parent is null ? Seal(to, publicKey, id, content with { After = LastWaiting(to) }) : [];
         if (body.Length > 0)
             _context.Journal.Add(message, body, onRefused: null);
         Requeue(message, (to, publicKey), id, content, body.Length);
@@ -310,9 +264,7 @@ internal sealed class DurableOutbox
     /// <param name="find">Describes the earlier message, or returns null if the disk has refused it.</param>
     /// <param name="reply">Gets the answer.</param>
     public void ReplyWithDuplicate(Func<EnqueuedMessage?> find, Action<object> reply) =>
-        _context.Journal.AfterCommit(() => reply(find() is { } earlier
-            ? earlier with { IsDuplicate = true }
-            : new MeshProtocol.Refused(MeshErrors.StoreFull, "an earlier call with this deduplication key could not be stored; try again")));
+        _context.Journal.AfterCommit(() => reply(find() is { } earlier ? earlier with { IsDuplicate = true } : EarlierNotStored));
 
     public DurableId NextId(To to, long lifetime)
     {
@@ -332,7 +284,7 @@ internal sealed class DurableOutbox
         if (_context.Journal.Fault is { } fault)
             throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
         if (size > 0)
-            Table.MakeRoom(to, size, revived);
+            Table.MakeRoom(to, size, revived is null ? [] : [revived.Row]);
     }
 
     public void SendWhenStored(OutgoingMessage message, bool isOld)
@@ -345,8 +297,14 @@ internal sealed class DurableOutbox
         });
     }
 
-    private static EnqueuedMessage Describe(OutgoingMessage message) =>
-        new(message.MessageId.ToString(), message.To.MemberId ?? default, message.ExpiresAt);
+    public byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) =>
+        _context.Cipher.Seal(new ItemKey(_context.Self, to.MemberId ?? _context.Self, id), publicKey, content.Encode().Span);
+
+    public void RequireSubscriber(To to, string topic)
+    {
+        if (to.MemberId is { } id && _context.Managed?.Access.DenyAddressee(id, topic) is { } denied)
+            throw denied;
+    }
 
     // No member keeps a copy for longer than the longest lifetime, unless this peer offers it again.
     private long CopiesEndAt(OutgoingMessage message) =>
@@ -361,37 +319,7 @@ internal sealed class DurableOutbox
         };
     }
 
-    private byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) => _context.Cipher.Seal(
-        new(_context.Self, to.MemberId ?? _context.Self, id), publicKey, (content with { After = LastWaiting(to) }).Encode().Span);
-
-    private void RequireSubscriber(To to, string topic)
-    {
-        if (to.MemberId is { } id && _context.Managed?.Access.DenyAddressee(id, topic) is { } denied)
-            throw denied;
-    }
-
-    // The hash of a key includes the id of the first addressee, so the ids of all machines that have had the name are tried.
-    private OutgoingMessage? FindByKey(Enqueue call, To to, UInt128 keyHash)
-    {
-        To[] ids = to.MemberId is { } id ? [to, .. Successions.OtherIdsOf(call.To, id)] : [to];
-        foreach (UInt128 hash in ids.Skip(1).Select(other => HashOf(other.Label, call)).Prepend(keyHash))
-        {
-            if ((ids.Select(lane => Window.FindByKey(lane, hash)).FirstOrDefault(one => one is not null) ?? Table.FindByKey(hash)) is { } earlier)
-                return earlier;
-        }
-
-        return null;
-    }
-
-    private void WarnOfTag(To work)
-    {
-        if (_hasWarnedOfTag || _context.Managed is null || !work.Label.Contains('=', StringComparison.Ordinal))
-            return;
-        _hasWarnedOfTag = true;
-        MeshLog.UnprovenTag.To(_context.Log, work.Label);
-    }
-
-    private void Store(OutgoingMessage message, byte[] body, bool isOld, Action<string?> then)
+    private void StoreAdopted(OutgoingMessage message, byte[] body, Action<string?> then)
     {
         string? refusal = null;
         Table.Add(message);
@@ -400,9 +328,7 @@ internal sealed class DurableOutbox
             Table.Delete(message);
             then(refusal = error);
         });
-        SendWhenStored(message, isOld);
-
-        // The caller continues after the first packet has been queued, so that a shutdown that follows flushes it.
+        SendWhenStored(message, isOld: true);
         _context.Journal.AfterCommit(() =>
         {
             if (refusal is null)

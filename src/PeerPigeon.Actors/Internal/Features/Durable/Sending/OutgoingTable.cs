@@ -144,22 +144,32 @@ internal sealed class OutgoingTable
         fanOut.Size = size;
     }
 
+    /// <summary>Counts the bytes of a message that has not been added yet. Negative sizes release them.</summary>
+    public void Reserve(To to, long size, long pinnedSize)
+    {
+        Quota.Count(_context.Self, to, size);
+        _pinned.Count(_context.Self, to, pinnedSize);
+    }
+
+    /// <summary>Whether more bytes fit without an eviction.</summary>
+    /// <exception cref="MeshException">They would not fit after one either.</exception>
+    public bool HasFreeRoom(To to, long size) =>
+        _pinned.Allows(_context.Self, to, size) ? Quota.Allows(_context.Self, to, size) : throw NoRoom(_pinned, to, size);
+
     /// <summary>Evicts what is necessary to store more. It evicts nothing if that would not be enough.</summary>
     /// <param name="to">The addressee.</param>
     /// <param name="size">The additional bytes.</param>
-    /// <param name="revived">The message or fan-out that needs them, if it exists already.</param>
+    /// <param name="revivedRows">The messages or the fan-out that the call revives. They are not evicted.</param>
     /// <exception cref="MeshException">There is no room.</exception>
-    public void MakeRoom(To to, long size, IJournaled? revived)
+    public void MakeRoom(To to, long size, HashSet<long> revivedRows)
     {
-        if (!_pinned.Allows(_context.Self, to, size))
-            throw NoRoom(_pinned);
-        while (!Quota.Allows(_context.Self, to, size))
+        while (!HasFreeRoom(to, size))
         {
             To? only = Quota.IsAtAddresseeLimit(_context.Self, to, size) ? to : (To?)null;
-            if (FindEvictable(only, revived, out bool hasFresh) is not { } oldest)
+            if (FindEvictable(only, revivedRows, out bool hasFresh) is not { } oldest)
             {
                 if (hasFresh)
-                    throw NoRoom(Quota);
+                    throw NoRoom(Quota, to, size);
                 return;
             }
 
@@ -168,11 +178,6 @@ internal sealed class OutgoingTable
             Update(oldest, () => oldest.PublicKey = "");
             QueueOf(oldest.To).Evicted++;
         }
-
-        MeshException NoRoom(QueueQuota quota) => new(
-            MeshErrors.StoreFull,
-            $"there is no room for a durable message of {size} bytes: {quota.Explain(_context.Self, to, size)}; "
-            + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
     }
 
     /// <summary>Deletes a failed message for the application. That frees its key, and the key of a fan-out with the last of its content.</summary>
@@ -218,6 +223,11 @@ internal sealed class OutgoingTable
         _context.Journal.Delete(fanOut.Row, hasBody: true);
     }
 
+    private MeshException NoRoom(QueueQuota quota, To to, long size) => new(
+        MeshErrors.StoreFull,
+        $"there is no room for a durable message of {size} bytes: {quota.Explain(_context.Self, to, size)}; "
+        + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
+
     // Brings a finished message back to memory, so that it can change.
     private void Reopen(OutgoingMessage message)
     {
@@ -234,7 +244,7 @@ internal sealed class OutgoingTable
     }
 
     // The index excludes nearly all that may not be evicted, so that a full quota does not make each call read them.
-    private OutgoingMessage? FindEvictable(To? only, IJournaled? revived, out bool hasFresh)
+    private OutgoingMessage? FindEvictable(To? only, HashSet<long> revivedRows, out bool hasFresh)
     {
         long now = Math.Min(_context.Now, _context.Steady + ClockSteps.Tolerance);
         long confirmed = _context.Confirmed.Now;
@@ -258,7 +268,8 @@ internal sealed class OutgoingTable
 
         return null;
 
-        bool FreesRoom(long row, long parentRow) => parentRow == 0 ? row != revived?.Row : parentRow != revived?.Row && !FanOuts.IsPinned(parentRow);
+        bool FreesRoom(long row, long parentRow) =>
+            parentRow == 0 ? !revivedRows.Contains(row) : !revivedRows.Contains(parentRow) && !FanOuts.IsPinned(parentRow);
 
         // Whether a message may have expired only because the clock is, or was, ahead.
         bool MayBeFresh(long row, QueueState state, long expires, long surelyOverAt)

@@ -117,9 +117,10 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <param name="row">Its head.</param>
     /// <param name="body">Its content; null if the head has it.</param>
     /// <param name="onRefused">Gets the error if it cannot be stored, and must delete the row. Null: it is stored like a change.</param>
-    public void Add(IJournaled row, byte[]? body, Action<string>? onRefused)
+    /// <param name="joinsPrevious">Whether it must share a transaction with the message that was just added, however large that gets.</param>
+    public void Add(IJournaled row, byte[]? body, Action<string>? onRefused, bool joinsPrevious = false)
     {
-        if (_batches is [.., { Bytes: >= BytesPerCommit }])
+        if (!joinsPrevious && _batches is [.., { Bytes: >= BytesPerCommit }])
             _batches.Add(new());
         Batch batch = Open;
 
