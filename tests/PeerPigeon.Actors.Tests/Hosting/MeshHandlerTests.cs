@@ -58,6 +58,31 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Batch_shares_one_scope_and_other_kinds_of_message_are_batches_of_one()
+    {
+        var scopes = 0;
+        await StartAsync(services => services
+            .AddScoped(_ => new Scoped(Interlocked.Increment(ref scopes), Note))
+            .AddMeshHandler("sales", async (IReadOnlyList<TopicMessage<string>> sales, Scoped scope) =>
+            {
+                Note($"{string.Concat(sales.Select(sale => sale.Value))} in {scope.Number}");
+                await _release.Task;
+                return sales.Count;
+            }));
+        await _shop.EnqueueAsync(Office, "sales", "first", Day);
+        await ExpectAsync("first in 1");
+
+        await _shop.EnqueueBatchAsync("abc".Select(letter => new MeshPubSub.Enqueue(Office, "sales", $"{letter}", Day)));
+        await _shop.Storage.WaitForCopiesAsync(1, HangGuard);
+        _release.SetResult();
+        await ExpectAsync("disposed 1", "abc in 2", "disposed 2");
+
+        await _shop.PublishAsync("sales", "published");
+        await ExpectAsync("published in 3", "disposed 3");
+        Assert.Equal(1, await _shop.AskAsync<int>(Office, "sales", "asked", Patient));
+    }
+
+    [Fact]
     public async Task Every_kind_of_result_is_awaited_and_becomes_the_reply()
     {
         await StartAsync(services => services

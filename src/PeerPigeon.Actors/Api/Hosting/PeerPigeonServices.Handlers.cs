@@ -16,7 +16,8 @@ public static partial class PeerPigeonServices
     /// <param name="pattern">A topic or a pattern, in which <c>*</c> matches one token and a final <c>&gt;</c> matches one or more.</param>
     /// <param name="handler">
     /// Takes a <see cref="TopicMessage{T}"/>, and optionally a <see cref="CancellationToken"/> and services, also keyed ones. It may return a task.
-    /// Its result is the reply to a request; without one, the reply is null.
+    /// Its result is the reply to a request; without one, the reply is null. With an <c>IReadOnlyList&lt;TopicMessage&lt;T&gt;&gt;</c> instead, it
+    /// gets the batches of <see cref="IPeerPigeonMesh.HandleBatch"/>, each in one scope.
     /// </param>
     /// <exception cref="ArgumentException">The pattern is invalid or already has a handler, or the signature is not supported.</exception>
     public static IServiceCollection AddMeshHandler(this IServiceCollection services, string pattern, Delegate handler) =>

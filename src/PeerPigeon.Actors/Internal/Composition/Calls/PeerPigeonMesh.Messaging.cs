@@ -47,7 +47,7 @@ public sealed partial class PeerPigeonMesh
         string topic, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler, ReceiveOptions? options)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return _messaging.Register(new BatchHandler<T>(_view.Messaging, topic, options ?? ReceiveOptions.Default, handler));
+        return _messaging.Register(new DelegateBatchHandler<T>(_view.Messaging, topic, options ?? ReceiveOptions.Default, handler));
     }
 
     IAsyncDisposable IPeerPigeonMesh.Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)

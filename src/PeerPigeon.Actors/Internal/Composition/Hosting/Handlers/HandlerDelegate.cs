@@ -22,19 +22,26 @@ internal sealed class HandlerDelegate
         MethodInfo invoke = handler.GetType().GetMethod(nameof(Action.Invoke))!;
         ParameterInfo[] formal = invoke.GetParameters(), declared = handler.Method.GetParameters();
 
+        // Beside a single message, a list of messages is a service.
+        TakesBatch = !Array.Exists(formal, one => Is(one.ParameterType, typeof(TopicMessage<>)));
+
         // The method has the names and attributes. If it is an extension method, its first parameter is already bound.
-        _parameters = Array.ConvertAll(declared.Length >= formal.Length ? declared[^formal.Length..] : formal, one => new Parameter(one, room));
+        ParameterInfo[] parameters = declared.Length >= formal.Length ? declared[^formal.Length..] : formal;
+        _parameters = Array.ConvertAll(parameters, one => new Parameter(one, room) { IsMessage = ValueTypeOf(one.ParameterType) is not null });
         if (FindFault(handler, invoke.ReturnType) is { } fault)
             throw new ArgumentException($"the handler of '{pattern}' {fault}", nameof(handler));
         _handler = handler;
         _invoker = MethodInvoker.Create(invoke);
         bool isIterator = handler.Method.IsDefined(typeof(IteratorStateMachineAttribute)) && Is(invoke.ReturnType, typeof(IEnumerable<>));
         _await = isIterator ? ResultAwaiterOf(invoke.ReturnType.GenericTypeArguments[0]).EnumerateAsync : AwaiterOf(invoke.ReturnType);
-        ValueType = _parameters.Single(one => one.IsMessage).Type.GenericTypeArguments[0];
+        ValueType = ValueTypeOf(_parameters.Single(one => one.IsMessage).Type)!;
     }
 
     /// <summary>The type argument of its <see cref="TopicMessage{T}"/>.</summary>
     public Type ValueType { get; }
+
+    /// <summary>Whether it takes a list of messages.</summary>
+    public bool TakesBatch { get; }
 
     /// <summary>The parameters that dependency injection must supply.</summary>
     public IEnumerable<Parameter> RequiredServices => _parameters.Where(one => one is { IsService: true, IsOptional: false });
@@ -67,10 +74,21 @@ internal sealed class HandlerDelegate
 
     private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
 
+    /// <returns>Null unless a parameter of this type gets the message or the batch.</returns>
+    private Type? ValueTypeOf(Type parameter)
+    {
+        Type message = TakesBatch && Is(parameter, typeof(IReadOnlyList<>)) ? parameter.GenericTypeArguments[0] : parameter;
+        return Is(message, typeof(TopicMessage<>)) ? message.GenericTypeArguments[0] : null;
+    }
+
     private string? FindFault(Delegate handler, Type returned)
     {
         if (_parameters.Count(one => one.IsMessage) is not 1 and var count)
-            return $"has {count} parameters of type TopicMessage<T>; declare exactly one, as in (TopicMessage<Sale> sale, Ledger ledger) => …";
+        {
+            return $"has {count} parameters of type TopicMessage<T>; declare exactly one, as in (TopicMessage<Sale> sale, Ledger ledger) => …, "
+                + "or one IReadOnlyList<TopicMessage<T>> for batches";
+        }
+
         if (Array.Find(_parameters, one => one.Type.IsByRef || one.Type.IsByRefLike || one.Type.IsPointer) is { } reference)
             return $"takes '{reference.Name}' by reference; pass it by value";
         if (!handler.HasSingleTarget)
@@ -90,7 +108,7 @@ internal sealed class HandlerDelegate
 
         public Type Type { get; } = info.ParameterType;
 
-        public bool IsMessage { get; } = Is(info.ParameterType, typeof(TopicMessage<>));
+        public bool IsMessage { get; init; }
 
         public bool IsToken { get; } = info.ParameterType == typeof(CancellationToken);
 

@@ -21,7 +21,7 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
     {
         services ??= NoServices;
         RequireServices(services);
-        Type handler = typeof(ScopedHandler<>).MakeGenericType(Handler.ValueType);
+        Type handler = (Handler.TakesBatch ? typeof(ScopedBatchHandler<>) : typeof(ScopedHandler<>)).MakeGenericType(Handler.ValueType);
         object[] arguments = [mesh.View, this, services.GetRequiredService<IServiceScopeFactory>()];
         mesh.AddHandler((RequestHandler)Activator.CreateInstance(
             handler, BindingFlags.Instance | BindingFlags.Public | BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)!);
@@ -60,25 +60,36 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
 
     private InvalidOperationException Fault(string reason) => new($"the handler of '{Pattern}' {reason}");
 
+    /// <summary>Calls the application in a new service scope.</summary>
+    /// <remarks>The reply is serialized inside the scope, because it may be a lazy query on a scoped service.</remarks>
+    private async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        MeshView view, IServiceScopeFactory scopes, object input, Func<object?, ReadOnlyMemory<byte>> toReply, CancellationToken cancel)
+    {
+        // A run whose caller has given up no longer counts, but it still uses the host's services.
+        WorkCounter running = view.Endpoints.Running;
+        running.Enter();
+        try
+        {
+            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+            return toReply(await Handler.InvokeAsync(input, scope.ServiceProvider, cancel));
+        }
+        finally
+        {
+            running.Exit();
+        }
+    }
+
     private sealed class ScopedHandler<T>(MeshView view, HandlerRegistration registration, IServiceScopeFactory scopes)
         : RequestHandler<T>(view.Messaging, registration.Pattern, registration.Options with { AcceptsPublications = true })
     {
-        private readonly WorkCounter _running = view.Endpoints.Running;
+        protected override ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel) =>
+            registration.CallAsync(view, scopes, message, result => ReplyTo(message, result), cancel);
+    }
 
-        protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
-        {
-            // A run whose caller has given up no longer counts, but it still uses the host's services.
-            _running.Enter();
-            try
-            {
-                // The reply is serialized inside the scope, because it may be a lazy query on a scoped service.
-                await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-                return ReplyTo(message, await registration.Handler.InvokeAsync(message, scope.ServiceProvider, cancel));
-            }
-            finally
-            {
-                _running.Exit();
-            }
-        }
+    private sealed class ScopedBatchHandler<T>(MeshView view, HandlerRegistration registration, IServiceScopeFactory scopes)
+        : BatchHandler<T>(view.Messaging, registration.Pattern, registration.Options with { AcceptsPublications = true })
+    {
+        protected override ValueTask<ReadOnlyMemory<byte>> CallBatchAsync(IReadOnlyList<TopicMessage<T>> messages, CancellationToken cancel) =>
+            registration.CallAsync(view, scopes, messages, result => ReplyTo(messages[0], result), cancel);
     }
 }

@@ -3,20 +3,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
-/// <summary>The handler that <c>HandleBatch</c> registers. A request is a batch of one, with an empty reply.</summary>
-internal sealed class BatchHandler<T>(
-    MessagingView view, string pattern, ReceiveOptions options, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler)
-    : RequestHandler<T>(view, pattern, options)
+/// <summary>Passes several durable messages to one call of the application. Any other message is a batch of one.</summary>
+internal abstract class BatchHandler<T>(MessagingView view, string pattern, ReceiveOptions options) : RequestHandler<T>(view, pattern, options)
 {
     public override int BatchSize => Options.MaxBatchSize;
 
     public override bool IsBatchHandler => true;
 
-    protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
-    {
-        await handler([message], cancel);
-        return ReplyTo(message, null);
-    }
+    /// <returns>The reply, if the batch is a request.</returns>
+    protected abstract ValueTask<ReadOnlyMemory<byte>> CallBatchAsync(IReadOnlyList<TopicMessage<T>> messages, CancellationToken cancel);
+
+    protected override ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel) =>
+        CallBatchAsync([message], cancel);
 
     protected override Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel) =>
         delivery.Batch is { } batch ? InvokeBatchAsync(batch, cancel) : base.InvokeAsync(delivery, timeLeft, cancel);
@@ -43,7 +41,7 @@ internal sealed class BatchHandler<T>(
         try
         {
             if (messages.Count > 0)
-                await handler(messages, cancel);
+                await CallBatchAsync(messages, cancel);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -66,5 +64,19 @@ internal sealed class BatchHandler<T>(
         }
 
         return reply;
+    }
+}
+
+/// <summary>The handler that <c>HandleBatch</c> registers. A request gets an empty reply.</summary>
+internal sealed class DelegateBatchHandler<T>(
+    MessagingView view, string pattern, ReceiveOptions options, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler)
+    : BatchHandler<T>(view, pattern, options)
+{
+    protected override async ValueTask<ReadOnlyMemory<byte>> CallBatchAsync(IReadOnlyList<TopicMessage<T>> messages, CancellationToken cancel)
+    {
+        // The application could cast the list, and change it.
+        TopicMessage<T> first = messages[0];
+        await handler(messages, cancel);
+        return ReplyTo(first, null);
     }
 }
