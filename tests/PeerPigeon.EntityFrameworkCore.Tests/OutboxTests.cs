@@ -27,6 +27,18 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    public async Task Rows_that_are_enqueued_together_get_the_ids_of_their_own_messages(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+
+        shop.Send(To.Any, Enumerable.Range(0, 37), "unhandled");
+        await UntilStatesAsync(shop, [.. Enumerable.Repeat(Enqueued, 37)]);
+
+        foreach ((int number, OutboxMessage row) in shop.Database.Outbox.Index())
+            Assert.Equal(number, (await shop.Mesh.Queue.GetContentAsync(row.MessageId!)).ValueAs<int>());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
     public async Task Message_is_sent_only_if_the_row_beside_it_is_saved(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop", provider));
@@ -343,14 +355,26 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
         };
         ActivitySource.AddActivityListener(listener);
         (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop"));
-        ActivityTraceId? seen = null;
-        office.OnBooking = _ => seen = Activity.Current?.TraceId;
+        List<ActivityTraceId?> added = [];
+        List<ActivityTraceId?> seen = [];
+        office.OnBooking = _ => seen.Add(Activity.Current?.TraceId);
 
-        using Activity sale = new Activity("sale").Start();
-        shop.Send(office.Address, [1]);
-        await UntilEmptyAsync(shop);
+        // One row goes alone, and then three share a commit.
+        foreach (int count in (int[])[1, 3])
+        {
+            await using Store db = shop.Database.Open();
+            for (var number = 0; number < count; number++)
+            {
+                using Activity sale = new Activity("sale").Start();
+                added.Add(sale.TraceId);
+                shop.Outbox.Add(db, office.Address, "sales.a", number);
+            }
 
-        Assert.Equal(sale.TraceId, seen);
+            await db.SaveChangesAsync();
+            await UntilEmptyAsync(shop);
+        }
+
+        Assert.Equal(added, seen);
     }
 
     [Fact]

@@ -48,8 +48,28 @@ public sealed class MeshInbox<TContext>
     public async Task<bool> HandleAsync<T>(
         TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(db);
         ArgumentNullException.ThrowIfNull(message);
+        ArgumentNullException.ThrowIfNull(effect);
+        return await HandleBatchAsync(db, [message], (_, cancel) => effect(cancel), cancellationToken) > 0;
+    }
+
+    /// <summary>Runs an effect for the messages of a batch that are not repetitions, and saves it with their keys in one transaction.</summary>
+    /// <remarks>
+    /// Nothing is saved if the effect throws. If it rejects messages, it is rolled back, and runs again without them. The same holds for a
+    /// postponed message and all that follow it. A message that is older than <see cref="MeshInboxOptions.Retention"/> becomes a dead letter.
+    /// </remarks>
+    /// <param name="db">A context without tracked entities or a transaction. It tracks nothing afterwards either.</param>
+    /// <param name="messages">The batch that the handler has received.</param>
+    /// <param name="effect">Gets the new messages in their order, and must use only those. It is not called if there are none.</param>
+    /// <param name="cancellationToken">Cancels the transaction.</param>
+    /// <returns>The number of messages whose effect this call has committed.</returns>
+    /// <exception cref="InvalidOperationException">The context tracks entities or has a transaction, or the effect has aborted its own.</exception>
+    public async Task<int> HandleBatchAsync<T>(
+        TContext db, IReadOnlyList<TopicMessage<T>> messages, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> effect,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(db);
+        ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(effect);
         if (db.Database.CurrentTransaction is not null || db.ChangeTracker.Entries().Any())
         {
@@ -58,9 +78,15 @@ public sealed class MeshInbox<TContext>
                 + "read and change it only inside the effect");
         }
 
+        DateTimeOffset now = Retention.Time.GetUtcNow();
+        Batch<T> batch = new([.. messages.Select(message => new InboxEntry<T>(message, _options.ConsumerName, now))], effect);
         try
         {
-            return await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => RunAsync(db, message, effect, cancel), cancellationToken);
+            // Each run that commits nothing has dropped at least one message.
+            var committed = 0;
+            while (committed == 0 && batch.Pending.Count > 0)
+                committed = await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => RunAsync(db, batch, cancel), cancellationToken);
+            return committed;
         }
         catch (Exception error) when (SqlErrors.IsAborted(error))
         {
@@ -73,16 +99,16 @@ public sealed class MeshInbox<TContext>
         }
     }
 
-    private async Task<bool> RunAsync<T>(TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancel)
+    private async Task<int> RunAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
     {
         // SQLite has one writer, and blocks the thread of every other one.
         bool isExclusive = db.IsOnSqlite();
         for (var attempt = 1; ; attempt++)
         {
-            InboxClaim claim = new(db, InboxKey.IdOf(message), _options.ConsumerName, message.CreatedAt ?? Retention.Time.GetUtcNow());
+            InboxClaim claim = new(db, batch.Pending);
             try
             {
-                return await _queue.RunAsync(() => AttemptAsync(db, message, claim, effect, cancel), isExclusive, cancel);
+                return await _queue.RunAsync(() => AttemptAsync(db, batch, claim, cancel), isExclusive, cancel);
             }
             catch (Exception error) when (attempt < MaxAttempts && SqlErrors.IsConflict(error))
             {
@@ -102,32 +128,34 @@ public sealed class MeshInbox<TContext>
         }
     }
 
-    private async Task<bool> AttemptAsync<T>(
-        TContext db, TopicMessage<T> message, InboxClaim claim, Func<CancellationToken, Task> effect, CancellationToken cancel)
+    private async Task<int> AttemptAsync<T>(TContext db, Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
-        bool isDurable = message.MessageId is not null;
         await using IDbContextTransaction transaction = await BeginAsync(db, cancel);
-        if (isDurable && !await TryClaimAsync(db, message, claim, cancel))
-            return false;
+        List<InboxEntry<T>> claimed = await ClaimAsync(batch, claim, cancel);
+        if (claimed.Count == 0 || await DropTooOldAsync(db, batch, cancel))
+            return 0;
 
-        await effect(cancel);
-        if (message.Handle.Delivery?.Decline is not null)
-            return false;
+        await batch.Effect(claimed.ConvertAll(entry => entry.Message), cancel);
+        if (batch.Pending.Exists(entry => entry.IsDeclined))
+        {
+            batch.DropDeclined();
+            return 0;
+        }
 
-        // After a rollback by the effect, its remaining changes would be saved without the key.
+        // After a rollback by the effect, its remaining changes would be saved without the keys.
         if (db.Database.CurrentTransaction != transaction)
-            await RequireNotAbortedAsync(claim, isDurable, cancel);
+            await RequireNotAbortedAsync(claim, cancel);
         await db.SaveChangesAsync(cancel);
-        await RequireNotAbortedAsync(claim, isDurable, cancel);
-        if (isDurable)
-            await claim.InsertSharedKeyAsync(cancel);
-        if (YieldsToUnnamed(claim, message.Topic))
-            return false;
+        await RequireNotAbortedAsync(claim, cancel);
+        await claim.InsertSharedKeysAsync(cancel);
+        int yielded = batch.Pending.RemoveAll(entry => YieldsToUnnamed(claim, entry));
+        if (yielded > 0)
+            return 0;
 
         await transaction.CommitAsync(cancel);
         if (db.ChangeTracker.Entries<OutboxMessage>().Any())
             _wakeOutbox();
-        return true;
+        return claimed.Count;
     }
 
     private Task<IDbContextTransaction> BeginAsync(TContext db, CancellationToken cancel) =>
@@ -135,33 +163,63 @@ public sealed class MeshInbox<TContext>
             ? db.Database.BeginTransactionAsync(cancel)
             : db.Database.BeginTransactionAsync(_options.IsolationLevel, cancel);
 
-    private async Task<bool> TryClaimAsync<T>(TContext db, TopicMessage<T> message, InboxClaim claim, CancellationToken cancel)
+    /// <summary>Drops the repetitions, and inserts the keys of the other messages.</summary>
+    private async Task<List<InboxEntry<T>>> ClaimAsync<T>(Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
-        await claim.ReadAsync(cancel);
-        if (claim.HasOwnKey || YieldsToUnnamed(claim, message.Topic))
-            return false;
-        await claim.InsertOwnKeyAsync(cancel);
-        if (await Retention.RefuseAsync(db, claim.CreatedAt, cancel) is not { } reason)
-            return true;
-        message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
-        return false;
+        batch.DropDeclined();
+        if (batch.Pending.Exists(entry => entry.IsDurable))
+            await claim.ReadAsync(cancel);
+        batch.Pending.RemoveAll(entry => entry.IsDurable && (claim.HasOwnKey(entry) || YieldsToUnnamed(claim, entry)));
+
+        // A repetition within the batch stays pending, because it has to run if the effect rejects the first.
+        List<InboxEntry<T>> claimed = [.. batch.Pending.DistinctBy(entry => entry.IsDurable ? entry.Own : (object)entry)];
+        await claim.InsertOwnKeysAsync(claimed.Where(entry => entry.IsDurable), cancel);
+        return claimed;
+    }
+
+    /// <returns>Whether a message has become a dead letter, so that its key has to be rolled back.</returns>
+    private async Task<bool> DropTooOldAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
+    {
+        int before = batch.Pending.Count;
+        foreach (InboxEntry<T> oldest in batch.Pending.Where(entry => entry.IsDurable).OrderBy(entry => entry.CreatedAt).ToArray())
+        {
+            if (await Retention.RefuseAsync(db, oldest.CreatedAt, cancel) is not { } reason)
+                break;
+            oldest.Message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
+            batch.Pending.Remove(oldest);
+        }
+
+        return batch.Pending.Count < before;
     }
 
     // PostgreSQL takes the COMMIT of an aborted transaction for a rollback, and reports no error. A query in it does fail.
-    private static async Task RequireNotAbortedAsync(InboxClaim claim, bool isDurable, CancellationToken cancel)
+    private static async Task RequireNotAbortedAsync(InboxClaim claim, CancellationToken cancel)
     {
         await claim.ReadAsync(cancel);
-        if (isDurable && !claim.HasOwnKey)
+        if (!claim.IsHeld)
             throw new InvalidOperationException(NotCommitted);
     }
 
-    private bool YieldsToUnnamed(InboxClaim claim, string topic)
+    private bool YieldsToUnnamed<T>(InboxClaim claim, InboxEntry<T> entry)
     {
-        if (!claim.IsTakenByUnnamed)
+        if (!claim.IsTakenByUnnamed(entry))
             return false;
         bool hasReported = Interlocked.Exchange(ref _hasReportedUnnamed, true);
         if (!hasReported)
-            _logger.InboxHasUnnamedConsumer(_options.ConsumerName!, topic);
+            _logger.InboxHasUnnamedConsumer(_options.ConsumerName!, entry.Message.Topic);
         return true;
+    }
+
+    /// <summary>The messages of a call that may still need its effect.</summary>
+    private sealed record Batch<T>(List<InboxEntry<T>> Pending, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> Effect)
+    {
+        // The mesh postpones the later messages of a batch too, so they must not overtake a postponed one.
+        public void DropDeclined()
+        {
+            int postponed = Pending.FindIndex(entry => entry.IsPostponed);
+            if (postponed >= 0)
+                Pending.RemoveRange(postponed, Pending.Count - postponed);
+            Pending.RemoveAll(entry => entry.IsDeclined);
+        }
     }
 }

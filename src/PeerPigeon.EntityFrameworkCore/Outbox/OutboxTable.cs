@@ -1,3 +1,5 @@
+using System.Linq.Expressions;
+using System.Numerics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using PeerPigeon.Protocol;
@@ -8,6 +10,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class OutboxTable(DbContext db, NetworkName network)
 {
     public const int PageSize = 200;
+
+    private const int RowsPerUpdate = 32;
 
     private readonly string _network = network.WireName;
 
@@ -67,15 +71,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
             async token =>
             {
                 await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(token);
-                foreach ((RowHead read, OutboxState state, string? messageId, string? error) in changes)
-                {
-                    (Guid id, OutboxState before) = (read.Id, read.State);
-                    await db.AllRows<OutboxMessage>().Where(row => row.Id == id).ExecuteUpdateAsync(
-                        set => set.SetProperty(row => row.State, row => row.State == before ? state : row.State)
-                            .SetProperty(row => row.MessageId, messageId).SetProperty(row => row.Error, error),
-                        token);
-                }
-
+                foreach (RowChange[] alike in changes.GroupBy(change => (Before: change.Row.State, change.State, change.Error))
+                    .SelectMany(group => group.Chunk(RowsPerUpdate)))
+                    await UpdateAlikeAsync(alike, token);
                 await transaction.CommitAsync(token);
             },
             cancel);
@@ -83,6 +81,36 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
         ids.Count == 0 ? Task.CompletedTask : db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteDeleteAsync(cancel);
+
+    /// <summary>Applies changes that differ only in their rows and message ids, in one statement.</summary>
+    private Task<int> UpdateAlikeAsync(RowChange[] changes, CancellationToken cancel)
+    {
+        Guid[] ids = Array.ConvertAll(changes, change => change.Row.Id);
+        OutboxState before = changes[0].Row.State;
+        OutboxState state = changes[0].State;
+        return db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.State, row => row.State == before ? state : row.State)
+                .SetProperty(row => row.MessageId, MessageIdOf(changes)).SetProperty(row => row.Error, changes[0].Error),
+            cancel);
+    }
+
+    /// <summary>Builds <c>CASE WHEN Id = @a THEN @b … END</c>. EF Core compiles each length once, so it is padded to a power of two.</summary>
+    private static Expression<Func<OutboxMessage, string?>> MessageIdOf(RowChange[] changes)
+    {
+        ParameterExpression row = Expression.Parameter(typeof(OutboxMessage));
+        Expression id = Expression.Property(row, nameof(OutboxMessage.Id));
+        Expression result = Expression.Property(row, nameof(OutboxMessage.MessageId));
+        for (var i = 0; i < BitOperations.RoundUpToPowerOf2((uint)changes.Length); i++)
+        {
+            RowChange change = changes[i % changes.Length];
+            result = Expression.Condition(Expression.Equal(id, ParameterOf(change.Row.Id)), ParameterOf(change.MessageId), result);
+        }
+
+        return Expression.Lambda<Func<OutboxMessage, string?>>(result, row);
+    }
+
+    // EF Core makes an SQL parameter of a captured variable, but would inline a constant.
+    private static Expression ParameterOf<T>(T value) => ((Expression<Func<T>>)(() => value)).Body;
 
     private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
         .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error)).ToListAsync(cancel);

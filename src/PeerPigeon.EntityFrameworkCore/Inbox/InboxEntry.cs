@@ -1,0 +1,31 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The keys of one message at one consumer. <see cref="InboxClaim"/> explains them.</summary>
+internal abstract class InboxEntry(Guid shared, string? consumer, DateTimeOffset createdAt)
+{
+    public Guid Shared { get; } = shared;
+
+    public Guid Own { get; } = consumer is null ? shared : InboxKey.OfConsumer(shared, consumer);
+
+    public Guid Marker { get; } = InboxKey.MarkerOf(shared);
+
+    public DateTimeOffset CreatedAt => createdAt;
+
+    public InboxKey RowOf(Guid id) => new() { Id = id, CreatedAt = createdAt };
+}
+
+/// <summary>A message with its keys.</summary>
+internal sealed class InboxEntry<T>(TopicMessage<T> message, string? consumer, DateTimeOffset now)
+    : InboxEntry(InboxKey.IdOf(message), consumer, message.CreatedAt ?? now)
+{
+    public TopicMessage<T> Message => message;
+
+    /// <summary>The keys of other messages are never stored.</summary>
+    public bool IsDurable => message.MessageId is not null;
+
+    public bool IsDeclined => message.Handle.Delivery?.Decline is not null;
+
+    public bool IsPostponed => message.Handle.Delivery?.Decline?.RetryAfter is not null;
+}
