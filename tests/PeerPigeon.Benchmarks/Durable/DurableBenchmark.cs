@@ -14,9 +14,11 @@ internal static class DurableBenchmark
         new("batch", "With a batch handler", QueueLoad.Batched, [Unflushed, Flushed, JetStream, JetStreamMatched]),
         new("work", "Work queue", QueueLoad.Work, [Unflushed, Flushed, JetStream]),
         new("one-caller", "Batch handler, one caller", QueueLoad.OneCaller, [Unflushed, Flushed, JetStream]),
+        new("lists", "Batch handler, one caller, lists of 100", QueueLoad.Lists, [Unflushed, Flushed]),
         new("keys", "Batch handler, deduplication keys", QueueLoad.Keyed, [Unflushed, Flushed, JetStream]),
         new("custodian", "Batch handler, a custodian and 100 buckets", QueueLoad.Batched, [WithCustodian, JetStream]),
         new("outbox", "EF Core outbox and inbox", QueueLoad.Ordered, [EntityFramework]),
+        new("outbox-batch", "EF Core outbox and inbox, batch handler", QueueLoad.Batched, [EntityFramework]),
     ];
 
     public static Section Section { get; } = new(

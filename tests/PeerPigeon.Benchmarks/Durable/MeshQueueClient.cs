@@ -51,6 +51,8 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
         });
     }
 
+    protected override Task SendAsync(QueueLoad load, int count) => load == QueueLoad.Lists ? SendListsAsync(count) : base.SendAsync(load, count);
+
     protected override ValueTask EnqueueAsync(QueueLoad load)
     {
         CallOptions? options = load == QueueLoad.Keyed ? new() { DeduplicationKey = NextKey() } : null;
@@ -60,4 +62,10 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
     protected override Task SetConnectedAsync(bool isConnected) => isConnected ? Mesh.ConnectAsync() : Mesh.DisconnectAsync();
 
     protected override async Task<bool> AwaitsReceiptsAsync() => (await Mesh.Queue.GetUsageAsync()).Outgoing.Any(queue => queue.Waiting > 0);
+
+    private async Task SendListsAsync(int count)
+    {
+        foreach (Sample[] messages in ListsOf(count))
+            await Mesh.EnqueueBatchAsync(messages.Select(message => new MeshPubSub.Enqueue(Addressee, BatchedTopic, message, Lifetime)));
+    }
 }

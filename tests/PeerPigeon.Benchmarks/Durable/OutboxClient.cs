@@ -15,7 +15,8 @@ internal sealed class OutboxClient(string hub, string name, string directory) : 
         .AddScoped(_ => new Ledger(_database))
         .AddMeshOutbox<Ledger>(outbox => outbox.PollInterval = TimeSpan.FromMilliseconds(50))
         .AddMeshInbox<Ledger>(inbox => inbox.ConsumerName = Receiver)
-        .AddMeshHandler($"ledger.{Topic}", BookAsync);
+        .AddMeshHandler($"ledger.{Topic}", BookAsync)
+        .AddMeshHandler($"ledger.{BatchedTopic}", BookBatchAsync);
 
     protected override async Task StartAsync(bool isReceiver)
     {
@@ -46,6 +47,13 @@ internal sealed class OutboxClient(string hub, string name, string directory) : 
     {
         if (await inbox.HandleAsync(db, message, async token => await db.AddAsync(new Booking(message.Value.Text), token), cancel))
             OnHandled();
+    }
+
+    private async Task BookBatchAsync(IReadOnlyList<TopicMessage<Sample>> batch, Ledger db, MeshInbox<Ledger> inbox, CancellationToken cancel)
+    {
+        int booked = await inbox.HandleBatchAsync(
+            db, batch, (fresh, token) => db.AddRangeAsync(fresh.Select(message => new Booking(message.Value.Text)), token), cancel);
+        OnHandled(booked);
     }
 
     private sealed record Booking(string Text, int Id = 0);

@@ -7,5 +7,6 @@ internal enum QueueLoad
     Work,
     Batched,
     OneCaller,
+    Lists,
     Keyed,
 }
