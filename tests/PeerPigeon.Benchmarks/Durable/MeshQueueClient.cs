@@ -34,6 +34,9 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
         await Host.StartAsync();
         if (!isReceiver)
         {
+            // On a busy machine, a request could give up on the name before the first link has opened.
+            while (Mesh.FindMembers(Addressee).Count == 0)
+                await Task.Delay(5);
             await Mesh.AskAsync<bool>(Addressee, "ping", true, new CallOptions { Timeout = TimeSpan.FromMinutes(1) });
             return;
         }

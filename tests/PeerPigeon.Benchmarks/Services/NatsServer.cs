@@ -52,6 +52,10 @@ internal sealed class NatsServer : IAsyncDisposable
         using RSA key = certificate.GetRSAPrivateKey()!;
         string path = Path.Combine(_keys.Path, "server.pem");
         File.WriteAllLines(path, [certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem()]);
-        return ["--tls", "--tlscert", path, "--tlskey", path];
+
+        // The default of two seconds for the handshake fails on a busy machine.
+        string config = Path.Combine(_keys.Path, "server.conf");
+        File.WriteAllText(config, $"tls {{ cert_file: '{path}', key_file: '{path}', timeout: 60 }}\n");
+        return ["-c", config];
     }
 }
