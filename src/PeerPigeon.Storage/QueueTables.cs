@@ -51,7 +51,7 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
     {
         bool exist = Exist;
         var extends = false;
-        _transactions.Run(() =>
+        InTransaction(() =>
         {
             if (!exist)
                 connection.Execute(Create);
@@ -71,7 +71,7 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
     }
 
     /// <summary>Returns the file to the layout of versions 0.3.0 to 0.5.0, in one transaction. Close the file afterwards.</summary>
-    public void Downgrade(Action onKeysLost) => _transactions.Run(() =>
+    public void Downgrade(Action onKeysLost) => InTransaction(() =>
     {
         connection.Execute(Create);
         foreach (NetworkName network in connection.ListNetworks(Heads))
@@ -89,6 +89,12 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
         connection.Pragma("user_version", DocumentLayout.Current.Version);
     });
 
+    public void ClearCaches()
+    {
+        _heads.Cache.Clear();
+        _bodies.Cache.Clear();
+    }
+
     public void Dispose()
     {
         Archive.Dispose();
@@ -99,11 +105,24 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
 
     private static bool IsValid(object?[] row) => EntriesOf(row) is not null;
 
-    private static List<RowEntry>? EntriesOf(object?[] row) =>
-        row is [string, long number, long checksum, byte[] content] ? SegmentTable.EntriesOf(number, checksum, content) : null;
+    private static RowEntry[]? EntriesOf(object?[] row) =>
+        row is [string, long number, long checksum, byte[] content] ? SegmentRow.Decode(number, checksum, content).Entries : null;
 
     private static IEnumerable<object?[]> UnpackRow(object?[] row) =>
         EntriesOf(row)!.Select(entry => new[] { row[0], entry.Number, DocumentLayout.ChecksumOf(entry.Number, entry.Content), entry.Content });
+
+    private void InTransaction(Action write)
+    {
+        try
+        {
+            _transactions.Run(write);
+        }
+        catch
+        {
+            ClearCaches();
+            throw;
+        }
+    }
 
     private void WriteRows(NetworkName network, IReadOnlyList<QueueRow> changes)
     {

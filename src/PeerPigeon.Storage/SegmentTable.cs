@@ -10,7 +10,7 @@ namespace PeerPigeon.Storage;
 /// <summary>A table of numbered entries, in which those that are added together share a row (docs/reference/files.md, "Segments").</summary>
 /// <remarks>
 /// A row has the number of its last entry, and rows never overlap, so an entry is in the first row at or above its number. A row with several
-/// entries is a <see cref="RowSegment"/>, and has the complement of its checksum.
+/// entries is a <see cref="RowSegment"/>.
 /// </remarks>
 /// <param name="connection">The open file.</param>
 /// <param name="name">The name of the table.</param>
@@ -34,8 +34,8 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
     private readonly SqliteCommand _put = connection.Command(
         $"INSERT OR REPLACE INTO {name} VALUES ($network, $number, $checksum, $content)", "$network", "$number", "$checksum", "$content");
 
-    // A backlog is read in order.
-    private (NetworkName Network, Row Row)? _lastRead;
+    /// <summary>It must be cleared after a rollback.</summary>
+    public SegmentCache Cache { get; } = new();
 
     /// <summary>Called when a write replaces a damaged row, which may have had other entries.</summary>
     public Action? DamageOverwritten { get; init; }
@@ -43,33 +43,17 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
     /// <summary>Whether the last write has stored a row that layout 2 does not have.</summary>
     public bool HasWrittenSegment { get; private set; }
 
-    /// <returns>Null if the row is damaged.</returns>
-    public static List<RowEntry>? EntriesOf(long number, long checksum, byte[] content)
-    {
-        long actual = DocumentLayout.ChecksumOf(number, content);
-        if (actual == checksum)
-            return [new RowEntry(number, content)];
-
-        return actual == ~checksum ? RowSegment.Unpack(content) : null;
-    }
-
     /// <summary>The entries after a number, in order. A damaged row is one empty entry.</summary>
     public IEnumerable<RowEntry> ReadAfter(NetworkName network, long after) =>
         Scan(network, after).SelectMany(row => row.Entries ?? [new RowEntry(row.Number, [])]).Where(entry => entry.Number > after);
 
     /// <returns>Null if it is missing or damaged.</returns>
-    public byte[]? Read(NetworkName network, long number)
-    {
-        Row? row = _lastRead is { } last && last.Network == network && last.Row.Covers(number) ? last.Row : Find(network, number, wanted: number);
-        if (row is { IsSegment: true })
-            _lastRead = (network, row);
-        return row?.Entries?.Find(entry => entry.Number == number).Content;
-    }
+    public byte[]? Read(NetworkName network, long number) =>
+        Array.Find(Find(network, number, wanted: number)?.Entries ?? [], entry => entry.Number == number).Content;
 
     /// <summary>Applies changes that are sorted by number, with one read and one write for each row that they touch.</summary>
     public void Write(NetworkName network, ReadOnlySpan<RowEntry> changes)
     {
-        _lastRead = null;
         HasWrittenSegment = false;
         while (!changes.IsEmpty && Find(network, changes[0].Number, wanted: null) is { } row)
         {
@@ -88,7 +72,6 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
     /// <summary>Gives every entry a row of its own.</summary>
     public void Unpack(NetworkName network)
     {
-        _lastRead = null;
         for (long next = long.MinValue; Find(network, next, wanted: null) is { } row; next = row.Number + 1)
         {
             foreach (RowEntry entry in row.IsSegment ? row.Entries! : [])
@@ -133,13 +116,13 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
         return command;
     }
 
-    private static Row RowOf(SqliteDataReader found)
+    private static SegmentRow RowOf(SqliteDataReader found)
     {
         long number = found.GetInt64(0);
-        return new Row(number, found.GetValue(2) is byte[] content ? EntriesOf(number, found.GetInt64(1), content) : null);
+        return found.GetValue(2) is byte[] content ? SegmentRow.Decode(number, found.GetInt64(1), content) : new SegmentRow(number, Entries: null);
     }
 
-    private IEnumerable<Row> Scan(NetworkName network, long after)
+    private IEnumerable<SegmentRow> Scan(NetworkName network, long after)
     {
         using SqliteCommand select = connection.Command(
             $"SELECT number, checksum, content FROM {name} WHERE network = $network AND number > $number ORDER BY number", "$network", "$number");
@@ -148,24 +131,38 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
             yield return RowOf(rows);
     }
 
-    private Row? Find(NetworkName network, long number, long? wanted)
+    /// <summary>The first row at or above a number.</summary>
+    private SegmentRow? Find(NetworkName network, long number, long? wanted)
+    {
+        Cache.Select(network);
+        return number >= Cache.End ? null : Cache.Find(number) ?? Query(network, number, wanted);
+    }
+
+    private SegmentRow? Query(NetworkName network, long number, long? wanted)
     {
         Bind(_find, network, number).Parameters[2].Value = wanted ?? (object)DBNull.Value;
         using SqliteDataReader rows = _find.ExecuteReader();
         if (!rows.Read())
+        {
+            Cache.End = number;
             return null;
+        }
+
+        SegmentRow row = rows.IsDBNull(2) ? new SegmentRow(rows.GetInt64(0), Entries: []) : RowOf(rows);
+        if (row.IsSegment)
+            Cache.Add(row);
 
         // SQLite sorts a number whose type is damaged after all others, whatever its value.
-        Row row = rows.IsDBNull(2) ? new Row(rows.GetInt64(0), Entries: []) : RowOf(rows);
         return row.Number >= number && row.Number < long.MaxValue ? row : null;
     }
 
-    private void Replace(NetworkName network, Row row, ReadOnlySpan<RowEntry> changes)
+    private void Replace(NetworkName network, SegmentRow row, ReadOnlySpan<RowEntry> changes)
     {
         if (row.Entries is null)
             DamageOverwritten?.Invoke();
 
-        ReadOnlySpan<RowEntry> entries = Merge(CollectionsMarshal.AsSpan(row.Entries), changes);
+        Cache.Remove(row.Number);
+        ReadOnlySpan<RowEntry> entries = Merge(row.Entries, changes);
         if (entries.IsEmpty || entries[^1].Number != row.Number)
             Bind(_delete, network, row.Number).ExecuteNonQuery();
         Put(network, entries);
@@ -178,23 +175,13 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
             int maxBytes = maxRowBytes - RowOverhead - Encoding.UTF8.GetByteCount(network.WireName);
             int count = RowSegment.Pack(entries, maxBytes, _buffer, out byte[] content);
             long number = entries[count - 1].Number;
-            long checksum = DocumentLayout.ChecksumOf(number, content);
-            _put.Parameters[2].Value = count > 1 ? ~checksum : checksum;
+            _put.Parameters[2].Value = count > 1 ? SegmentRow.ChecksumOfSegment(number, content) : DocumentLayout.ChecksumOf(number, content);
             _put.Parameters[3].Value = content;
             Bind(_put, network, number).ExecuteNonQuery();
 
+            Cache.Add(new SegmentRow(number, entries[..count].ToArray()));
             HasWrittenSegment |= count > 1;
             entries = entries[count..];
         }
-    }
-
-    /// <summary>A stored row. Its entries are null if it is damaged, and empty if it is large and was not read.</summary>
-    private sealed record Row(long Number, List<RowEntry>? Entries)
-    {
-        public bool IsSegment => Entries?.Count > 1;
-
-        public long First => IsSegment ? Entries![0].Number : Number;
-
-        public bool Covers(long number) => First <= number && number <= Number;
     }
 }

@@ -111,9 +111,10 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     byte[]? IQueueStorage.ReadQueueBody(NetworkName network, long number) => ReadNow(file => file.Queue.ReadBody(network, number));
 
+    // It blocks, like the reads: the durable actor runs on a disk thread, and two thread switches cost more than a small commit.
     ValueTask<string?> IQueueStorage.WriteQueueAsync(
         NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve, IReadOnlyList<ArchiveBlock>? blocks) =>
-        CommitAsync(file => file.Write(() => file.Queue.Commit(network, changes, blocks), mayUseReserve), changes.Count);
+        new(Commit(file => file.Write(() => file.Queue.Commit(network, changes, blocks), mayUseReserve), changes.Count));
 
     long IQueueArchive.ReadLastBlockNumber(NetworkName network) => ReadNow(file => file.Queue.Archive.ReadLastNumber(network));
 
@@ -138,7 +139,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     public ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        return CommitAsync(file => file.Write(network, changes), changes.Count);
+        return new(InOrderAsync(() => Commit(file => file.Write(network, changes), changes.Count)));
     }
 
     /// <inheritdoc />
@@ -166,11 +167,11 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     /// <exception cref="RecordStorageException">The file cannot be read, or is closed.</exception>
     internal Task<DatabaseSnapshot> TakeSnapshotAsync() => UseAsync(file => Reading(file.Database.TakeSnapshot));
 
-    private async ValueTask<string?> CommitAsync(Action<DocumentFile> write, int rows)
+    private string? Commit(Action<DocumentFile> write, int rows)
     {
         try
         {
-            return _fault = await UseAsync(file =>
+            return _fault = Use(file =>
             {
                 _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);
                 write(file);
@@ -222,17 +223,21 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
     }
 
+    private T Use<T>(Func<DocumentFile, T> use)
+    {
+        lock (_fileLock)
+            return use(Open());
+    }
+
+    private Task<T> UseAsync<T>(Func<DocumentFile, T> use) => InOrderAsync(() => Use(use));
+
     // Runs on the thread pool, because disk I/O can block.
-    private async Task<T> UseAsync<T>(Func<DocumentFile, T> use)
+    private async Task<T> InOrderAsync<T>(Func<T> work)
     {
         await _gate.WaitAsync();
         try
         {
-            return await Task.Run(() =>
-            {
-                lock (_fileLock)
-                    return use(Open());
-            });
+            return await Task.Run(work);
         }
         finally
         {
@@ -298,6 +303,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
             if (_file is not { Database: var database })
                 return;
             database.OnIdle();
+            _file.Queue.ClearCaches();
             Losses.Flush();
             if (database.HasChanges)
                 _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);      // a backup is being read

@@ -100,6 +100,7 @@ public sealed class SegmentTests : IDisposable
         using DocumentFile file = Open();
         Commit(file, NewMessages(5));
         file.Database.Connection.Execute($"UPDATE {QueueTables.Heads} SET checksum = 0");
+        file.Queue.ClearCaches();
 
         Commit(file, [new QueueRow(2, Similar(2, 200, 8)), Deletion(5)]);
 

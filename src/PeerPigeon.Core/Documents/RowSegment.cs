@@ -42,7 +42,7 @@ internal static class RowSegment
     }
 
     /// <returns>Null if it is malformed.</returns>
-    public static List<RowEntry>? Unpack(ReadOnlyMemory<byte> segment)
+    public static RowEntry[]? Unpack(ReadOnlyMemory<byte> segment)
     {
         List<RowEntry> entries = new(DeltaEncoding.MaxEntries / 2);
         RowEntry previous = new(0, []);
@@ -56,6 +56,6 @@ internal static class RowSegment
             entries.Add(previous);
         }
 
-        return entries;
+        return [.. entries];
     }
 }

@@ -246,8 +246,12 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         Batch batch = _batches[0];
         _batches.RemoveAt(0);
         Fault = null;
-        foreach ((long row, Change change) in batch.Changes.Where(change => change.Value.Body is { Length: > 0 }))
-            Cache(row, change.Body!.Length);
+        foreach ((long row, Change change) in batch.Changes)
+        {
+            if (change.Body is { Length: > 0 } body)
+                Cache(row, body.Length);
+        }
+
         batch.Callbacks.ForEach(then => then());
         if (batch.Changes.Count > 0)
             Committed?.Invoke();
