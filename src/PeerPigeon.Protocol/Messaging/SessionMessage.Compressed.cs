@@ -13,7 +13,7 @@ internal abstract partial record SessionMessage
         Request m => m.Payload.Bytes,
         GroupMessage m => m.Payload.Bytes,
         Reply m => m.Body,
-        QueueData m => m.Packet,
+        QueueData { IsCiphertext: false } m => m.Packet,
         _ => default,
     };
 

@@ -169,6 +169,9 @@ internal abstract partial record SessionMessage
     /// <summary>A packet of durable messaging, in either direction, with the time for which it has waited at its sender.</summary>
     public sealed record QueueData(TimeSpan Waited, ReadOnlyMemory<byte> Packet) : SessionMessage
     {
+        /// <summary>Whether its sender knows that compressing it would save nothing.</summary>
+        public bool IsCiphertext { get; init; }
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(17);

@@ -313,8 +313,12 @@ internal sealed class DurableInbox
         Record(key, state, deadline);
         _context.Journal.AfterCommit(() =>
         {
-            foreach (PeerId custodian in custodians.Where(_context.Members.IsPresent))
-                _context.Send(custodian, new QueuePacket.Release(key));
+            foreach (PeerId custodian in custodians)
+            {
+                if (_context.Members.IsPresent(custodian))
+                    _context.Send(custodian, new QueuePacket.Release(key));
+            }
+
             Finished?.Invoke(key);
         });
     }

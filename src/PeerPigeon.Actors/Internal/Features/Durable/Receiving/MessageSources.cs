@@ -22,9 +22,11 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
     public bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
     {
         TimeSpan now = context.Clock.Elapsed;
-        if (!_sources.TryGetValue(sender, out Source? source) || source.Member != member)
+        bool hasSource = _sources.TryGetValue(sender, out Source source);
+        if (!hasSource || source.Member != member)
         {
-            if (source?.Until > now && member != sender && context.Members.IsPresent(source.Member))
+            bool isTaken = hasSource && source.Until > now;
+            if (isTaken && member != sender && context.Members.IsPresent(source.Member))
                 return false;
             source = new(member, now, Bytes: 0);
         }
@@ -51,7 +53,7 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
     /// <summary>
     /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.
     /// </summary>
-    private sealed record Source(PeerId Member, TimeSpan Since, int Bytes)
+    private readonly record struct Source(PeerId Member, TimeSpan Since, int Bytes)
     {
         public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
     }

@@ -134,8 +134,14 @@ internal sealed class WorkRunner
             }
 
             DeliveryAttempt attempt = new(_context, _receivers, endpoint);
-            foreach (Job job in line.Jobs.SkipWhile(job => job != first).Take(endpoint.BatchSize).Where(attempt.TryAdd).ToArray())
+            LinkedListNode<Job>? next = first.Waiting;
+            for (var offered = 0; offered < endpoint.BatchSize && next is not null; offered++)
             {
+                Job job = next.Value;
+                next = next.Next;
+                if (!attempt.TryAdd(job))
+                    continue;
+
                 Dequeue(job);
                 Report(job, WorkStatus.Accepted);
                 job.Timer = _context.SteadyDeadlines.Add(job.Deadline, () => attempt.Interrupt("the message has expired"));

@@ -38,7 +38,7 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
         Count(_addressees, to, size);
     }
 
-    public bool Allows(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.None;
+    public bool Allows(PeerId from, To to, long size) => IsFarFromLimits(size) || FindLimit(from, to, size) == Limit.None;
 
     /// <summary>Whether only the removal of messages to the same addressee would make room.</summary>
     public bool IsAtAddresseeLimit(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.Addressee;
@@ -79,6 +79,10 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
         if ((CollectionsMarshal.GetValueRefOrAddDefault(counts, key, out _) += size) == 0)
             counts.Remove(key);
     }
+
+    // The usual case, which needs no lookup: below half of the quota, every queue is smaller than the free space.
+    private bool IsFarFromLimits(long size) =>
+        settings is { QueueAddresseeBytes: 0, QueueSenderBytes: 0 } && _bytes + Math.Max(size, 0) < settings.QueueBytes / 2;
 
     private Limit FindLimit(To from, To to, long size) => FindFixedLimit(from, to, size) is not Limit.None and var limit ? limit
         : size > Free ? Limit.Total

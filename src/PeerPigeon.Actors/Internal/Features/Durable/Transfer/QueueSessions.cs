@@ -199,7 +199,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             if (!queue.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
                 return null;
             QueuedBytes -= next.Packet.Length + PacketOverhead;
-            return new(Session.Now - next.At, next.Packet);
+            return new(Session.Now - next.At, next.Packet) { IsCiphertext = PacketSegment.IsSegment(next.Packet.Span) };
         }
     }
 }

@@ -51,7 +51,7 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var output = new ArrayBufferWriter<byte>(Payload.Cost + 256);
+        var output = new ArrayBufferWriter<byte>(Payload.Cost + 128);
         MessageId.Write(output);
         output.WriteFlag(After is not null);
         After?.Write(output);

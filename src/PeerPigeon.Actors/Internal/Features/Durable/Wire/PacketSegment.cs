@@ -14,11 +14,13 @@ internal sealed class PacketSegment
 
     public bool IsEmpty => _count == 0;
 
+    public static bool IsSegment(ReadOnlySpan<byte> bytes) => bytes is [Type, _, ..];
+
     /// <summary>Reads a segment, or a single packet.</summary>
     /// <returns>Null in place of a packet that is malformed or of an unknown type.</returns>
     public static List<QueuePacket?> Read(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Span is not [Type, _, ..])
+        if (!IsSegment(bytes.Span))
             return [QueuePacket.Read(bytes)];
 
         List<QueuePacket?> packets = [];
