@@ -137,15 +137,24 @@ internal sealed class DurableOutbox
     /// <summary>Returns an action that makes a message fail as it has now, for when the disk refuses its revival.</summary>
     public Action UndoOf(OutgoingMessage failed)
     {
-        var before = (failed.Id, failed.Outcome, failed.PublicKey, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms);
+        var before = new { failed.Id, failed.To, failed.PublicKey, failed.Outcome, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms };
         return () =>
         {
             if (failed.State == QueueState.Waiting)
-            {
-                Table.Update(failed, () =>
-                    (failed.Id, failed.Outcome, failed.PublicKey, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms) = before);
-            }
+                Table.Update(failed, Restore);
         };
+
+        void Restore()
+        {
+            failed.Id = before.Id;
+            failed.To = before.To;
+            failed.PublicKey = before.PublicKey;
+            failed.Outcome = before.Outcome;
+            failed.Size = before.Size;
+            failed.EnqueuedAt = before.EnqueuedAt;
+            failed.FinishedAt = before.FinishedAt;
+            failed.Terms = before.Terms;
+        }
     }
 
     /// <summary>Makes a waiting message or a dead letter wait for another machine, under the same id.</summary>
