@@ -72,7 +72,7 @@ internal sealed class DurableQueues
 
     public QueueContext Context => _context;
 
-    public QueueCommands Commands { get; }
+    public QueueCommandHandler Commands { get; }
 
     public QueueStore V030Store { get; }
 

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Executes the application's calls. Each is tracked until it is answered, so that none is left waiting for a disk that fails.</summary>
-internal sealed class QueueCommands(QueueContext context)
+internal sealed class QueueCommandHandler(QueueContext context)
 {
     private readonly Dictionary<long, Action<object>> _calls = [];
     private long _lastCall;
