@@ -53,6 +53,7 @@ internal sealed class OfferIntake(
             round!.Next = result is OfferAnswer.Full or OfferAnswer.Later ? -1 : round.Next + 1;
         (long id, long index, ItemKey item, bool mayDefer) = (offer.Round, offer.Index, offer.Key, offer.MayDefer);
         bool isExpiredCopy = IsExpiredCopy(offer);
+        bool isSmallAndDirect = member == item.From && item.To == context.Self && offer.MayShareSegment;
         context.Journal.AfterCommit(() =>
         {
             (OfferAnswer answer, QueueState state) = result is OfferAnswer.Stored or OfferAnswer.Done or OfferAnswer.Deferred
@@ -60,7 +61,8 @@ internal sealed class OfferIntake(
                 : (result, default);
             if (isExpiredCopy && answer == OfferAnswer.Stored)
                 state = QueueState.Expired;
-            context.Send(member, new QueuePacket.Answer(id, index, answer, state), channel);
+            bool mayWait = isSmallAndDirect && answer == OfferAnswer.Stored;
+            context.Send(member, new QueuePacket.Answer(id, index, answer, state) { MayWait = mayWait }, channel);
         });
     }
 

@@ -21,6 +21,7 @@ internal sealed class PacketSender(QueueContext context)
             Flush(lane);
 
         lane.ReplyOn = replyOn;
+        lane.MayWait = !isAlone && lane.Segment.IsEmpty && packet is QueuePacket.Answer { MayWait: true };
         if (isAlone)
         {
             Transmit(lane, packet.Encode());
@@ -65,12 +66,18 @@ internal sealed class PacketSender(QueueContext context)
             Transmit(lane, lane.Segment.Take());
     }
 
-    private void Transmit(Lane lane, ReadOnlyMemory<byte> bytes) =>
-        context.Queue.Messaging?.Tell(new QueueSessions.Send(context.Network, lane.To, bytes, lane.ReplyOn, lane.IsAnswer), ActorRefs.NoSender);
+    private void Transmit(Lane lane, ReadOnlyMemory<byte> bytes)
+    {
+        QueueSessions.Send send = new(context.Network, lane.To, bytes, lane.ReplyOn, lane.IsAnswer) { MayWait = lane.MayWait };
+        context.Queue.Messaging?.Tell(send, ActorRefs.NoSender);
+    }
 
     /// <summary>The packets of one priority for one member, which keep their order.</summary>
     private sealed record Lane(PeerId To, bool IsAnswer, bool ReadsSegments, PacketSegment Segment)
     {
         public QueueSessions.Channel? ReplyOn { get; set; }
+
+        /// <summary>Only a lone answer waits, because a sender with a backlog needs its answers to continue.</summary>
+        public bool MayWait { get; set; }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     // A client closes an idle session after five minutes, without telling the server.
     private static readonly TimeSpan ServerLifetime = TimeSpan.FromMinutes(4);
 
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1), AnswerDelay = TimeSpan.FromMilliseconds(40);
 
     private readonly Dictionary<PeerIdentity, Channel> _clients = [], _servers = [];
     private long _unreadBytes;
@@ -42,7 +42,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         switch (command)
         {
             case Send m when !network.IsFallback:
-                Choose(m).Add(m.Packet, m.IsAnswer);
+                Choose(m).Add(m.Packet, m.IsAnswer, m.MayWait);
                 WatchProgress();
                 break;
             case Learn m: directory.Learn(m.Members); break;
@@ -110,7 +110,11 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     }
 
     /// <summary>Sends a packet, on the given channel if that is still open.</summary>
-    public sealed record Send(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Packet, Channel? ReplyOn, bool IsAnswer = false) : ICommand;
+    public sealed record Send(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Packet, Channel? ReplyOn, bool IsAnswer = false) : ICommand
+    {
+        /// <summary>Whether it waits briefly for a further packet, like a delayed acknowledgement.</summary>
+        public bool MayWait { get; init; }
+    }
 
     /// <summary>The member has left or restarted, so later packets need a new session.</summary>
     public sealed record Reset(NetworkName Network, PeerId Peer) : ICommand;
@@ -145,14 +149,17 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
         public bool AwaitsReplies => false;
 
-        public void Add(ReadOnlyMemory<byte> packet, bool isAnswer)
+        public void Add(ReadOnlyMemory<byte> packet, bool isAnswer, bool mayWait)
         {
             if (_packets.Count + _answers.Count >= MaxQueuedPackets)
                 return;
             _burstBytes = (IsIdle ? 0 : _burstBytes) + (isAnswer ? 0 : packet.Length);
             (isAnswer ? _answers : _packets).Enqueue((packet, Session.Now));
             QueuedBytes += packet.Length + PacketOverhead;
-            Session.TransmitSoon();
+            if (mayWait && _answers.Count == 1)
+                owner.Network.Sessions.Transport.Clock.Once(this, AnswerDelay, Session.TransmitSoon);
+            else
+                Session.TransmitSoon();
         }
 
         /// <summary>Whether data has been acknowledged since the last call, or is no more overdue than a busy line explains.</summary>

@@ -165,6 +165,9 @@ internal abstract record QueuePacket
     /// <summary>Answers an offer. With <see cref="OfferAnswer.Done"/>, the state is the outcome of the message.</summary>
     public sealed record Answer(long Round, long Index, OfferAnswer Result, QueueState State = QueueState.Waiting) : QueuePacket
     {
+        /// <summary>Whether the outcome is likely to follow at once, so that both can share a datagram.</summary>
+        public bool MayWait { get; init; }
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(2);
