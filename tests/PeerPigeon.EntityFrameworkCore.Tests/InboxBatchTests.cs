@@ -47,10 +47,7 @@ public sealed class InboxBatchTests(Postgres postgres) : InboxSpec(postgres)
     {
         Site office = await StartSiteAsync("office");
         MeshInbox<Store> inbox = office.Machine.Services.GetRequiredService<MeshInbox<Store>>();
-        IReadOnlyList<EnqueuedMessage> sent = await office.Mesh.EnqueueBatchAsync(
-            Enumerable.Range(1, 6).Select(number => new MeshPubSub.Enqueue(office.Address, "batched", number, TimeSpan.FromDays(1))));
-        await office.Mesh.WaitForReceiptAsync((await office.Mesh.EnqueueAsync(office.Address, "sales.a", 0, TimeSpan.FromDays(1))).MessageId)
-            .WaitAsync(HangGuard);      // the earlier messages have arrived too, and will form one batch
+        IReadOnlyList<EnqueuedMessage> sent = await EnqueueOneBatchAsync(office);
         var hasPostponed = false;
 
         office.Mesh.HandleBatch<int>("batched", (sales, _) => BookAllAsync(inbox, office.Database, sales, Decline));
@@ -69,6 +66,43 @@ public sealed class InboxBatchTests(Postgres postgres) : InboxSpec(postgres)
 
             return Task.CompletedTask;
         }
+    }
+
+    [Theory]
+    [InlineData(false, new[] { 0, 1, 2, 4, 5, 6 })]
+    [InlineData(true, new[] { 0, 1, 2, 3, 4, 5, 6 })]
+    public async Task Declined_message_of_a_sorted_batch_takes_no_other_with_it(bool postpones, int[] booked)
+    {
+        Site office = await StartSiteAsync("office");
+        MeshInbox<Store> inbox = office.Machine.Services.GetRequiredService<MeshInbox<Store>>();
+        IReadOnlyList<EnqueuedMessage> sent = await EnqueueOneBatchAsync(office);
+        var hasDeclined = false;
+
+        office.Mesh.HandleBatch<int>("batched", (sales, _) => BookAllAsync(inbox, office.Database, [.. sales.Reverse()], Decline));
+        await office.Mesh.WaitForReceiptAsync(sent[^1].MessageId).WaitAsync(HangGuard);
+
+        Assert.Equal(booked, office.Database.Booked.Order());
+
+        Task Decline(IReadOnlyList<TopicMessage<int>> fresh)
+        {
+            // As with a stock that sale 3 has overdrawn.
+            TopicMessage<int>[] overdrawn = hasDeclined ? [] : [.. fresh.SkipWhile(sale => sale.Value != 3)];
+            hasDeclined = true;
+            if (postpones)
+                overdrawn.FirstOrDefault()?.RetryAfter(TimeSpan.Zero);
+            else
+                Array.ForEach(overdrawn, sale => sale.Reject("out of stock"));
+            return Task.CompletedTask;
+        }
+    }
+
+    private static async Task<IReadOnlyList<EnqueuedMessage>> EnqueueOneBatchAsync(Site office)
+    {
+        IReadOnlyList<EnqueuedMessage> sent = await office.Mesh.EnqueueBatchAsync(
+            Enumerable.Range(1, 6).Select(number => new MeshPubSub.Enqueue(office.Address, "batched", number, TimeSpan.FromDays(1))));
+        await office.Mesh.WaitForReceiptAsync((await office.Mesh.EnqueueAsync(office.Address, "sales.a", 0, TimeSpan.FromDays(1))).MessageId)
+            .WaitAsync(HangGuard);      // the earlier messages have arrived too, and will form one batch
+        return sent;
     }
 
     private static async Task<int> BookAllAsync(

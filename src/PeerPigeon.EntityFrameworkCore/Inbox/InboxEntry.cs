@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -25,7 +26,13 @@ internal sealed class InboxEntry<T>(TopicMessage<T> message, string? consumer, D
     /// <summary>The keys of other messages are never stored.</summary>
     public bool IsDurable => message.MessageId is not null;
 
-    public bool IsDeclined => message.Handle.Delivery?.Decline is not null;
+    public Decline? Decline
+    {
+        get => message.Handle.Delivery?.Decline;
+        set => message.Handle.Delivery?.Decline = value;
+    }
 
-    public bool IsPostponed => message.Handle.Delivery?.Decline?.RetryAfter is not null;
+    public bool IsDeclined => Decline is not null;
+
+    public bool IsPostponed => Decline?.RetryAfter is not null;
 }

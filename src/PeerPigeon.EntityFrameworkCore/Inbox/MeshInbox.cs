@@ -138,6 +138,9 @@ public sealed class MeshInbox<TContext>
         await batch.Effect(claimed.ConvertAll(entry => entry.Message), cancel);
         if (batch.Pending.Exists(entry => entry.IsDeclined))
         {
+            // The later decisions may rest on changes of the first declined message, which are rolled back now.
+            foreach (InboxEntry<T> later in claimed.Where(entry => entry.IsDeclined).Skip(1))
+                later.Decline = null;
             batch.DropDeclined();
             return 0;
         }
@@ -213,12 +216,12 @@ public sealed class MeshInbox<TContext>
     /// <summary>The messages of a call that may still need its effect.</summary>
     private sealed record Batch<T>(List<InboxEntry<T>> Pending, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> Effect)
     {
-        // The mesh postpones the later messages of a batch too, so they must not overtake a postponed one.
+        // Later messages must not overtake a postponed one. Each is marked, because the caller may have sorted the mesh's batch.
         public void DropDeclined()
         {
-            int postponed = Pending.FindIndex(entry => entry.IsPostponed);
-            if (postponed >= 0)
-                Pending.RemoveRange(postponed, Pending.Count - postponed);
+            InboxEntry<T>[] postponed = [.. Pending.SkipWhile(entry => !entry.IsPostponed)];
+            foreach (InboxEntry<T> later in postponed)
+                later.Decline ??= postponed[0].Decline;
             Pending.RemoveAll(entry => entry.IsDeclined);
         }
     }
