@@ -14,10 +14,14 @@ internal sealed class BlockingDispatcher : MessageDispatcher
     // An actor that yields with messages left wakes another thread.
     private const int MessagesPerRun = 256;
 
+    // One message can be a whole flush of the disk, and a busy mesh must not keep the others waiting for hundreds of those.
+    private static readonly TimeSpan TimePerRun = TimeSpan.FromMilliseconds(20);
+
     private BlockingDispatcher(MessageDispatcherConfigurator configurator) : base(configurator)
     {
         Id = DispatcherId;
         Throughput = MessagesPerRun;
+        ThroughputDeadlineTime = TimePerRun.Ticks;
         ShutdownTimeout = configurator.Config.GetTimeSpan("shutdown-timeout");
     }
 

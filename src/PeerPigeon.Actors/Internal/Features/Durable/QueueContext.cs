@@ -39,6 +39,7 @@ internal sealed class QueueContext
         (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
         Ledger = new(Journal, HistoryDeadlines);
         Packets = new(this);
+        Journal.Committing += Packets.Flush;
         Journal.Committed += Cipher.EndSegment;
     }
 

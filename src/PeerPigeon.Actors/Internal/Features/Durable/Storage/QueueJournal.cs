@@ -57,6 +57,9 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <summary>Raised with the error of each failed commit.</summary>
     public event Action<string>? Failed;
 
+    /// <summary>Raised before each commit, which may block the actor.</summary>
+    public event Action? Committing;
+
     /// <summary>Raised after each successful commit.</summary>
     public event Action? Committed;
 
@@ -210,6 +213,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
 
     private void Commit()
     {
+        Committing?.Invoke();
         Batch batch = _batches[0];
         batch.IsStarted = true;
         QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.Body))];
