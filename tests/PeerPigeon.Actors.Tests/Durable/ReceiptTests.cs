@@ -31,6 +31,23 @@ public sealed class ReceiptTests : DurableSpec
     }
 
     [Fact]
+    public void Worker_that_switches_its_network_keeps_an_unconfirmed_success()
+    {
+        List<int> started = Serve(Office, seconds: 1);
+        EnqueuedMessage sent = World.Run(() => Edge.Mesh.EnqueueAsync(To.Any, "work", 1, TimeSpan.FromSeconds(60)));
+        World.WaitUntil(() => started.Count == 1);
+        Edge.Crash(isNoticed: false);
+        Switch("other");
+        Pass(120);
+
+        Switch("fleet");
+        Edge.Start();
+        Pass(60);
+
+        Assert.Equal(QueueState.Handled, World.Run(() => Edge.Mesh.Queue.GetAsync(sent.MessageId)).State);
+    }
+
+    [Fact]
     public void Messages_of_one_segment_keep_their_own_expiry_cancellation_attempts_and_outcome()
     {
         EnqueuedMessage[] sent = World.Run(() => Task.WhenAll(Enumerable.Range(0, 5).Select(number => Office.Mesh.EnqueueAsync(

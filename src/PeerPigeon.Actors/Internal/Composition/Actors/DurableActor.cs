@@ -206,6 +206,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void FinishSwitch()
     {
+        _queues.Commands.Receipts.StoreUnconfirmed();
         if (!_queues.IsCommitting)
             LoadNewHome();
     }

@@ -154,8 +154,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
     {
         switch (command)
         {
-            case Enqueue m: FanOuts.Enqueue(m, reply); break;
-            case EnqueueBatch m: Enqueuer.Enqueue(m, reply); break;
+            case Enqueue m: FanOuts.Enqueue(m, AfterPins(reply)); break;
+            case EnqueueBatch m: Enqueuer.Enqueue(m, AfterPins(reply)); break;
             case RetryMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Retry(m, reply); break;
             case PurgeMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Purge(m, reply); break;
             case GetPinnedId m: reply(new PinnedId(CanSend ? Addresses.FindPin(m.Name) : null)); break;
@@ -166,6 +166,17 @@ internal sealed class QueueCommandHandler(QueueContext context)
             default: ReplyAfterCommit(Apply(command), reply); break;
         }
     }
+
+    // A call may have pinned a name, which has a commit of its own.
+    private Action<object> AfterPins(Action<object> reply) => answer =>
+    {
+        if (Notes.IsCommitting)
+            ReplyAfterNotes(answer, reply);
+        else
+            reply(answer);
+    };
+
+    private void ReplyAfterNotes(object answer, Action<object> reply) => Notes.AfterCommit(() => reply(answer));
 
     private void CommitAll(Action<object> reply)
     {
