@@ -12,7 +12,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     /// <summary>The file's name in a state directory.</summary>
     public const string FileName = "documents.db";
 
-    private const double NearlyFull = 0.8;
+    private const double NearlyFull = 0.8, FullForKeys = 0.9;
     private const long LowSpaceBytes = 64 << 20;
     private const int CommitsPerSpaceCheck = 64;
 
@@ -24,6 +24,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     private DocumentFile? _file;
     private bool _isClosed;
     private int _commits;
+    private volatile bool _refusesKeys;
     private volatile string? _fault, _loadFault, _shortage;
 
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn)
@@ -45,6 +46,9 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     internal Func<long, string?>? RefuseIndex { get; set; }
 
     IQueueArchive IQueueStorage.Archive => this;
+
+    string? IQueueArchive.KeyShortage =>
+        _refusesKeys ? $"'{_path}' has reached nine tenths of its {_options.MaxFileBytes} bytes; raise dht.store.file-bytes" : null;
 
     /// <summary>Creates the storage. The file is opened on first use.</summary>
     /// <param name="file">The path of the file. Its directory must exist.</param>
@@ -314,10 +318,13 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     {
         try
         {
-            return file.Fill >= NearlyFull ? $"'{_path}' has nearly reached its limit; delete documents, or raise dht.store.file-bytes"
-                : DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LowSpaceBytes
-                    ? $"the disk of '{_path}' has less than 64 MiB free; free some space"
-                : null;
+            double fill = file.Fill;
+            _refusesKeys = fill >= FullForKeys;
+            if (fill >= NearlyFull)
+                return $"'{_path}' has nearly reached its limit; delete documents, use fewer deduplication keys, or raise dht.store.file-bytes";
+
+            bool isDiskLow = DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LowSpaceBytes;
+            return isDiskLow ? $"the disk of '{_path}' has less than 64 MiB free; free some space" : null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or SqliteException)
         {

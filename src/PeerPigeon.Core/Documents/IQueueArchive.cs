@@ -3,9 +3,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Reads the heads that are kept only for their deduplication keys. They are not loaded at startup, but found by their tags.</summary>
-/// <remarks>Every member waits for a commit that is under way, and throws an <see cref="IOException"/> if it cannot read or meets damage.</remarks>
+/// <remarks>Every method waits for a commit that is under way, and throws an <see cref="IOException"/> if it cannot read or meets damage.</remarks>
 internal interface IQueueArchive
 {
+    /// <summary>Why new keys must be refused, and the remedy; null while there is room. Keys must not displace all other data.</summary>
+    string? KeyShortage { get; }
+
     /// <summary>The highest number of a block; 0 if there is none.</summary>
     long ReadLastBlockNumber(NetworkName network);
 

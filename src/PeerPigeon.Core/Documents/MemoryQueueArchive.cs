@@ -5,8 +5,12 @@ namespace PeerPigeon.Core;
 /// <summary>The archive of a storage without SQLite.</summary>
 internal sealed class MemoryQueueArchive : IQueueArchive
 {
+    private const int MaxTags = 1 << 21;
+
     private readonly Dictionary<(NetworkName Network, long Number), ArchiveBlock> _blocks = [];
     private readonly Dictionary<(NetworkName Network, long Tag), ArchiveBlock[]> _byTag = [];
+
+    public string? KeyShortage => _byTag.Count < MaxTags ? null : $"their index in memory has reached {MaxTags} entries; use the built-in storage";
 
     /// <summary>The rows of all networks.</summary>
     public IEnumerable<ArchivedRow> Rows => _blocks.Values.SelectMany(block => block.Rows);

@@ -70,6 +70,8 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
             return;
         }
 
+        if (earlier is null)
+            outbox.Table.Archive.RequireRoom(keyHash);
         planned.Id = outbox.NextId(planned.To, planned.Request.Lifetime);
         planned.Content = outbox.ContentOf(earlier?.MessageId ?? planned.Id, planned.Request);
         DurableId? after = _lastIds.GetValueOrDefault(planned.To) ?? outbox.LastWaiting(planned.To);

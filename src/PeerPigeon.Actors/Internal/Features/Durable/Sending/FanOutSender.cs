@@ -69,6 +69,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return;
         }
 
+        Table.Archive.RequireRoom(keyHash);
         (PeerId Id, string Key)[] found = addresses.ResolveAll(call.To, call.Options.AcceptChangedId);
         (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)

@@ -59,6 +59,17 @@ internal sealed class KeyArchive(QueueContext context)
             Erase();
     }
 
+    /// <exception cref="MeshException">There is a key, and no room for it.</exception>
+    public void RequireRoom(UInt128 keyHash)
+    {
+        if (keyHash != 0 && LastBlock > 0 && Storage.KeyShortage is { } shortage)
+        {
+            throw new MeshException(
+                MeshErrors.StoreFull,
+                $"there is no room for more deduplication keys: {shortage}, or wait until keys end, 24 hours after their messages");
+        }
+    }
+
     public IArchivable? Find(DurableId id) => LastBlock == 0 ? null : Find(TagOf(id), id)?[0];
 
     public IArchivable? FindByKey(UInt128 hash)
