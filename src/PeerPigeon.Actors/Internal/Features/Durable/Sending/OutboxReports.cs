@@ -209,7 +209,7 @@ internal sealed class OutboxReports
         QueueState state = finished.State;
         if (state == QueueState.Handled)
             return null;
-        OutgoingMessage? part = _table.Reader.PartsOf(finished).FirstOrDefault(part => part.State == state);
+        OutgoingMessage? part = _table.Reader.FindPart(finished, state);
         MeshException first = Explain(part, part?.Outcome ?? new(state));
         return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
     }

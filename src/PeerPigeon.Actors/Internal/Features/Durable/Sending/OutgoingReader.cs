@@ -82,6 +82,9 @@ internal sealed class OutgoingReader(QueueJournal journal, OutgoingIndex index, 
         .. index.PartsOf(fanOut.Row).Select(part => Read(part.Position.Row, fanOut)).Concat(fanOut.PartsInMemory).Order(OutgoingMessage.ByMessageId),
     ];
 
+    public OutgoingMessage? FindPart(FanOut fanOut, QueueState state) => fanOut.PartsInMemory.FirstOrDefault(part => part.State == state)
+        ?? index.PartsOf(fanOut.Row).Where(part => part.Value.State == state).Select(part => Read(part.Position.Row, fanOut)).FirstOrDefault();
+
     public OutgoingMessage? FindPart(FanOut fanOut, PeerId addressee) => fanOut.PartsInMemory.FirstOrDefault(part => part.To.MemberId == addressee)
         ?? index.PartsOf(fanOut.Row).Where(part => part.Value.To.MemberId == addressee)
             .Select(part => Read(part.Position.Row, fanOut)).FirstOrDefault();
