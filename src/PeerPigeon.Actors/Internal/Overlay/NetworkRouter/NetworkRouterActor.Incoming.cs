@@ -150,13 +150,22 @@ public sealed partial class NetworkRouterActor
             }
 
             if (frame.Message == frame.Id)
-                _confirmations.ConfirmSoon(frame, signature);
+                Confirm(route, signature);
             _meshActor.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Status, Opened = opened });
         }
         else if (Subtypes.IsRouted(frame.Subtype))
             route.Inbound.Release();                // a routed subtype without a recipient
         else
             DispatchToHandler(route, signature);
+    }
+
+    // The confirmation verifies the signature, and then needs the route that this proves.
+    private void Confirm(RouteFrame route, SignatureCheck signature)
+    {
+        bool wasVerified = signature.Status == FrameStanding.Verified;
+        _confirmations.ConfirmSoon(route.Frame, signature);
+        if (!wasVerified && signature.Status == FrameStanding.Verified && route.Frame.To is null)
+            _routes.Learn(new ConfirmRoute(route.Frame, route.Via));
     }
 
     private void OnRouted(RouteFrame route, SignatureCheck signature)
