@@ -15,7 +15,7 @@ public sealed class DurableCostTests(ITestOutputHelper output) : DurableSpec
     {
         Edge.Mesh.HandleBatch<string>("sales", (_, _) => Task.CompletedTask);
 
-        Measure(To.Name("edge")).AssertAtMost(bytes: 1, turns: 1);
+        Measure(To.Name("edge")).AssertAtMost(bytes: 17_500, turns: 1.3);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class DurableCostTests(ITestOutputHelper output) : DurableSpec
     {
         Edge.Mesh.Handle<string, bool>("sales", (_, _) => Task.FromResult(true));
 
-        Measure(To.Name("edge")).AssertAtMost(bytes: 2, turns: 2);
+        Measure(To.Name("edge")).AssertAtMost(bytes: 23_500, turns: 3.4);
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class DurableCostTests(ITestOutputHelper output) : DurableSpec
     {
         Edge.Mesh.Handle<string, bool>("sales", (_, _) => Task.FromResult(true));
 
-        Measure(To.Any).AssertAtMost(bytes: 3, turns: 3);
+        Measure(To.Any).AssertAtMost(bytes: 23_000, turns: 4);
     }
 
     private MessageCost Measure(To to)

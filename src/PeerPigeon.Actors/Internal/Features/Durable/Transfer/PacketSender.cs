@@ -9,7 +9,7 @@ internal sealed class PacketSender(QueueContext context)
 {
     private const int MaxSpareSegments = 4;
 
-    private readonly Dictionary<(PeerId To, bool IsAnswer), Lane> _lanes = [];
+    private readonly Dictionary<(PeerIdentity To, bool IsAnswer), Lane> _lanes = [];
     private readonly Stack<PacketSegment> _spare = [];
     private readonly ArrayBufferWriter<byte> _packet = new();
 
