@@ -61,7 +61,7 @@ internal static class ComponentLeader
         KeyValuePair<PeerId, KnownPeer>[] others = [.. state.Known.Where(known => IsProbeCandidate(state, known.Key, known.Value))];
         TimeSpan pause = TimeSpan.FromTicks(Math.Min(rules.MergeProbe.Ticks / 4 << Math.Min(component.Misses, 10), rules.MergeProbe.Ticks));
         if (isQuiet)
-            (others, pause) = SelectWhileQuiet(others, now - component.WokeAt!.Value, rules);
+            (others, pause) = SelectWhileQuiet(state, others, now - component.WokeAt!.Value, rules);
         state = state with { Component = component with { NextProbe = now + pause * (0.75 + (random.NextDouble() / 2)) } };
         return others.Length == 0 || state.UsedSlots >= rules.MaxLinksWithReserve
             ? state
@@ -70,12 +70,15 @@ internal static class ComponentLeader
 
     // The pause grows with the age of the last change, so a partition heals within a fraction of the time that it has lasted.
     private static (KeyValuePair<PeerId, KnownPeer>[] Candidates, TimeSpan Pause) SelectWhileQuiet(
-        KeyValuePair<PeerId, KnownPeer>[] others, TimeSpan quietFor, TopologyRules rules)
+        TopologyState state, KeyValuePair<PeerId, KnownPeer>[] others, TimeSpan quietFor, TopologyRules rules)
     {
         KeyValuePair<PeerId, KnownPeer>[] suspects = Array.FindAll(others, known => !known.Value.IsInComponent);
         if (Array.FindAll(suspects, known => known.Value.Failures == 0) is { Length: > 0 } untried)
             return (untried, rules.MergeProbe);
-        if (suspects.Length > 0)
+
+        // A handshake can outlast the pause. Its peer is no candidate meanwhile, but is still a reason to look again soon.
+        bool awaitsSuspect = state.Attempts.Keys.Any(peer => state.Known.GetValueOrDefault(peer) is { IsInComponent: false });
+        if (suspects.Length > 0 || awaitsSuspect)
             return (suspects, Limit(quietFor / 16, SuspectProbeCap));
 
         // A peer that needs beacons follows another leader by now, and would accept the link.

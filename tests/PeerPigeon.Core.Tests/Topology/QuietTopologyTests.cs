@@ -75,6 +75,20 @@ public sealed class QuietTopologyTests
         Assert.Contains(Topology.Decide(state, Given.Rules, _random, Given.At(86_400)).Effects, effect => effect is TopologyEffect.Offer);
     }
 
+    [Fact]
+    public void Leader_keeps_probing_a_missing_peer_whose_handshakes_time_out()
+    {
+        TopologyState state = Woken.Knowing(70);
+        var lastProbe = 0;
+        for (var second = 0; second < 200; second++)
+        {
+            (state, var effects) = Topology.Decide(state, Given.Rules, _random, Given.At(second));
+            if (effects.OfType<TopologyEffect.Offer>().Any())
+                lastProbe = second;
+            Assert.InRange(second - lastProbe, 0, 30);
+        }
+    }
+
     private static TopologyState Following(double beaconAt) =>
         Topology.HeardBeacon(Woken, Given.Peer(1), Given.Frame(1), Given.Peer(60), Given.Rules, Given.At(beaconAt));
 
