@@ -4,7 +4,6 @@ using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Remote;

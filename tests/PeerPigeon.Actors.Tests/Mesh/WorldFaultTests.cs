@@ -50,10 +50,13 @@ public sealed class WorldFaultTests
         }
     }
 
-    [Fact]
-    public void Messages_queued_in_global_return_home_when_fallback_is_forbidden()
+    // In about one schedule of ten, the message is back before its home has stopped escalating.
+    public static TheoryData<int> Schedules => [.. Enumerable.Range(1, 25)];
+
+    [Theory, MemberData(nameof(Schedules))]
+    public void Messages_queued_in_global_return_home_when_fallback_is_forbidden(int seed)
     {
-        using var world = new TestWorld(Seeds.Of(5));
+        using var world = new TestWorld(Seeds.Of((ulong)seed));
         TestPeer stranger = world.AddPeer("global"), alone = world.AddPeer("team");
         world.WaitUntil(() => alone.Mesh.IsUsingGlobalFallback);
         stranger.Leave();

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using PeerPigeon.Bench.Processes;
 using PeerPigeon.Cli.Hosting;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.Benchmarks;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Protocol;

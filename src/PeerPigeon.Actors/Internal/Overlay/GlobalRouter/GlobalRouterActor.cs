@@ -34,7 +34,7 @@ public sealed class GlobalRouterActor : GuardedActor
         switch (message)
         {
             case Escalated m: OnEscalated(m); break;
-            case CarriedHome m: _networks.Forward(new NetworkProtocol.ToRouter(_home.Value, m.Publication)); break;
+            case CarriedHome m: _networks.Forward(new NetworkProtocol.ToRouter(_home.Value, Carried(m.Publication))); break;
             case SetHome m: _home.Value = m.Home; break;
             case EscalationEnded m: OnEnded(m); break;
             default: Unhandled(message); break;
@@ -61,6 +61,9 @@ public sealed class GlobalRouterActor : GuardedActor
         NetworkRouterProtocol.PublishDirect m => m with { Options = m.Options with { IsUrgent = true } },
         _ => publication,
     };
+
+    private static NetworkRouterProtocol.ICommand Carried(NetworkRouterProtocol.ICommand command) =>
+        command is NetworkRouterProtocol.IPublication publication ? new NetworkRouterProtocol.PublishCarried(publication) : command;
 
     private void OnEnded(EscalationEnded ended)
     {

@@ -133,6 +133,9 @@ public static partial class NetworkRouterProtocol
     /// <param name="CarryTo">Receives the queued publications that may be carried over. If null, they stay in the outbox.</param>
     public sealed record Rest(IActorRef? CarryTo) : ICommand;
 
+    /// <summary>A publication that has returned from the global network. It may overtake <see cref="ReturnHome"/>, and is not escalated.</summary>
+    internal sealed record PublishCarried(IPublication Publication) : ICommand, IAwaitsReply;
+
     /// <summary>Reply to <see cref="Rest"/>: all earlier frames have been handed to the links.</summary>
     public sealed record Rested : IEvent;
 

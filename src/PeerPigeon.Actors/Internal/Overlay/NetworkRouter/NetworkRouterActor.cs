@@ -117,6 +117,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             case RouteFrame m: OnRoute(m); break;
             case PublishBroadcast { Bridge: null } m when _globalRouter is { } router: router.Forward(new GlobalRouterProtocol.Escalated(m)); break;
             case PublishDirect m when _globalRouter is { } router: router.Forward(new GlobalRouterProtocol.Escalated(m)); break;
+            case PublishCarried m: Publish(m.Publication, Sender); break;
             case IPublication m: Publish(m, Sender); break;
             case PublishBeacon: Sender.Tell(new BeaconSent(_beacons.Send(_clock.Now))); break;
             case PublishWake: _beacons.Wake(); break;
