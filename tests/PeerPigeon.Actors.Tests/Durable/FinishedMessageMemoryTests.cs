@@ -84,7 +84,7 @@ public sealed class FinishedMessageMemoryTests(ITestOutputHelper output) : IAsyn
             $"--ForAll={isForAll}", $"--PeerPigeon:SignalingUrl={_network.Hub}", "--PeerPigeon:NetworkName=team", "--PeerPigeon:Links=direct",
             "--PeerPigeon:AllowGlobalFallback=false", "--PeerPigeon:Name=sender", $"--PeerPigeon:StatePath={Path.Combine(_directory, "sender")}",
         ];
-        ProcessStartInfo start = new("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        ProcessStartInfo start = new("dotnet", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["DOTNET_GCHeapHardLimit"] = "6000000";
         using Process sender = Process.Start(start)!;
         Task<string[]> printed = Task.WhenAll(sender.StandardOutput.ReadToEndAsync(), sender.StandardError.ReadToEndAsync());

@@ -70,7 +70,7 @@ internal sealed class EnqueueCall(MessagingCalls messaging, MeshView view) : IDi
     {
         ArgumentNullException.ThrowIfNull(message);
         if (message.To.IsAll)
-            throw new ArgumentException("a message to all members has a commit of its own; use EnqueueAllAsync, or list the members");
+            throw new ArgumentException("a message to all members has a commit of its own; use EnqueueAllAsync", nameof(message));
         if (_messages.Count == EnqueueBatch.MaxMessages)
             throw new MeshException(MeshErrors.TooLarge, $"the batch has more than the limit of {EnqueueBatch.MaxMessages} messages; split it");
         Add(message.To, message.Topic, message.Message, message.ExpiresIn, message.Options);
