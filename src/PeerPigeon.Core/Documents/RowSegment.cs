@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 /// <summary>The head or the body of a <see cref="QueueRow"/>. In a change, empty content deletes it.</summary>
 internal readonly record struct RowEntry(long Number, byte[] Content);
 
-/// <summary>Encodes a stored segment: for each entry, the distance from the previous number, and its content in <see cref="DeltaEncoding"/>.</summary>
+/// <summary>Encodes a stored segment: each entry is the distance from the previous number, and its <see cref="DeltaEncoding"/>.</summary>
 internal static class RowSegment
 {
     /// <summary>Packs as many of the first entries as may share a segment.</summary>
