@@ -44,12 +44,14 @@ internal sealed class DurableQueues
         _receivers = new(context);
         _forwarder = new(context, _addresses.IsV030);
         _held = new(context, _forwarder, Describe);
-        (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
+        _inbox = new(context, _held, _receivers, Describe);
+        _outbox = new(context, _addresses, _forwarder, _held, Describe);
         V030Outbox v030Outbox = new(context, V030Store, _outbox, _forwarder);
         _ = new V030Inbox(context, V030Store, _inbox);
         _reports = new(context, _outbox, _forwarder, v030Outbox.WasHandled);
         _loader = new(context, _outbox);
-        (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
+        _dispatcher = new(context, _outbox, _receivers, _held);
+        _runner = new(context, _inbox, _receivers);
         PredecessorMessages predecessor = new(context, _inbox);
         _intake = new(context, _held, _inbox, predecessor, _outbox, _dispatcher, context.IsBlocked);
         _copies = new(context, _forwarder, _dispatcher, v030Outbox.IsWriting);
@@ -265,7 +267,13 @@ internal sealed class DurableQueues
             MeshErrors.StoreFull, $"the change is not on the disk yet, and is lost if this peer stops first: {error}"));
     }
 
-    private string Describe(To member) => member.MemberId is not { } id ? $"the work queue '{member.Label}'"
-        : id == _context.Self ? "this peer"
-        : MemberLabel.Of(id, _reports.NameOf(member) is var name && name != member.Label ? name : null);
+    private string Describe(To member)
+    {
+        if (member.MemberId is not { } id)
+            return $"the work queue '{member.Label}'";
+        if (id == _context.Self)
+            return "this peer";
+        string name = _reports.NameOf(member);
+        return MemberLabel.Of(id, name != member.Label ? name : null);
+    }
 }

@@ -45,7 +45,8 @@ internal sealed class OtherNetworkQueues
 
     private void Add(NetworkName network, IEnumerable<QueueRow> rows, ILoggingAdapter log)
     {
-        (int waiting, bool hasRows) = (0, false);
+        int waiting = 0;
+        bool hasRows = false;
         foreach (QueueRow row in rows)
         {
             hasRows = true;

@@ -33,10 +33,13 @@ internal sealed class QueueContext
         Clock = new(new BatchingClock(actor.Clock));
         _createdAt = Clock.Now;
         Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, actor.Self);
-        (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, actor.Memory));
+        Deadlines = new(Clock, () => Now);
+        Cipher = new(Mesh, network);
+        Members = new(this, actor.Memory);
         _startOffset = Now - Clock.ElapsedMilliseconds;
         Confirmed = new(Clock, ErasureTime.MinDelay);
-        (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
+        SteadyDeadlines = new(Clock, () => Steady);
+        HistoryDeadlines = new(Clock, () => Confirmed.Now);
         Ledger = new(Journal, HistoryDeadlines);
         Packets = new(this);
         Journal.Committing += Packets.Flush;
@@ -113,8 +116,11 @@ internal sealed class QueueContext
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>
-    public long ExpiryOf(long expires) =>
-        ClockStep is > DurableId.MaxRetention and var step && expires <= Steady + DurableId.MaxRetention ? expires + step : expires;
+    public long ExpiryOf(long expires)
+    {
+        long step = ClockStep;
+        return step > DurableId.MaxRetention && expires <= Steady + DurableId.MaxRetention ? expires + step : expires;
+    }
 
     /// <summary>Extends a stored deadline to the author's expiry, because the run that stored it may have had a clock that was behind.</summary>
     public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;
@@ -176,13 +182,26 @@ internal sealed class QueueContext
     public bool IsOnHold(PeerId sender) => Managed?.Roster.IsMember(sender) == false && FindFormer(sender)?.Messages != StoredMessages.Deliver;
 
     /// <summary>Whether an item may be stored and forwarded. A thief's receipts would erase messages, so they count only after a release.</summary>
-    public bool MayCarry(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.To) && (roster.IsMember(key.From)
-        || FindFormer(key.From) is { Messages: StoredMessages.Deliver }
-        || (key.Kind != ItemKind.Receipt && IsRemoved(key.From) && !IsDiscarded(key.From))));
+    public bool MayCarry(ItemKey key)
+    {
+        if (Managed?.Roster is not { } roster)
+            return true;
+        if (!roster.IsMember(key.To))
+            return false;
+        if (roster.IsMember(key.From) || FindFormer(key.From) is { Messages: StoredMessages.Deliver })
+            return true;
+        return key.Kind != ItemKind.Receipt && IsRemoved(key.From) && !IsDiscarded(key.From);
+    }
 
     /// <summary>Whether a custodian has to keep an expired message, because its sender may never report the expiry or send it again.</summary>
-    public bool MayBeLastCopy(ItemKey key) => !key.IsNotice
-        && (IsRemoved(key.From) || (IsRemoved(key.To) && (SuccessorOf(key.To) is not null || !Members.IsPresent(key.From))));
+    public bool MayBeLastCopy(ItemKey key)
+    {
+        if (key.IsNotice)
+            return false;
+        if (IsRemoved(key.From))
+            return true;
+        return IsRemoved(key.To) && (SuccessorOf(key.To) is not null || !Members.IsPresent(key.From));
+    }
 
     /// <summary>Whether a sender's stored messages must wait. Until this peer's keys arrive, a handler could not use the documents.</summary>
     public bool HoldsBack(PeerId sender) => Managed is not null && (Documents is { AwaitsKeys: true } || IsOnHold(sender));

@@ -25,7 +25,13 @@ internal sealed class QueueMonitor
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
         BlockedTopics blocked, WorkWarnings work, FormerAddressees former)
     {
-        (_context, _outbox, _reports, _inbox, _incoming, _held, _blocked) = (context, outbox, reports, inbox, incoming, held, blocked);
+        _context = context;
+        _outbox = outbox;
+        _reports = reports;
+        _inbox = inbox;
+        _incoming = incoming;
+        _held = held;
+        _blocked = blocked;
         _work = work;
         _former = former;
         context.Journal.Committed += PublishSoon;
@@ -90,14 +96,22 @@ internal sealed class QueueMonitor
         MeshLog.DocumentsUnusable.To(_context.Log, error);
     }
 
-    public void End() => (_context.Queue.Usage, _context.Queue.Warnings) = (null, []);
+    public void End()
+    {
+        _context.Queue.Usage = null;
+        _context.Queue.Warnings = [];
+    }
 
-    private string? OutgoingWarning() =>
-        (_outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
-        ? $"{shortage}; pigeon queue shows what is waiting"
-        : _outbox.Table.Failed is > 0 and var failed
+    private string? OutgoingWarning()
+    {
+        string? shortage = _outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage();
+        if (shortage is not null)
+            return $"{shortage}; pigeon queue shows what is waiting";
+        var failed = _outbox.Table.Failed;
+        return failed > 0
             ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
-        : null;
+            : null;
+    }
 
     private string? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
         ? $"{queue[QueueState.Waiting]} durable messages wait for a machine whose name '{queue.Name}' now has another id; if it was replaced, "

@@ -22,7 +22,12 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
     private TimeSpan Now => context.Clock.Elapsed;
 
     /// <summary>A holder has offered a deferred message, and is asked for its content.</summary>
-    public void OnWanted(IncomingMessage message) => (_wantedAt, message.WantedAt, message.Requests) = (Now, Now, 0);
+    public void OnWanted(IncomingMessage message)
+    {
+        _wantedAt = Now;
+        message.WantedAt = Now;
+        message.Requests = 0;
+    }
 
     /// <returns>When to try again; null if the message has been dropped.</returns>
     public TimeSpan? Request(IncomingMessage message)
@@ -31,7 +36,10 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
             return RequestInterval;
         if (Now - _wantedAt < OfferInterval)
             return OfferInterval;
-        if (context.Members.IsPresent(sender) && ++message.Requests > MaxUnanswered)
+        bool isSenderPresent = context.Members.IsPresent(sender);
+        if (isSenderPresent)
+            message.Requests++;
+        if (isSenderPresent && message.Requests > MaxUnanswered)
         {
             // Without an outcome, so a copy that turns up later is still accepted.
             context.Warn(message.Key.Id, $"its sender {context.View.LabelOf(sender)} no longer has it, so later messages go ahead");

@@ -24,7 +24,9 @@ internal sealed class DeliveryAttempt
     /// <summary>Takes a slot of the receiver.</summary>
     public DeliveryAttempt(QueueContext context, Receivers receivers, Endpoint endpoint)
     {
-        (_context, _receivers, Endpoint) = (context, receivers, endpoint);
+        _context = context;
+        _receivers = receivers;
+        Endpoint = endpoint;
         receivers.Slots.Take(endpoint);
     }
 
@@ -52,12 +54,21 @@ internal sealed class DeliveryAttempt
     /// <summary>Adds the first message, or a further one if it may share the call.</summary>
     public bool TryAdd(DeliveryItem item)
     {
-        if (_items is [var first, ..] && !(HasRoom && MayShare(item) && item.Key.From == first.Key.From
-            && Topics.Comparer.Equals(item.Topic, first.Topic) && item.Content.TimeLimit == first.Content.TimeLimit))
+        if (_items is [var first, ..] && !MayJoin(first, item))
             return false;
         _items.Add(item);
-        (item.Run, _pending, _bytes) = (this, _pending + 1, _bytes + item.Content.Payload.Cost);
+        item.Run = this;
+        _pending++;
+        _bytes += item.Content.Payload.Cost;
         return true;
+    }
+
+    private bool MayJoin(DeliveryItem first, DeliveryItem item)
+    {
+        if (!HasRoom || !MayShare(item))
+            return false;
+        bool hasSameSenderAndTopic = item.Key.From == first.Key.From && Topics.Comparer.Equals(item.Topic, first.Topic);
+        return hasSameSenderAndTopic && item.Content.TimeLimit == first.Content.TimeLimit;
     }
 
     public void Start()
@@ -89,7 +100,8 @@ internal sealed class DeliveryAttempt
     public void Withdraw(DeliveryItem item)
     {
         item.Run = null;
-        if (--_pending > 0)
+        _pending--;
+        if (_pending > 0)
             return;
         if (HasStarted && !HasReturned)
             Cancel();
@@ -144,7 +156,8 @@ internal sealed class DeliveryAttempt
                 continue;
             item.Run = null;
             item.Ended(item, resultOf(i));
-            if (--_pending == 0)
+            _pending--;
+            if (_pending == 0)
                 End();
         }
     }

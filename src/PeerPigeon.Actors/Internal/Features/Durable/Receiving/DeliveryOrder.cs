@@ -39,8 +39,13 @@ internal sealed class DeliveryOrder
             isContiguous = isContiguous && all.MoveNext() && all.Current == message;
             if (message == next)
                 continue;
-            if (!isContiguous && (!_order.Allows(message) || (rival is not null && IncomingMessage.InOrder.Compare(rival, message) < 0)))
-                yield break;
+            if (!isContiguous)
+            {
+                bool mustWait = !_order.Allows(message) || (rival is not null && IncomingMessage.InOrder.Compare(rival, message) < 0);
+                if (mustWait)
+                    yield break;
+            }
+
             yield return message;
         }
     }
@@ -49,7 +54,11 @@ internal sealed class DeliveryOrder
     {
         _order.Add(message, message.IsStrict);
         if (!_topics.TryGetValue(message.Topic, out SortedSet<IncomingMessage>? topic))
-            _topics[message.Topic] = topic = new(IncomingMessage.InOrder);
+        {
+            topic = new(IncomingMessage.InOrder);
+            _topics[message.Topic] = topic;
+        }
+
         IncomingMessage? first = topic.Min;
         topic.Add(message);
         if (topic.Min != message)

@@ -126,7 +126,7 @@ internal sealed class DurableInbox
         if (Senders.GetValueOrDefault(sender) is not { } inbox)
             return;
         var hasDropped = false;
-        foreach (IncomingMessage message in finished.Ids.Select(id => Find(new(sender, _context.Self, id))).OfType<IncomingMessage>())
+        foreach (IncomingMessage message in finished.Ids.Select(id => Find(new ItemKey(sender, _context.Self, id))).OfType<IncomingMessage>())
         {
             if (!inbox.IsUnconfirmed && !message.IsDeferred)
                 continue;
@@ -223,7 +223,7 @@ internal sealed class DurableInbox
         if (message.IsDeferred || message.IsDocument || message.IsCancelled)
             Remove(message);
         else if (_table.Remove(message))
-            Kept.Add(message, new(QueueState.Expired, message.Attempts, message.Reason));
+            Kept.Add(message, new Outcome(QueueState.Expired, message.Attempts, message.Reason));
     }
 
     /// <summary>Erases a kept message for the operator. The outcome keeps custodians from delivering it again.</summary>

@@ -25,7 +25,8 @@ internal sealed class HandledMessages(QueueContext context, Action<IncomingMessa
         message.IsHandled = true;
         context.Journal.Save(message);
         _messages.Add(message.Key, (message, item));
-        if ((_bytes += message.Size) >= MaxBytes || _messages.Count >= MaxMessages)
+        _bytes += message.Size;
+        if (_bytes >= MaxBytes || _messages.Count >= MaxMessages)
             Flush();
         else if (_messages.Count == 1)
             context.Clock.Once(this, MaxDelay, Flush);

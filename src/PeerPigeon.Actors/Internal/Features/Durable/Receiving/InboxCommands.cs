@@ -22,8 +22,9 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     public bool MayAge => Kept.Senders.Any(sender => !IsOverdue(sender));
 
     public IncomingMessage? Find(string messageId) => DurableId.Parse(messageId) is not { } id ? null
-        : Kept.Senders.Select(sender => Kept.Find(new(sender, context.Self, id)))
-            .Concat(HeldSenders.Select(sender => inbox.Find(new(sender, context.Self, id)))).FirstOrDefault(message => message is not null);
+        : Kept.Senders.Select(sender => Kept.Find(new ItemKey(sender, context.Self, id)))
+            .Concat(HeldSenders.Select(sender => inbox.Find(new ItemKey(sender, context.Self, id))))
+            .FirstOrDefault(message => message is not null);
 
     /// <exception cref="MeshException">The query's position is not a message id.</exception>
     public QueuedMessage[] List(QueueQuery query)
@@ -42,16 +43,27 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         new(message.Key.Id.ToString(), NameOf(context.Self), message.Topic, StateOf(message))
         {
             To = context.Self, From = message.Key.From, Sender = NameOf(message.Key.From), Attempts = message.Attempts, Bytes = message.Size,
-            Reason = message.Failure is not { } failure ? "its sender is no longer a member" : failure.Reason.Length > 0 ? failure.Reason : null,
+            Reason = message.Failure switch
+            {
+                null => "its sender is no longer a member",
+                { Reason: { Length: > 0 } reason } => reason,
+                _ => null,
+            },
             HasContent = !message.IsDeferred && !message.IsForPredecessor,
             EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.StoredAt), ExpiresAt = message.Key.Id.ExpiresAt,
         };
 
     /// <exception cref="MeshException">It is damaged, or the disk cannot be read at the moment.</exception>
-    public TopicPayload GetContent(IncomingMessage message) => inbox.Read(message, out bool isDamaged)?.Content.Payload
-        ?? throw (message.IsForPredecessor ? Encrypted(MeshErrors.BadContent, message)
-            : isDamaged ? DurableOutbox.Damaged(message.Key.Id)
-            : new(MeshErrors.Busy, "the disk cannot be read at the moment; try again"));
+    public TopicPayload GetContent(IncomingMessage message)
+    {
+        if (inbox.Read(message, out bool isDamaged)?.Content.Payload is { } payload)
+            return payload;
+        if (message.IsForPredecessor)
+            throw Encrypted(MeshErrors.BadContent, message);
+        if (isDamaged)
+            throw DurableOutbox.Damaged(message.Key.Id);
+        throw new MeshException(MeshErrors.Busy, "the disk cannot be read at the moment; try again");
+    }
 
     /// <exception cref="MeshException">The id is not that of a failed message.</exception>
     public Total Retry(RetryMessages command)
@@ -89,23 +101,40 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     }
 
     /// <summary>Describes the first sender of <see cref="Depths"/> that needs an operator; null if there is none.</summary>
-    public string? WarningOf(IReadOnlyList<QueueDepth> depths) =>
-        custody.FindUnreadable() is { } key
-            ? $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed; they go "
-                + $"to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them"
-        : custody.FindSuccessors().Where(context.Members.IsV040).ToArray() is [var successor, ..]
-            ? $"copies of durable messages for the machine that '{NameOf(successor)}' has replaced are kept here, because version 0.4.0 cannot "
-                + $"take them; upgrade '{NameOf(successor)}'"
-        : depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
-            ? $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
-                + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`"
-        : Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted
-            ? $"{encrypted.Length} durable messages, among them some from '{NameOf(first.Key.From)}', are encrypted for the machine that this one "
-                + $"has replaced, and their sender has not sent them again; if it cannot, {DecryptRemedy}"
-        : depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone
-            ? $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still has them; "
-                + "if it has lost them, see `pigeon queue list --incoming`, and retry or purge them"
-        : null;
+    public string? WarningOf(IReadOnlyList<QueueDepth> depths)
+    {
+        if (custody.FindUnreadable() is { } key)
+        {
+            return $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed; "
+                + $"they go to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them";
+        }
+
+        if (custody.FindSuccessors().Where(context.Members.IsV040).ToArray() is [var successor, ..])
+        {
+            return $"copies of durable messages for the machine that '{NameOf(successor)}' has replaced are kept here, because version 0.4.0 cannot "
+                + $"take them; upgrade '{NameOf(successor)}'";
+        }
+
+        if (depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed)
+        {
+            return $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
+                + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`";
+        }
+
+        if (Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted)
+        {
+            return $"{encrypted.Length} durable messages, among them some from '{NameOf(first.Key.From)}', are encrypted for the machine that "
+                + $"this one has replaced, and their sender has not sent them again; if it cannot, {DecryptRemedy}";
+        }
+
+        if (depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone)
+        {
+            return $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still "
+                + "has them; if it has lost them, see `pigeon queue list --incoming`, and retry or purge them";
+        }
+
+        return null;
+    }
 
     private static QueueState StateOf(IncomingMessage message) =>
         message is { Failure: { } failure, IsForPredecessor: false } ? failure.State : QueueState.Waiting;
@@ -117,13 +146,25 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
 
     private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
 
-    private bool Matches(IncomingMessage message, To from, QueueState? state) =>
-        (state is null || state == StateOf(message))
-        && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
+    private bool Matches(IncomingMessage message, To from, QueueState? state)
+    {
+        bool matchesState = state is null || state == StateOf(message);
+        return matchesState && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
+    }
 
-    private IncomingMessage[] Choose(string? messageId, FailedQuery query) => messageId is null
-        ? [.. Kept.All.Where(message => !message.IsForPredecessor && Matches(message, query.From!.Value, query.State)
-            && (query.Topic is null || Topics.Matches(query.Topic, message.Topic))).Order(IncomingMessage.InOrder)]
-        : Find(messageId) is { Failure: not null } one ? [one]
-        : throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
+    private IncomingMessage[] Choose(string? messageId, FailedQuery query)
+    {
+        if (messageId is null)
+            return [.. Kept.All.Where(IsChosen).Order(IncomingMessage.InOrder)];
+        if (Find(messageId) is { Failure: not null } one)
+            return [one];
+        throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
+
+        bool IsChosen(IncomingMessage message)
+        {
+            if (message.IsForPredecessor || !Matches(message, query.From!.Value, query.State))
+                return false;
+            return query.Topic is null || Topics.Matches(query.Topic, message.Topic);
+        }
+    }
 }

@@ -33,10 +33,15 @@ internal sealed class InboxTails(QueueContext context, Action<IncomingMessage> e
     public void Add(IncomingMessage message)
     {
         if (!_topics.TryGetValue(message.Topic, out QueueTail? tail))
-            _topics[message.Topic] = tail = new(context.SteadyDeadlines, position => expire(Read(_topics[message.Topic], position)));
+        {
+            tail = new(context.SteadyDeadlines, position => expire(Read(_topics[message.Topic], position)));
+            _topics[message.Topic] = tail;
+        }
+
         tail.Add(message.Position, message.Deadline, message.IsStrict);
         _custodians = message.Custodians.IsEmpty ? _custodians : [.. message.Custodians.Union(_custodians).Take(IncomingMessage.MaxCustodians)];
-        (message.IsSpilled, _lastSequence) = (true, Math.Max(_lastSequence, message.Key.Id.Sequence));
+        message.IsSpilled = true;
+        _lastSequence = Math.Max(_lastSequence, message.Key.Id.Sequence);
     }
 
     public void Remove(IncomingMessage message)
@@ -58,7 +63,9 @@ internal sealed class InboxTails(QueueContext context, Action<IncomingMessage> e
     {
         BinaryFieldReader fields = context.Journal.ReadHead(position.Row);
         IncomingMessage message = IncomingMessage.Read(position.Row, ref fields);
-        (message.Deadline, message.Custodians, message.IsSpilled) = (tail.ExpiryOf(position, message.Deadline), _custodians, true);
+        message.Deadline = tail.ExpiryOf(position, message.Deadline);
+        message.Custodians = _custodians;
+        message.IsSpilled = true;
         return message;
     }
 }

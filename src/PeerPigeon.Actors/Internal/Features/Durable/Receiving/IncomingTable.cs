@@ -34,7 +34,11 @@ internal sealed class IncomingTable(
     public SenderInbox Add(IncomingMessage message)
     {
         if (!_senders.TryGetValue(message.Key.From, out SenderInbox? sender))
-            _senders[message.Key.From] = sender = newSender(message.Key.From);
+        {
+            sender = newSender(message.Key.From);
+            _senders[message.Key.From] = sender;
+        }
+
         Count(message, 1);
         Index(sender, message);
         return sender;
@@ -45,7 +49,8 @@ internal sealed class IncomingTable(
     {
         if (message is not { IsRemoved: false, IsDeferred: false, UsesReserve: false, Attempts: 0, IsPaused: false, IsCancelled: false })
             return;
-        (SenderInbox sender, string topic) = (_senders[message.Key.From], message.Topic);
+        SenderInbox sender = _senders[message.Key.From];
+        string topic = message.Topic;
         bool isBeyond = sender.Tails.FirstOf(topic) < message.Position || !context.HasWindowRoom(_window.Count - 1, sender.CountOf(topic) - 1);
         if (!isBeyond || sender.FirstOf(topic) == message)
             return;
@@ -61,7 +66,8 @@ internal sealed class IncomingTable(
             return false;
         message.IsRemoved = true;
         Count(message, -1);
-        (SenderInbox sender, string topic) = (_senders[message.Key.From], message.Topic);
+        SenderInbox sender = _senders[message.Key.From];
+        string topic = message.Topic;
         if (message.IsSpilled)
             sender.Tails.Remove(message);
         else
@@ -100,7 +106,9 @@ internal sealed class IncomingTable(
     public void SetContent(IncomingMessage message, int? bytes, bool usesReserve)
     {
         Count(message, -1);
-        (message.IsDeferred, message.Size, message.UsesReserve) = (bytes is null, (bytes ?? 0) + QueueQuota.Overhead, usesReserve);
+        message.IsDeferred = bytes is null;
+        message.Size = (bytes ?? 0) + QueueQuota.Overhead;
+        message.UsesReserve = usesReserve;
         message.Attempts = 0;
         Count(message, 1);
         _senders[message.Key.From].OnContentChanged(message);

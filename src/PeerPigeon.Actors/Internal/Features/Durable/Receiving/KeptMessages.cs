@@ -28,7 +28,8 @@ internal sealed class KeptMessages
 
     public KeptMessages(QueueContext context, IncomingTable table)
     {
-        (_context, _table) = (context, table);
+        _context = context;
+        _table = table;
         context.Members.PresenceChanged += member =>
         {
             _offered.Remove(member, out _);
@@ -67,7 +68,11 @@ internal sealed class KeptMessages
     {
         ItemKey key = message.Key;
         if (!_senders.TryGetValue(key.From, out Sender? sender))
-            _senders[key.From] = sender = new(key.From, _context.Clock.Elapsed);
+        {
+            sender = new(key.From, _context.Clock.Elapsed);
+            _senders[key.From] = sender;
+        }
+
         sender.Messages.Add(key.Id, message);
         _table.Quota.Count(key.From, key.To, message.Size);
         if (sender.Pause > MinPause || !_context.Clock.IsRunning(sender))
@@ -98,7 +103,8 @@ internal sealed class KeptMessages
     /// <summary>Takes a message that the receiver cannot read out of the inbox without an outcome, unless its sender is there to keep it.</summary>
     public bool TryAddUnreadable(IncomingMessage message, Outcome failure)
     {
-        (ItemKey key, Dot origin) = (message.Key, message.Key.Id.Origin);
+        ItemKey key = message.Key;
+        Dot origin = message.Key.Id.Origin;
         if (message.IsDocument
             || (_offered.TryGetValue(key.From, out Dictionary<ulong, long>? streams) && streams.GetValueOrDefault(origin.Replica) >= origin.Number))
             return false;
@@ -189,7 +195,7 @@ internal sealed class KeptMessages
     {
         if (_context.Managed?.Roster.IsMember(sender.Id) == false)
             return;
-        _context.Members.Follow(new() { Id = sender.Id });
+        _context.Members.Follow(new MemberSelector { Id = sender.Id });
         if (!_context.Members.IsPresent(sender.Id))
             return;
         sender.Pause = sender.Pause * PauseGrowth < MaxPause ? sender.Pause * PauseGrowth : MaxPause;

@@ -35,7 +35,7 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
         return true;
     }
 
-    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new(member, context.Clock.Elapsed, Bytes: 0));
+    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new Source(member, context.Clock.Elapsed, Bytes: 0));
 
     /// <summary>Whether a custodian's message must wait for an earlier one. If no member supplies that, the later ones go ahead.</summary>
     public bool HasGap(ItemKey key, DurableId? after)

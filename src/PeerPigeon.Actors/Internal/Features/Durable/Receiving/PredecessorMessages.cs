@@ -32,8 +32,9 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
         if (!inbox.Intake.Sources.TryBecomeSource(custodian, key.From, size))
             return OfferAnswer.Later;
-        if (!context.Mesh.HasState || !inbox.Quota.Allows(key.From, key.To, size)
-            || (inbox.Kept.Senders.Any() && inbox.Quota.Exceeds(QuotaDivisor, key.From, key.To, size)))
+        if (!context.Mesh.HasState || !inbox.Quota.Allows(key.From, key.To, size))
+            return OfferAnswer.Full;
+        if (inbox.Kept.Senders.Any() && inbox.Quota.Exceeds(QuotaDivisor, key.From, key.To, size))
             return OfferAnswer.Full;
         if (offer.Body.IsEmpty)
             return OfferAnswer.Wanted;
@@ -57,9 +58,11 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
     public (OfferAnswer Answer, QueueState State) Confirm(ItemKey offered)
     {
         ItemKey key = offered with { To = context.Self };
-        return inbox.OutcomeOf(key) is not QueueState.Waiting and var outcome ? (OfferAnswer.Done, outcome)
-            : (inbox.Find(key) ?? inbox.Kept.Find(key)) is null ? (OfferAnswer.Full, default)
-            : (OfferAnswer.Stored, default);
+        QueueState outcome = inbox.OutcomeOf(key);
+        if (outcome != QueueState.Waiting)
+            return (OfferAnswer.Done, outcome);
+        bool isStored = (inbox.Find(key) ?? inbox.Kept.Find(key)) is not null;
+        return (isStored ? OfferAnswer.Stored : OfferAnswer.Full, default);
     }
 
     /// <summary>Moves the first copies that a key can read into the inbox. Call it again until it returns 0.</summary>
@@ -76,7 +79,8 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
         }
 
         ItemCipher oldCipher = new(context.Mesh, context.Network, oldKey);
-        (int count, long bytes) = (0, 0);
+        int count = 0;
+        long bytes = 0;
         foreach (IncomingMessage copy in inbox.Kept.All.Where(message => message.IsForPredecessor).Order(IncomingMessage.InOrder).ToArray()
             .TakeWhile(_ => bytes < BytesPerCall))
         {
@@ -84,7 +88,8 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
                 || MessageContent.Read(plaintext) is not { } content)
                 continue;
             inbox.Intake.AddDecrypted(copy.Key, content, context.Cipher.Seal(copy.Key, context.Cipher.PublicKeyOf(body), plaintext));
-            (count, bytes) = (count + 1, bytes + copy.Size);
+            count++;
+            bytes += copy.Size;
         }
 
         return count;

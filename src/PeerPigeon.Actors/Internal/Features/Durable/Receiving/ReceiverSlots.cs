@@ -19,8 +19,13 @@ internal sealed class ReceiverSlots(QueueContext context)
     public bool IsStuck(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint)?.Long >= CapacityOf(endpoint);
 
     /// <summary>Whether a message of this sender would start at once.</summary>
-    public bool HasRoom(Endpoint endpoint, PeerId sender) =>
-        !IsFull(endpoint) && !(endpoint is RequestHandler && sender != context.Self && context.Endpoints.Hold is { IsCompleted: false });
+    public bool HasRoom(Endpoint endpoint, PeerId sender)
+    {
+        if (IsFull(endpoint))
+            return false;
+        bool isOnHold = endpoint is RequestHandler && sender != context.Self && context.Endpoints.Hold is { IsCompleted: false };
+        return !isOnHold;
+    }
 
     public bool IsFull(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint)?.Used >= CapacityOf(endpoint);
 
@@ -60,7 +65,16 @@ internal sealed class ReceiverSlots(QueueContext context)
         Wake(endpoint);
     }
 
-    private Slots Of(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint) ?? (_endpoints[endpoint] = new());
+    private Slots Of(Endpoint endpoint)
+    {
+        if (!_endpoints.TryGetValue(endpoint, out Slots? slots))
+        {
+            slots = new();
+            _endpoints[endpoint] = slots;
+        }
+
+        return slots;
+    }
 
     private void Wake(Endpoint endpoint)
     {

@@ -19,7 +19,8 @@ internal sealed class Receivers
 
     public Receivers(QueueContext context)
     {
-        (_context, Slots) = (context, new(context));
+        _context = context;
+        Slots = new(context);
         Changed += OnBlocksChanged;
         Slots.LongRunsChanged += OnBlocksChanged;
         context.Endpoints.Changed += OnChanged;
@@ -48,7 +49,9 @@ internal sealed class Receivers
         _isUsed = true;
 
         // After a switch, whatever a handler stored or sent would go to the new network.
-        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && Registry.Current.IsDraining))
+        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName)
+            return null;
+        if (isWork && Registry.Current.IsDraining)
             return null;
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));

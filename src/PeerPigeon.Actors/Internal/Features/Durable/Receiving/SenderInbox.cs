@@ -86,7 +86,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     /// <summary>Asks the sender about the oldest messages, if it is present, and then starts to deliver.</summary>
     public void Confirm()
     {
-        if (!(_isQuerying = IsUnconfirmed && context.Members.IsPresent(sender) && Messages.Count > 0))
+        _isQuerying = IsUnconfirmed && context.Members.IsPresent(sender) && Messages.Count > 0;
+        if (!_isQuerying)
         {
             Begin();
             return;
@@ -134,7 +135,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
     private void Begin()
     {
-        (IsUnconfirmed, _isQuerying) = (false, false);
+        IsUnconfirmed = false;
+        _isQuerying = false;
         context.Clock.Cancel(this);
         Wake();
     }
@@ -162,32 +164,39 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     }
 
     /// <summary>Why the first message of a topic lets other topics pass; null if it does not.</summary>
-    private BlockedReason? BlockOf(IncomingMessage first) => first.Item?.Run switch
+    private BlockedReason? BlockOf(IncomingMessage first)
     {
-        { IsLong: true } => BlockedReason.LongRunning,
-        null when receivers.Find(first.Topic, isWork: false) is var endpoint && (endpoint is null || receivers.Slots.IsStuck(endpoint)) =>
-            endpoint is null ? BlockedReason.NoReceiver : BlockedReason.LongRunning,
-        _ when first is { IsPaused: true, NotBefore.At: > 0 } => first.Reason == Decline.Postponed || first.Reason.Length == 0
-            ? BlockedReason.Postponed
-            : BlockedReason.Failing,
-        var run when first.Attempts - (run is null ? 0 : 1) >= RetryPolicy.PersistentFailures && first.Reason != Decline.Postponed =>
-            BlockedReason.Failing,
-        _ => null,
-    };
+        DeliveryAttempt? run = first.Item?.Run;
+        if (run is { IsLong: true })
+            return BlockedReason.LongRunning;
+        if (run is null)
+        {
+            if (receivers.Find(first.Topic, isWork: false) is not { } endpoint)
+                return BlockedReason.NoReceiver;
+            if (receivers.Slots.IsStuck(endpoint))
+                return BlockedReason.LongRunning;
+        }
+
+        if (first is { IsPaused: true, NotBefore.At: > 0 })
+            return first.Reason == Decline.Postponed || first.Reason.Length == 0 ? BlockedReason.Postponed : BlockedReason.Failing;
+        int failures = first.Attempts - (run is null ? 0 : 1);
+        return failures >= RetryPolicy.PersistentFailures && first.Reason != Decline.Postponed ? BlockedReason.Failing : null;
+    }
 
     private void Advance()
     {
         if (_clockSteps.Detect())
             OnClockStep();
         Endpoint? busy = null;
-        while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && ChooseNext() is { } message)
+        while (busy is null && MayStartAttempt() && ChooseNext() is { } message)
         {
             // A brief failure keeps the order across topics.
             if (message is { IsPaused: true, IsDeferred: false, NotBefore.At: 0, Attempts: < RetryPolicy.PersistentFailures }
                 || Tails.HoldsBack(message))
                 break;
-            if (message.IsPaused || message.Item is not null || receivers.Find(message.Topic, isWork: false) is not { } endpoint
-                || receivers.Slots.IsStuck(endpoint))
+            bool isReady = !message.IsPaused && message.Item is null;
+            Endpoint? endpoint = isReady ? receivers.Find(message.Topic, isWork: false) : null;
+            if (endpoint is null || receivers.Slots.IsStuck(endpoint))
                 _order.SetAside(message);
             else if (message.IsDeferred)
                 Fetch(message);
@@ -199,11 +208,14 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
         if (busy != _awaited)
             StopWaiting();
-        if ((_awaited = busy) is not null)
-            receivers.Slots.Await(busy!, Advance);
+        _awaited = busy;
+        if (busy is not null)
+            receivers.Slots.Await(busy, Advance);
         else if (_current is null)
             inbox.FlushHandled();
     }
+
+    private bool MayStartAttempt() => !IsUnconfirmed && _current is null && !context.HoldsBack(sender);
 
     // Two topics that fail slowly would otherwise take turns forever, and leave no time for the others.
     private IncomingMessage? ChooseNext() => context.Clock.Elapsed < _retriesYieldUntil
@@ -239,17 +251,21 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else if (RetryPolicy.IsExhausted(first.Attempts, item.LimitAt(endpoint)))
         {
             string reason = first.Reason.Length > 0 ? first.Reason : "the receiver stopped during an attempt";
-            inbox.Complete(first, item, new(QueueState.Dead, first.Attempts, reason));
+            inbox.Complete(first, item, new Outcome(QueueState.Dead, first.Attempts, reason));
         }
         else
         {
-            DeliveryAttempt attempt = _current = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
+            DeliveryAttempt attempt = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
+            _current = attempt;
             _startedAt = context.Clock.Elapsed;
             TryAdd(attempt, first, item);
             foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
             {
-                if (!attempt.HasRoom || next is not { IsDeferred: false, IsPaused: false, Attempts: 0 } || next.Deadline <= context.Steady
-                    || Tails.HoldsBack(next) || Open(next, out _) is not { } following || !TryAdd(attempt, next, following))
+                if (!attempt.HasRoom || !MayJoinBatch(next))
+                    break;
+                if (Open(next, out _) is not { } following)
+                    break;
+                if (!TryAdd(attempt, next, following))
                     break;
             }
 
@@ -263,20 +279,29 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         }
     }
 
-    private DeliveryItem? Open(IncomingMessage message, out bool isDamaged) => inbox.Read(message, out isDamaged) is var (content, senderKey)
-        ? new(message.Key, content, senderKey, message.Deadline)
+    private bool MayJoinBatch(IncomingMessage message) =>
+        message is { IsDeferred: false, IsPaused: false, Attempts: 0 } && message.Deadline > context.Steady && !Tails.HoldsBack(message);
+
+    private DeliveryItem? Open(IncomingMessage message, out bool isDamaged)
+    {
+        if (inbox.Read(message, out isDamaged) is not { } opened)
+            return null;
+        var (content, senderKey) = opened;
+        return new DeliveryItem(message.Key, content, senderKey, message.Deadline)
         {
             Attempt = message.Attempts + 1,
             Ended = (item, result) => OnResult(message, item, result),
             HandledLate = item => inbox.OnHandledLate(item, message.IsDocument),
-        }
-        : null;
+        };
+    }
 
     private bool TryAdd(DeliveryAttempt attempt, IncomingMessage message, DeliveryItem item)
     {
         if (!attempt.TryAdd(item))
             return false;
-        (message.Item, message.Attempts, message.NotBefore) = (item, item.Attempt, default);
+        message.Item = item;
+        message.Attempts = item.Attempt;
+        message.NotBefore = default;
         message.AttemptLimit = item.LimitAt(attempt.Endpoint);
         context.Journal.Save(message);
         return true;
@@ -292,7 +317,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else if (!result.HasRun)
             Uncount(message, result);
         else if (RetryPolicy.IsExhausted(message.Attempts, message.AttemptLimit))
-            inbox.Complete(message, item, new(QueueState.Dead, message.Attempts, result.Reason));
+            inbox.Complete(message, item, new Outcome(QueueState.Dead, message.Attempts, result.Reason));
         else
             Retry(message, result.Reason, result.RetryAfter);
     }

@@ -26,7 +26,9 @@ internal sealed class WorkRunner
 
     public WorkRunner(QueueContext context, DurableInbox inbox, Receivers receivers)
     {
-        (_context, _inbox, _receivers) = (context, inbox, receivers);
+        _context = context;
+        _inbox = inbox;
+        _receivers = receivers;
         inbox.Cancelled += OnCancelled;
     }
 
@@ -37,7 +39,8 @@ internal sealed class WorkRunner
     public void OnAssign(PeerId sender, QueuePacket.Assign assign, TimeSpan age, QueueSessions.Channel? channel)
     {
         ItemKey key = new(sender, _context.Self, assign.Id);
-        if (_inbox.OutcomeOf(key) is not QueueState.Waiting and var state)
+        QueueState state = _inbox.OutcomeOf(key);
+        if (state != QueueState.Waiting)
         {
             _context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Done) { State = state }, channel);
             return;
@@ -48,7 +51,8 @@ internal sealed class WorkRunner
             Forget(interrupted);
         if (_jobs.TryGetValue(key, out Job? known))
         {
-            (known.Attempt, known.Channel) = (assign.Attempt, channel);
+            known.Attempt = assign.Attempt;
+            known.Channel = channel;
             Report(known, known.Waiting is null ? WorkStatus.Accepted : WorkStatus.Queued);
             return;
         }
@@ -104,7 +108,11 @@ internal sealed class WorkRunner
         _jobs[job.Key] = job;
         _bytes += job.Content.Payload.Cost;
         if (!_lines.TryGetValue(job.Endpoint, out Line? line))
-            _lines[job.Endpoint] = line = new(this, job.Endpoint);
+        {
+            line = new(this, job.Endpoint);
+            _lines[job.Endpoint] = line;
+        }
+
         job.Waiting = line.Jobs.AddLast(job);
         if (job.Endpoint.BatchSize > 1)
             _context.Clock.Next(() => StartOrQueue(job));      // after the other assignments that have arrived with it
@@ -177,7 +185,7 @@ internal sealed class WorkRunner
     {
         if (_jobs.TryGetValue(job.Key, out Job? repeated))
             Forget(repeated);
-        Complete(job, new(QueueState.Handled));
+        Complete(job, new Outcome(QueueState.Handled));
     }
 
     private void Complete(DeliveryItem job, Outcome outcome)

@@ -57,7 +57,9 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
         if (_observedMembers == Members)
             return;
         Dictionary<string, (PeerId, bool, string)> before = _observed;
-        (_observed, _observedMembers, _present) = (new(StringComparer.Ordinal), Members, null);
+        _observed = new(StringComparer.Ordinal);
+        _observedMembers = Members;
+        _present = null;
 
         // A member without a state directory cannot be an addressee, so its claim of a name changes nothing. A roster has all but the tags.
         bool isManaged = Mesh.Ports.Managed is not null;
@@ -113,10 +115,10 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     {
         if (!_isV030.TryGetValue(id, out bool isV030))
         {
-            _isV030[id] = isV030 = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null
-                && (Present.GetValueOrDefault(id) is { } present
-                    ? IsV030(present)
-                    : FindById(id)?.IsV030 ?? context.Memory.HasV030Holder);
+            bool mayBeV030 = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null;
+            if (mayBeV030)
+                isV030 = Present.GetValueOrDefault(id) is { } present ? IsV030(present) : FindById(id)?.IsV030 ?? context.Memory.HasV030Holder;
+            _isV030[id] = isV030;
         }
 
         return isV030;
@@ -220,9 +222,11 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     public PeerId? FindLastSeen(string name) => Find(name)?.Id;
 
     /// <summary>The public key of a member, for a leaf; empty if it is unknown or temporary, or if the name has changed its id.</summary>
-    public string FindKey(string nameOrId) =>
-        (Find(nameOrId) ?? (PeerId.TryParse(nameOrId, out PeerId id) ? FindById(id) : null)) is { HasState: true, IsV030: false } known
-        && !known.IsTemporary && known.Id == known.Pinned ? known.Key : "";
+    public string FindKey(string nameOrId)
+    {
+        Address? known = Find(nameOrId) ?? (PeerId.TryParse(nameOrId, out PeerId id) ? FindById(id) : null);
+        return known is { HasState: true, IsV030: false, IsTemporary: false } && known.Id == known.Pinned ? known.Key : "";
+    }
 
     /// <summary>Pins a name to the key that a server remembers for it, unless this peer has seen the name itself.</summary>
     /// <returns>False if the key is invalid, or not that of the id.</returns>
@@ -231,8 +235,9 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
         if (!Mesh.Ports.Verifier.TryGetId(key, out PeerId id) || to.MemberId?.SameBytes(id) == false)
             return false;
         id = id.ToLowerCase();
-        if ((to.MemberName ?? id.ToString()) is var name && Find(name) is null)
-            Save(name, new(id, key, HasState: true, id, IsV030: false));
+        string name = to.MemberName ?? id.ToString();
+        if (Find(name) is null)
+            Save(name, new Address(id, key, HasState: true, id, IsV030: false));
         return true;
     }
 
@@ -283,12 +288,15 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
             throw LegacyAddressee.Explain(to, context.Memory.Links) ?? NeverSeen(to);
         if (!found.HasState)
             throw NoState($"the {to}");
-        if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
+        bool requiresPinnedId = to.MemberName is not null && !acceptsChange;
+        if (requiresPinnedId && known is not null && known.Pinned != found.Id)
             throw NameChanged($"the name '{name}'", known.Pinned, found.Id);
         Address? own = Find(name);
-        string? tags = to.MemberName is not null && Present.GetValueOrDefault(found.Id)?.Profile is { } profile ? TextOf(profile.Tags)
-            : own?.Id == found.Id ? own.Tags
-            : null;
+        string? tags = null;
+        if (to.MemberName is not null && Present.GetValueOrDefault(found.Id)?.Profile is { } profile)
+            tags = TextOf(profile.Tags);
+        else if (own?.Id == found.Id)
+            tags = own.Tags;
         Save(name, found with { Pinned = found.Id, Tags = tags });
         return (found.Id, found.Key);
     }

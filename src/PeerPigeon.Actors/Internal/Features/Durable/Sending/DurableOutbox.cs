@@ -26,8 +26,13 @@ internal sealed class DurableOutbox
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
     {
-        (_context, _forwarder, _held, Ids, Table) = (context, forwarder, held, new(context), new(context, describe));
-        (Window, Successions) = (new(context, Table, forwarder, Open, Expire), new(context, this, addresses));
+        _context = context;
+        _forwarder = forwarder;
+        _held = held;
+        Ids = new(context);
+        Table = new(context, describe);
+        Window = new(context, Table, forwarder, Open, Expire);
+        Successions = new(context, this, addresses);
         Table.Reader.SpilledRead += Window.OnSpilledRead;
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
@@ -72,9 +77,12 @@ internal sealed class DurableOutbox
 
     /// <returns>Null if it is damaged.</returns>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
-    public MessageContent? Open(OutgoingMessage message) => message.Parent is { } parent
-        ? Open(parent) is { } shared ? shared with { After = message.After } : null
-        : MessageContent.Read(_context.Cipher.Open(message.Key, _context.Journal.ReadBody(message.Row), message.PublicKey));
+    public MessageContent? Open(OutgoingMessage message)
+    {
+        if (message.Parent is { } parent)
+            return Open(parent) is { } shared ? shared with { After = message.After } : null;
+        return MessageContent.Read(_context.Cipher.Open(message.Key, _context.Journal.ReadBody(message.Row), message.PublicKey));
+    }
 
     /// <inheritdoc cref="Open(OutgoingMessage)" />
     public MessageContent? Open(FanOut fanOut) =>
@@ -96,7 +104,8 @@ internal sealed class DurableOutbox
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public void Retry(OutgoingMessage message, long? lifetime)
     {
-        (To to, string publicKey) = (message.To, message.PublicKey);
+        To to = message.To;
+        string publicKey = message.PublicKey;
         if (to.MemberId is { } former && message.Name.Length > 0)
         {
             (to, publicKey) = _context.IsRemoved(former) ? Successions.Resolve(To.Name(message.Name), acceptsChange: false)
@@ -125,10 +134,18 @@ internal sealed class DurableOutbox
         DurableId? after = LastWaiting(addressee.To);
         Table.Update(message, () =>
         {
-            (message.Id, message.Outcome, message.MaxAttempts, message.After) = (id, new(QueueState.Waiting), content.MaxAttempts, after);
+            message.Id = id;
+            message.Outcome = new(QueueState.Waiting);
+            message.MaxAttempts = content.MaxAttempts;
+            message.After = after;
             message.Terms = content.Terms | (message.Terms & (DeliveryTerms.ById | DeliveryTerms.ByName));
-            (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, bodyBytes + QueueQuota.Overhead);
-            (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
+            message.To = addressee.To;
+            message.PublicKey = addressee.Key;
+            message.Size = bodyBytes + QueueQuota.Overhead;
+            message.EnqueuedAt = _context.Now;
+            message.FinishedAt = 0;
+            message.NotBefore = default;
+            message.IsSuspended = false;
             message.Extension = 0;
         });
         SendWhenStored(message, isOld: false);
@@ -179,8 +196,12 @@ internal sealed class DurableOutbox
             _context.Ledger.Set(OutcomeLedger.Own, addressee.Id, message.Id, QueueState.Waiting, keepUntil: 0);
         Table.Update(message, () =>
         {
-            (message.To, message.PublicKey, message.After, message.Item) = (addressee.Id, addressee.Key, after, null);
-            (message.Outcome, message.FinishedAt) = (new(QueueState.Waiting), 0);
+            message.To = addressee.Id;
+            message.PublicKey = addressee.Key;
+            message.After = after;
+            message.Item = null;
+            message.Outcome = new(QueueState.Waiting);
+            message.FinishedAt = 0;
         });
         SendWhenStored(message, isOld: false);
         return true;
@@ -195,13 +216,20 @@ internal sealed class DurableOutbox
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
         }
-        else if (message.IsWork || message.Key.To == receipt.From
-            ? isHandled || message.Id == receipt.Id
-            : isHandled && _context.FindFormer(receipt.From) is { IsReplaced: true } former && former.Name == _context.Members.NameOf(message.Key.To))
+        else if (AcceptsReceipt(message, receipt, isHandled))
         {
             message.Worker = message is { IsWork: true, State: not QueueState.Handled } ? receipt.From : message.Worker;
             Finish(message, outcome);
         }
+    }
+
+    private bool AcceptsReceipt(OutgoingMessage message, ItemKey receipt, bool isHandled)
+    {
+        if (message.IsWork || message.Key.To == receipt.From)
+            return isHandled || message.Id == receipt.Id;
+        return isHandled
+            && _context.FindFormer(receipt.From) is { IsReplaced: true } former
+            && former.Name == _context.Members.NameOf(message.Key.To);
     }
 
     public void OnProgress(PeerId member, QueuePacket.Progress progress)
@@ -222,7 +250,10 @@ internal sealed class DurableOutbox
 
     public void Finish(OutgoingMessage? message, Outcome outcome)
     {
-        if (message is null || (message.State != QueueState.Waiting && (outcome.State != QueueState.Handled || message.State == outcome.State)))
+        if (message is null)
+            return;
+        bool becomesHandled = outcome.State == QueueState.Handled && message.State != QueueState.Handled;
+        if (message.State != QueueState.Waiting && !becomesHandled)
             return;
 
         // Custodians and the addressee may have good copies of a damaged message, so they must not learn that it has finished.
@@ -233,13 +264,19 @@ internal sealed class DurableOutbox
 
         // Work has no custodians that could ask about it until it expires.
         long keepUntil = (message.IsWork ? _context.Now : CopiesEndAt(message)) + DurableId.Retention;
-        foreach (DurableId id in (DurableId[])(isDamaged ? [] : message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
-            _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
+        if (!isDamaged)
+        {
+            DurableId[] ids = message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId];
+            foreach (DurableId id in ids)
+                _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
+        }
+
         Table.Update(message, () =>
         {
             message.Parent?.FinishedAt = _context.Now;
             message.Outcome = outcome.Attempts > 0 ? outcome : outcome with { Attempts = message.Outcome.Attempts };
-            (message.FinishedAt, message.Item) = (_context.Now, null);
+            message.FinishedAt = _context.Now;
+            message.Item = null;
         });
         if (message.Parent is { State: not QueueState.Waiting } whole)
         {
@@ -256,7 +293,8 @@ internal sealed class DurableOutbox
 
     /// <returns>0 if the call has no deduplication key.</returns>
     public static UInt128 HashOf(string addressee, Enqueue call) => call.Options.DeduplicationKey is { } key
-        ? BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
+        ? BinaryPrimitives.ReadUInt128BigEndian(
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
         : 0;
 
     public MessageContent ContentOf(DurableId messageId, Enqueue call)
@@ -279,8 +317,9 @@ internal sealed class DurableOutbox
     {
         // Older addressees share a stream, because each stream of documents leaves a removal behind. Their format also needs an expiry.
         bool isV030 = to.MemberId is { } id && _forwarder.IsV030(id);
-        return isV030 ? Ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds))
-            : Ids.Next(to.MemberId is null ? To.Any : to, lifetime);
+        if (isV030)
+            return Ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds));
+        return Ids.Next(to.MemberId is null ? To.Any : to, lifetime);
     }
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
@@ -335,7 +374,8 @@ internal sealed class DurableOutbox
         _context.Journal.Add(message, body, error =>
         {
             Table.Delete(message);
-            then(refusal = error);
+            refusal = error;
+            then(error);
         });
         SendWhenStored(message, isOld: true);
         _context.Journal.AfterCommit(() =>
@@ -355,12 +395,20 @@ internal sealed class DurableOutbox
         ?? (_context.Ledger.Get(OutcomeLedger.Own, id) == QueueState.Handled ? null : Table.Archive.Find(id) as OutgoingMessage);
 
     // A transfer may still have a spilled item whose message has since been retried under another id.
-    private OutgoingMessage? FindOwn(QueueItem item) => item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt
-        && FindForOutcome(item.Key.Id) is { } message && (item.Key.IsNotice || message.Id == item.Key.Id) ? message : null;
+    private OutgoingMessage? FindOwn(QueueItem item)
+    {
+        bool isOwn = item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt;
+        if (!isOwn || FindForOutcome(item.Key.Id) is not { } message)
+            return null;
+        return item.Key.IsNotice || message.Id == item.Key.Id ? message : null;
+    }
 
     private void OnDone(QueueItem item, QueueState state)
     {
         if (!item.Key.IsNotice || state == QueueState.Handled)
-            Finish(FindOwn(item), new(state == QueueState.Waiting ? QueueState.Rejected : state, Attempts: state == QueueState.Handled ? 1 : 0));
+        {
+            QueueState finalState = state == QueueState.Waiting ? QueueState.Rejected : state;
+            Finish(FindOwn(item), new Outcome(finalState, Attempts: state == QueueState.Handled ? 1 : 0));
+        }
     }
 }

@@ -72,7 +72,9 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
     /// <returns>Null if it is malformed.</returns>
     public static FanOut? Read(long row, ref BinaryFieldReader fields)
     {
-        (DurableId id, string label, string topic) = (DurableId.Read(ref fields), fields.ReadText(MaxLabelBytes), fields.ReadText(Topics.MaxBytes));
+        DurableId id = DurableId.Read(ref fields);
+        string label = fields.ReadText(MaxLabelBytes);
+        string topic = fields.ReadText(Topics.MaxBytes);
         ImmutableArray<PeerId>.Builder addressees = ImmutableArray.CreateBuilder<PeerId>();
         for (int left = fields.ReadCount(); left > 0 && !fields.HasFailed; left--)
             addressees.Add(fields.ReadPeer());

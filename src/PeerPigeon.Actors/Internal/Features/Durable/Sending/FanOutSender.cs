@@ -18,8 +18,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     public void Enqueue(Enqueue call, Action<object> reply, TimeSpan waited = default)
     {
         // The first link after a start brings the roster up to date.
-        bool awaitsRoster = !context.Members.HasLinks && !context.Endpoints.IsStopping
-            && (waited > TimeSpan.Zero || context.Managed is { MayBeOutdated: true });
+        bool awaitsLink = !context.Members.HasLinks && !context.Endpoints.IsStopping;
+        bool awaitsRoster = awaitsLink && (waited > TimeSpan.Zero || context.Managed is { MayBeOutdated: true });
         if (waited < MembersTimeout && (AreMembersArriving || awaitsRoster))
         {
             context.Clock.Once(reply, MembersPoll, () => Enqueue(call, reply, waited + MembersPoll));
@@ -130,11 +130,13 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return "a leaf does not know all offline members";
         if (context.Managed?.Roster is not { } roster)
             return AreMembersArriving ? "its member list is still arriving" : null;
-        bool hasUnknownTags = to.ToSelector().Tag is not null && roster.Members.Any(member =>
-            !context.Members.IsPresent(member.Id) && !context.Mesh.Ports.Members.In(context.Network).ContainsKey(member.Id)
-            && !addresses.HasTagsOf(member.Id) && MayReceive(member.Id, topic));
+        bool hasUnknownTags = to.ToSelector().Tag is not null
+            && roster.Members.Any(member => !KnowsTagsOf(member.Id) && MayReceive(member.Id, topic));
         return hasUnknownTags ? "it has never seen the tags of some members, so select them by role" : null;
     }
+
+    private bool KnowsTagsOf(PeerId member) =>
+        context.Members.IsPresent(member) || context.Mesh.Ports.Members.In(context.Network).ContainsKey(member) || addresses.HasTagsOf(member);
 
     private bool MayReceive(PeerId member, string topic) =>
         context.FindFormer(member)?.Entry.Allows(Permission.Subscribe, topic)
@@ -162,7 +164,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         MessageContent content = outbox.ContentOf(earlier.Id, call);
         byte[] body = Seal(earlier, content);
         outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier);
-        (int sizeBefore, Action[] undos) = (earlier.Size, Array.ConvertAll(revived, one => outbox.UndoOf(one.Part)));
+        int sizeBefore = earlier.Size;
+        Action[] undos = Array.ConvertAll(revived, one => outbox.UndoOf(one.Part));
         Table.Resize(earlier, body.Length + QueueQuota.Overhead);
         context.Journal.Add(earlier, body, error =>
         {

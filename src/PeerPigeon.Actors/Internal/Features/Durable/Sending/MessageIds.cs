@@ -25,9 +25,11 @@ internal sealed class MessageIds(QueueContext context)
             _last.Clear();
 
         long now = context.Now;
-        Dot origin = _last[stream] = _last.TryGetValue(stream, out Dot last)
+        Dot origin = _last.TryGetValue(stream, out Dot last)
             ? last with { Number = last.Number + 1 }
             : new((ulong)context.Mesh.Ports.NewRandom().NextInt64(1L << 32, long.MaxValue), 1);
-        return new(_sequence = Math.Max(now, _sequence + 1), origin, Math.Min(now + lifetime, DurableId.Never));
+        _last[stream] = origin;
+        _sequence = Math.Max(now, _sequence + 1);
+        return new(_sequence, origin, Math.Min(now + lifetime, DurableId.Never));
     }
 }

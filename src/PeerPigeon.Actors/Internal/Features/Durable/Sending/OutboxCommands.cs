@@ -93,7 +93,9 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     {
         Selection selected = Select(command.MessageId, command.Query);
         int moved = command.Query is { To.MemberName: { } name, State: null, Topic: null } ? outbox.Successions.Follow(name) : 0;
-        (int retried, int skipped, MeshProtocol.Refused? first) = (moved, 0, null);
+        int retried = moved;
+        int skipped = 0;
+        MeshProtocol.Refused? first = null;
         ForEach(selected, RetryOne, () => reply(Result()));
 
         void RetryOne(OutgoingMessage message)
@@ -110,9 +112,14 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
             }
         }
 
-        object Result() => first is null ? new Total(retried)
-            : retried + skipped == 1 ? first
-            : new MeshProtocol.Refused(first.Code, $"{retried} messages were retried, and {skipped} could not be; the first: {first.Message}");
+        object Result()
+        {
+            if (first is null)
+                return new Total(retried);
+            if (retried + skipped == 1)
+                return first;
+            return new MeshProtocol.Refused(first.Code, $"{retried} messages were retried, and {skipped} could not be; the first: {first.Message}");
+        }
     }
 
     private void ForEach(Selection selected, Action<OutgoingMessage> change, Action then)

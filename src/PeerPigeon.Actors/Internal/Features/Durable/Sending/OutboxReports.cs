@@ -16,7 +16,11 @@ internal sealed class OutboxReports
 
     public OutboxReports(QueueContext context, DurableOutbox outbox, Forwarder forwarder, Func<DurableId, bool> wasHandledAsDocument)
     {
-        (_context, _outbox, _table, _forwarder, _wasHandledAsDocument) = (context, outbox, outbox.Table, forwarder, wasHandledAsDocument);
+        _context = context;
+        _outbox = outbox;
+        _table = outbox.Table;
+        _forwarder = forwarder;
+        _wasHandledAsDocument = wasHandledAsDocument;
         outbox.Finished += OnFinished;
     }
 
@@ -38,14 +42,19 @@ internal sealed class OutboxReports
         DurableId? id = DurableId.Parse(messageId);
         if (id is not null && _outbox.Find(id) is { } message && message.MessageId == id)
             return (message, message.State);
-        QueueState state = id is null ? QueueState.Waiting
-            : _context.Ledger.Get(OutcomeLedger.Own, id) is not QueueState.Waiting and var known ? known
-            : _context.Now < id.RetainedUntil && _wasHandledAsDocument(id) ? QueueState.Handled
-            : QueueState.Waiting;
+        QueueState state = id is null ? QueueState.Waiting : RecordedStateOf(id);
         return state != QueueState.Waiting ? (null, state) : throw _context.Queue.OtherNetworks.Explain(id) ?? new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
             + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");
+    }
+
+    private QueueState RecordedStateOf(DurableId id)
+    {
+        QueueState known = _context.Ledger.Get(OutcomeLedger.Own, id);
+        if (known != QueueState.Waiting)
+            return known;
+        return _context.Now < id.RetainedUntil && _wasHandledAsDocument(id) ? QueueState.Handled : QueueState.Waiting;
     }
 
     /// <exception cref="MeshException">It is unknown, or no longer in the history.</exception>
@@ -73,11 +82,21 @@ internal sealed class OutboxReports
         if (DurableId.Parse(messageId) is { } id && _context.Ledger.Get(OutcomeLedger.Own, id) == QueueState.Handled)
             return new(Changed: null);
         if (FindFanOut(messageId) is { } fanOut)
-            return fanOut.State == QueueState.Waiting ? Watch(fanOut.Id) : Explain(fanOut) is { } error ? throw error : new(Changed: null);
+        {
+            if (fanOut.State == QueueState.Waiting)
+                return Watch(fanOut.Id);
+            if (Explain(fanOut) is { } error)
+                throw error;
+            return new(Changed: null);
+        }
+
         (OutgoingMessage? message, QueueState state) = Find(messageId);
-        return state == QueueState.Waiting ? Watch(message!.MessageId)
-            : state == QueueState.Handled ? new(Changed: null)
-            : throw Explain(message, message?.Outcome ?? new(state));
+        return state switch
+        {
+            QueueState.Waiting => Watch(message!.MessageId),
+            QueueState.Handled => new(Changed: null),
+            _ => throw Explain(message, message?.Outcome ?? new Outcome(state)),
+        };
     }
 
     /// <exception cref="MeshException">The query's position is not a message id.</exception>
@@ -114,8 +133,12 @@ internal sealed class OutboxReports
     });
 
     /// <summary>The name of an addressee, also while it is absent, or else its id or tag.</summary>
-    public string NameOf(To to) => (to.MemberId is { } id ? _context.Members.NameOf(id) : null)
-        ?? (_table.Addressees.GetValueOrDefault(to)?.Name is { Length: > 0 } name ? name : to.Label);
+    public string NameOf(To to)
+    {
+        if (to.MemberId is { } id && _context.Members.NameOf(id) is { } memberName)
+            return memberName;
+        return _table.Addressees.GetValueOrDefault(to)?.Name is { Length: > 0 } name ? name : to.Label;
+    }
 
     public void End()
     {
@@ -183,7 +206,7 @@ internal sealed class OutboxReports
 
     private ReceiptState Watch(DurableId id)
     {
-        _watched.TryAdd(id, new());
+        _watched.TryAdd(id, new TaskCompletionSource());
         return new(_watched[id].Task);
     }
 
@@ -210,15 +233,15 @@ internal sealed class OutboxReports
         if (state == QueueState.Handled)
             return null;
         OutgoingMessage? part = _table.Reader.FindPart(finished, state);
-        MeshException first = Explain(part, part?.Outcome ?? new(state));
-        return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
+        MeshException first = Explain(part, part?.Outcome ?? new Outcome(state));
+        return new(
+            first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
     }
 
     private MeshException Explain(OutgoingMessage? message, Outcome outcome)
     {
-        string receiver = (message?.To.MemberId ?? message?.Worker) is { } id ? $"member {_context.View.LabelOf(id)}"
-            : message is null ? "the addressee"
-            : "a worker";
+        string role = message is null ? "the addressee" : "a worker";
+        string receiver = (message?.To.MemberId ?? message?.Worker) is { } id ? $"member {_context.View.LabelOf(id)}" : role;
         string reason = outcome.Reason.Length > 0 ? $": {outcome.Reason}" : "";
         return outcome switch
         {
@@ -228,7 +251,8 @@ internal sealed class OutboxReports
                 + "check that it runs, handles the topic and has a correct clock, and then retry the message"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
             { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
-                MeshErrors.Dead, $"{receiver} has been removed from the network; the dead letter follows its name if that is replaced, and can be purged"),
+                MeshErrors.Dead,
+                $"{receiver} has been removed from the network; the dead letter follows its name if that is replaced, and can be purged"),
             { State: QueueState.Dead, Reason: DurableOutbox.ClockAdvanced } => new(
                 MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
             { State: QueueState.Dead } => new(

@@ -78,9 +78,16 @@ internal sealed class OutboxWindow(
             return;
         Lane lane = LaneOf(message);
         if (message.IsSpilled)
+        {
             Unspill(lane, message);
+        }
         else
-            (_active, lane.Active, message.IsInWindow) = (_active - 1, lane.Active - 1, false);
+        {
+            _active--;
+            lane.Active--;
+            message.IsInWindow = false;
+        }
+
         Refill(lane);
     }
 
@@ -111,7 +118,7 @@ internal sealed class OutboxWindow(
     /// <param name="includes">Selects the queues by one of their messages.</param>
     public IEnumerable<IEnumerable<OutgoingMessage>> After(DurableId? id, Func<OutgoingMessage, bool> includes) =>
         _spilled.Where(lane => lane.Tail.Count > lane.Indexed && includes(Read(lane.Tail.First!.Value)))
-            .Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)).Where(position => !table.Reader.IsIndexed(position)))
+            .Select(lane => Read(lane.Tail.After(new RowPosition(id?.Sequence ?? 0, 0)).Where(position => !table.Reader.IsIndexed(position)))
                 .Where(message => id is null || DurableId.BySequence.Compare(message.Id, id) > 0));
 
     /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
@@ -134,7 +141,8 @@ internal sealed class OutboxWindow(
 
     // Members of version 0.3.0 get messages as documents, which are written from the window.
     private bool HasRoom(Lane lane) => context.HasWindowRoom(_active, lane.Active)
-        || (lane.Key.To.MemberId is { } addressee && forwarder.FindFlow(new(context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
+        || (lane.Key.To.MemberId is { } addressee
+            && forwarder.FindFlow(new FlowKey(context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
 
     private IEnumerable<Lane> LanesOf(To to) => _spilled.Where(lane => lane.Key.To == to);
 
@@ -142,7 +150,11 @@ internal sealed class OutboxWindow(
     {
         (To, string) key = (message.To, message.IsWork ? message.Topic : "");
         if (!_lanes.TryGetValue(key, out Lane? lane))
-            _lanes[key] = lane = new(key, new(context.Deadlines, position => OnDue(Read(position))));
+        {
+            lane = new Lane(key, new QueueTail(context.Deadlines, position => OnDue(Read(position))));
+            _lanes[key] = lane;
+        }
+
         return lane;
     }
 
@@ -170,10 +182,16 @@ internal sealed class OutboxWindow(
 
     private void Enter(Lane lane, OutgoingMessage message, bool isOld, bool isFromTail)
     {
-        if (message.IsInWindow = !message.IsWork || message.Outcome.Attempts == 0)
-            (_active, lane.Active) = (_active + 1, lane.Active + 1);
+        message.IsInWindow = !message.IsWork || message.Outcome.Attempts == 0;
+        if (message.IsInWindow)
+        {
+            _active++;
+            lane.Active++;
+        }
+
         lane.LastEntered = Math.Max(lane.LastEntered, message.Id.Sequence);
-        if ((message.Item = ItemOf(message, isOld)) is { } item)
+        message.Item = ItemOf(message, isOld);
+        if (message.Item is { } item)
             forwarder.Add(item, isFromTail);
         Entered?.Invoke(message, isOld);
     }
@@ -195,8 +213,9 @@ internal sealed class OutboxWindow(
             lane.Indexed++;
         table.Unload(message);
         message.IsSpilled = true;
-        if ((message.Item = ItemOf(message, isOld)) is { } item)
-            forwarder.OnSpilled(item, new(lane.Tail, position => Read(position).Item!));
+        message.Item = ItemOf(message, isOld);
+        if (message.Item is { } item)
+            forwarder.OnSpilled(item, new FlowTail(lane.Tail, position => Read(position).Item!));
     }
 
     private void Unspill(Lane lane, OutgoingMessage message)
@@ -248,7 +267,9 @@ internal sealed class OutboxWindow(
         QueueItem item = message.Parent is null
             ? new QueueItem(message.Key, message.Row, message.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
             : new PartItem(message, open) { IsOld = isOld, AddresseeKey = message.PublicKey };
-        (item.Topic, item.Terms, item.IsSpilled) = (message.Topic, message.Terms, message.IsSpilled);
+        item.Topic = message.Topic;
+        item.Terms = message.Terms;
+        item.IsSpilled = message.IsSpilled;
         return item;
     }
 

@@ -23,7 +23,12 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public long Row => row;
 
-    public RowKind Kind => Parent is not null ? RowKind.FanOutPart : CanBeRevived && HasBody ? RowKind.Kept : RowKind.Outgoing;
+    public RowKind Kind => this switch
+    {
+        { Parent: not null } => RowKind.FanOutPart,
+        { CanBeRevived: true, HasBody: true } => RowKind.Kept,
+        _ => RowKind.Outgoing,
+    };
 
     /// <summary>The fan-out that has its content, if it is the part of one.</summary>
     public FanOut? Parent { get; set; }

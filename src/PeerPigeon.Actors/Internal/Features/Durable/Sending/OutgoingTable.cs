@@ -68,10 +68,12 @@ internal sealed class OutgoingTable
     /// <summary>The messages in memory that follow an id, in order.</summary>
     public IEnumerable<OutgoingMessage> After(DurableId? id)
     {
-        OutgoingMessage? first = id is null ? null : new(row: 0, id, To.Any, "") { From = default };
-        return first is null ? _all
-            : OutgoingMessage.ByMessageId.Compare(first, _all.Max ?? first) >= 0 ? []
-            : _all.GetViewBetween(first, _all.Max).Where(message => message.MessageId != id);
+        if (id is null)
+            return _all;
+        OutgoingMessage first = new(row: 0, id, To.Any, "") { From = default };
+        if (OutgoingMessage.ByMessageId.Compare(first, _all.Max ?? first) >= 0)
+            return [];
+        return _all.GetViewBetween(first, _all.Max).Where(message => message.MessageId != id);
     }
 
     /// <summary>Adds a message. The caller adds one without content to the <see cref="History"/>.</summary>
@@ -317,7 +319,13 @@ internal sealed class OutgoingTable
     private void Count(OutgoingMessage message, int sign)
     {
         if (message.Id != message.MessageId)
-            _ = sign > 0 ? _byId.TryAdd(message.Id, message) : _byId.Remove(message.Id);
+        {
+            if (sign > 0)
+                _byId.TryAdd(message.Id, message);
+            else
+                _byId.Remove(message.Id);
+        }
+
         QueueOf(message.To).Count(message, sign);
         message.Parent?.Count(message.State, sign);
         if (!message.HasBody)

@@ -82,9 +82,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
 
     /// <summary>In a network without a roster, the queues whose name was last seen with another id.</summary>
     public IEnumerable<AddresseeQueue> FindStranded() => context.Managed is not null ? [] : Table.Addressees
-        .Where(queue => queue is { Key.MemberId: { } id, Value: { Name.Length: > 0, Waiting.Count: > 0 } }
-            && addresses.FindLastSeen(queue.Value.Name) is { } seen && seen != id
-            && !context.Members.IsPresent(id) && queue.Value.Waiting.Any(message => !message.Terms.HasFlag(DeliveryTerms.ById)))
+        .Where(queue => queue is { Key.MemberId: { } id, Value: { Name.Length: > 0, Waiting.Count: > 0 } } && IsStranded(id, queue.Value))
         .Select(queue => queue.Value);
 
     private static (PeerId Id, string Key) KeyOf(RosterEntry member) => (member.Id, member.Admission.Statement.SubjectKeyText);
@@ -114,7 +112,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             : Table.Reader.SelectFailed(failed => failed.HasLostAddressee && failed.To.MemberId == from.Id));
         if (dead.Count == 0 && from.Id == to.Id)
             return;
-        _moves.Add(new(from, to, dead));
+        _moves.Add(new Move(from, to, dead));
         if (!_isRunning)
             AwaitReceipts();
         _isRunning = true;
@@ -161,16 +159,29 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             return;
         }
 
-        if (_isRunning = _moves.Count > 0)
+        _isRunning = _moves.Count > 0;
+        if (_isRunning)
             context.Journal.AfterCommit(() => context.Clock.Next(MoveSome));
     }
 
-    private bool TryMove(OutgoingMessage message, Move move) =>
-        message.To.MemberId == move.From.Id
-        && (message.State == QueueState.Waiting ? move.From.Id != move.To.Id : message.State == QueueState.Dead && message.Expires > context.Now)
-        && (!message.Terms.HasFlag(DeliveryTerms.ById) || move.From.Id == move.To.Id)
-        && context.Managed?.Access.Allows(move.To.Id, Permission.Subscribe, message.Topic) != false
-        && outbox.TryReaddress(message, move.To);
+    private bool IsStranded(PeerId addressee, AddresseeQueue queue)
+    {
+        bool isReplaced = addresses.FindLastSeen(queue.Name) is { } seen && seen != addressee && !context.Members.IsPresent(addressee);
+        return isReplaced && queue.Waiting.Any(message => !message.Terms.HasFlag(DeliveryTerms.ById));
+    }
+
+    private bool TryMove(OutgoingMessage message, Move move)
+    {
+        if (message.To.MemberId != move.From.Id)
+            return false;
+        bool changesId = move.From.Id != move.To.Id;
+        bool needsMove = message.State == QueueState.Waiting ? changesId : message.State == QueueState.Dead && message.Expires > context.Now;
+        if (!needsMove || (changesId && message.Terms.HasFlag(DeliveryTerms.ById)))
+            return false;
+        if (context.Managed?.Access.Allows(move.To.Id, Permission.Subscribe, message.Topic) == false)
+            return false;
+        return outbox.TryReaddress(message, move.To);
+    }
 
     /// <summary>The messages for one machine, and the dead letters among them that its removal has caused.</summary>
     private sealed record Move((PeerId Id, string Key) From, (PeerId Id, string Key) To, Queue<RowPosition> Dead);

@@ -72,7 +72,8 @@ internal sealed class WorkAssignments(
                 break;
             case WorkStatus.Accepted when !assignment.HasStarted:
                 OnArrived(assignment, report);
-                (assignment.HasStarted, message.MaxAttempts) = (true, RetryPolicy.LimitOf(message.MaxAttempts, report.MaxAttempts));
+                assignment.HasStarted = true;
+                message.MaxAttempts = RetryPolicy.LimitOf(message.MaxAttempts, report.MaxAttempts);
                 WatchRun(assignment);
                 break;
             case WorkStatus.Busy: Decline(assignment, report.RetryAfter > TimeSpan.Zero ? report.RetryAfter : WorkRunner.MaxWait / 4); break;
@@ -83,7 +84,7 @@ internal sealed class WorkAssignments(
                 break;
             case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
             case WorkStatus.Done:
-                outbox.Finish(message, new(report.State is QueueState.Waiting or QueueState.Expired ? QueueState.Rejected : report.State));
+                outbox.Finish(message, new Outcome(report.State is QueueState.Waiting or QueueState.Expired ? QueueState.Rejected : report.State));
                 break;
         }
     }
@@ -136,7 +137,8 @@ internal sealed class WorkAssignments(
     // The attempt has not ended, so it does not count yet. The message goes to the same worker if that is available.
     public void Suspend(OutgoingMessage message)
     {
-        (message.IsSuspended, message.NotBefore) = (true, RetryTime.After(context.Now, TimeSpan.Zero));
+        message.IsSuspended = true;
+        message.NotBefore = RetryTime.After(context.Now, TimeSpan.Zero);
         outbox.Note(message, message.Outcome.Attempts - 1, message.Outcome.Reason);
     }
 

@@ -32,12 +32,20 @@ internal sealed class WorkBacklog(QueueContext context, OutboxWindow window, Act
     public bool Add(OutgoingMessage message)
     {
         if (!_orders.TryGetValue(message.To, out MessageOrder<OutgoingMessage>? order))
-            _orders[message.To] = order = new(OutgoingMessage.InOrder);
+        {
+            order = new(OutgoingMessage.InOrder);
+            _orders[message.To] = order;
+        }
+
         if (!order.Add(message, message.Terms.HasFlag(DeliveryTerms.Strict)))
             return false;
 
         if (!_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
-            _queues[(message.To, message.Topic)] = queue = new(message.To, message.Topic, order);
+        {
+            queue = new(message.To, message.Topic, order);
+            _queues[(message.To, message.Topic)] = queue;
+        }
+
         queue.Waiting++;
         return true;
     }

@@ -71,7 +71,11 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>Whether first attempts keep failing at a worker.</summary>
     public bool IsBackingOff(Worker worker) => StreaksOf(worker).Fresh is { IsBackingOff: true };
 
-    public TimeSpan AvailableAt(Worker worker) => DeclinesOf(worker).Until is var until && until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
+    public TimeSpan AvailableAt(Worker worker)
+    {
+        TimeSpan until = DeclinesOf(worker).Until;
+        return until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
+    }
 
     /// <summary>The times at which a worker may get more than it does now.</summary>
     public TimeSpan[] WakeTimesOf(Worker worker) =>
@@ -90,7 +94,8 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <param name="busyFor">For how long to avoid a worker that is merely busy; otherwise null.</param>
     public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? busyFor)
     {
-        if (DeclinesOf(worker) is var (_, count, until) && until <= now)
+        (_, int count, TimeSpan until) = DeclinesOf(worker);
+        if (until <= now)
             _declined[worker.Id] = (worker.Version, busyFor is null ? count + 1 : 0, now + (busyFor ?? Worker.Avoidance(count + 1)));
     }
 
@@ -98,7 +103,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     {
         Worker worker = assignment.Worker;
         if (StreaksOf(worker).All is null)
-            _streaks[worker.Id] = (worker, worker.Version, new(), new());
+            _streaks[worker.Id] = (worker, worker.Version, new FailureStreak(), new FailureStreak());
         (_, _, FailureStreak fresh, FailureStreak all) = _streaks[worker.Id];
         all.OnFailed(assignment.SentAt, now);
         if (isFirstAttempt)
@@ -122,13 +127,19 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
             messages.Where(message => !IsUnreadable(message, worker)).Take(count);
 
         // Probes vary, because the messages at the front may be the reason for the failures.
-        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? First(_failed)
-            : all.Until > now ? []
-            : all.Probes % 2 == 0 ? First(_failed)
-            : First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed));
-        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? First(_fresh)
-            : fresh.Until > now ? []
-            : First(_fresh.Reverse()).Concat(First(_fresh));
+        IEnumerable<OutgoingMessage> failed = all switch
+        {
+            not { IsBackingOff: true } => First(_failed),
+            _ when all.Until > now => [],
+            _ when all.Probes % 2 == 0 => First(_failed),
+            _ => First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed)),
+        };
+        IEnumerable<OutgoingMessage> untried = fresh switch
+        {
+            not { IsBackingOff: true } => First(_fresh),
+            _ when fresh.Until > now => [],
+            _ => First(_fresh.Reverse()).Concat(First(_fresh)),
+        };
         return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && suits(message, worker));
     }
 
@@ -138,8 +149,11 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
             ? (streaks.Fresh, streaks.All)
             : default;
 
-    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker) =>
-        _declined.GetValueOrDefault(worker.Id) is var declines && declines.Version == worker.Version ? declines : default;
+    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker)
+    {
+        var declines = _declined.GetValueOrDefault(worker.Id);
+        return declines.Version == worker.Version ? declines : default;
+    }
 
     /// <summary>Consecutive failures of a queue at one worker, as in a circuit breaker.</summary>
     private sealed class FailureStreak
@@ -156,15 +170,21 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
         public void OnAssigned(TimeSpan now)
         {
             if (IsBackingOff)
-                (Until, Probes) = (now + RetryPolicy.Backoff(_rounds), Probes + 1);
+            {
+                Until = now + RetryPolicy.Backoff(_rounds);
+                Probes++;
+            }
         }
 
         // Messages that were running together have failed for one reason, and double the delay once.
         public void OnFailed(TimeSpan sentAt, TimeSpan now)
         {
-            if (++_failures < RetryPolicy.PersistentFailures || (IsBackingOff && sentAt <= _failedAt))
+            _failures++;
+            if (_failures < RetryPolicy.PersistentFailures || (IsBackingOff && sentAt <= _failedAt))
                 return;
-            (_failedAt, Until) = (now, now + RetryPolicy.Backoff(++_rounds));
+            _rounds++;
+            _failedAt = now;
+            Until = now + RetryPolicy.Backoff(_rounds);
         }
     }
 }

@@ -39,16 +39,30 @@ internal sealed class Worker(PeerId id, string publicKey)
     /// <summary>One second, doubling up to hours.</summary>
     public static TimeSpan Avoidance(int failures) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), MaxAvoidance.TotalSeconds));
 
-    public WorkerSlots SlotsFor(string pattern) => _slots.GetValueOrDefault(pattern) ?? (_slots[pattern] = new(this));
+    public WorkerSlots SlotsFor(string pattern)
+    {
+        if (!_slots.TryGetValue(pattern, out WorkerSlots? slots))
+        {
+            slots = new(this);
+            _slots[pattern] = slots;
+        }
 
-    public void OnActivity(TimeSpan now) => (LastActivity, _silences) = (now, 0);
+        return slots;
+    }
+
+    public void OnActivity(TimeSpan now)
+    {
+        LastActivity = now;
+        _silences = 0;
+    }
 
     /// <summary>Returns whether its assignments are overdue, and then avoids it for a while.</summary>
     public bool HasFallenSilent(TimeSpan now)
     {
         if (now - LastActivity < AnswerTimeout)
             return false;
-        AvoidedUntil = now + SilenceTimeout + Avoidance(++_silences);
+        _silences++;
+        AvoidedUntil = now + SilenceTimeout + Avoidance(_silences);
         return true;
     }
 
@@ -62,7 +76,8 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     public void Add(Assignment assignment, TimeSpan now)
     {
-        (AssignedAt, LastActivity) = (now, _assignments.Count == 0 ? now : LastActivity);
+        AssignedAt = now;
+        LastActivity = _assignments.Count == 0 ? now : LastActivity;
         _assignments.Add(assignment);
         Count(assignment, 1);
     }

@@ -48,7 +48,11 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
     private Worker WorkerOf(PeerId id, string key, long version)
     {
         if (!_workers.TryGetValue(id, out Worker? worker))
-            _workers[id] = worker = new(id, key);
+        {
+            worker = new(id, key);
+            _workers[id] = worker;
+        }
+
         worker.Version = version;
         return worker;
     }

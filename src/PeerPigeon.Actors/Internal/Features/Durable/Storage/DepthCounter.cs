@@ -13,7 +13,8 @@ internal sealed class DepthCounter
     public void Count(PeerId member, int size)
     {
         Depth depth = DepthOf(member);
-        (depth.Waiting, depth.Bytes) = (depth.Waiting + Math.Sign(size), depth.Bytes + size);
+        depth.Waiting += Math.Sign(size);
+        depth.Bytes += size;
         RemoveIfEmpty(member, depth);
     }
 

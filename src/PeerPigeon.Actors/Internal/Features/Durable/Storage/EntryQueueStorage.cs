@@ -27,9 +27,14 @@ internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorag
             long number = long.Parse(entry.Item, CultureInfo.InvariantCulture);
             byte[] content = entry.Value.TryGetString(out string? text) ? Convert.FromBase64String(text) : [];
             if (entry.Key.Label == Head)
-                rows.Add(new(number, _heads[number] = content));
+            {
+                _heads[number] = content;
+                rows.Add(new QueueRow(number, content));
+            }
             else
+            {
                 _bodies[number] = content;
+            }
         }
 
         return rows;

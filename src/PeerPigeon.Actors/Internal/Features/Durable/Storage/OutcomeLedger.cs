@@ -26,9 +26,10 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
 
     public void Set(PeerId sender, PeerId addressee, DurableId id, QueueState state, long keepUntil)
     {
-        Page page = Find(sender, id) ?? Add(new(journal.NewRow(), sender, KeyOf(id)) { Addressee = addressee, KeepUntil = keepUntil });
+        Page page = Find(sender, id) ?? Add(new Page(journal.NewRow(), sender, KeyOf(id)) { Addressee = addressee, KeepUntil = keepUntil });
         page.Runs[(int)(id.Origin.Number % PageSize)] = state;
-        (page.Addressee, page.KeepUntil) = (page.Addressee == addressee ? addressee : default, Math.Max(page.KeepUntil, keepUntil));
+        page.Addressee = page.Addressee == addressee ? addressee : default;
+        page.KeepUntil = Math.Max(page.KeepUntil, keepUntil);
         journal.Save(page);
     }
 

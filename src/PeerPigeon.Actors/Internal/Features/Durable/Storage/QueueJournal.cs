@@ -85,7 +85,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         get
         {
             if (_batches is [] or [.., { IsStarted: true }])
-                _batches.Add(new());
+                _batches.Add(new Batch());
             if (!_isBusy)
                 clock.Next(Commit);
             _isBusy = true;
@@ -106,7 +106,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     {
         foreach (QueueRow row in storage.ReadAll(network, firstPage))
         {
-            _lastOldRow = _lastRow = Math.Max(_lastRow, row.Number);
+            _lastRow = Math.Max(_lastRow, row.Number);
+            _lastOldRow = _lastRow;
             yield return row;
         }
     }
@@ -124,7 +125,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     public void Add(IJournaled row, byte[]? body, Action<string>? onRefused, bool joinsPrevious = false)
     {
         if (!joinsPrevious && _batches is [.., { Bytes: >= BytesPerCommit }])
-            _batches.Add(new());
+            _batches.Add(new Batch());
         Batch batch = Open;
 
         // Heads are encoded when their commit starts, so an earlier batch would store the new head beside the old body.
@@ -259,7 +260,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         batch.Callbacks.ForEach(then => then());
         if (batch.Changes.Count > 0)
             Committed?.Invoke();
-        if (_isBusy = _batches.Count > 0)
+        _isBusy = _batches.Count > 0;
+        if (_isBusy)
             clock.Next(Commit);
     }
 
@@ -282,7 +284,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         foreach (Batch later in _batches.Skip(1))
             _batches[0].Append(later);
         _batches.RemoveRange(1, _batches.Count - 1);
-        (_batches[0].IsStarted, _batches[0].Bytes) = (false, 0);
+        _batches[0].IsStarted = false;
+        _batches[0].Bytes = 0;
         refusals.ForEach(refuse => refuse(error));
         Failed?.Invoke(error);
         clock.Once(this, Fault is null ? TimeSpan.Zero : RetryDelay, Commit);
@@ -291,7 +294,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     private void Cache(long row, int bytes)
     {
         _cached.Enqueue((row, bytes));
-        for (_cachedBytes += bytes; _cachedBytes > CacheBytes || _cached.Count > CachedBodies;)
+        _cachedBytes += bytes;
+        while (_cachedBytes > CacheBytes || _cached.Count > CachedBodies)
         {
             (long oldest, int size) = _cached.Dequeue();
             _bodies.Remove(oldest);

@@ -44,9 +44,14 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
     public bool IsAtAddresseeLimit(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.Addressee;
 
     /// <summary>Whether a message would take the total, its sender or its addressee beyond a fraction of their quota.</summary>
-    public bool Exceeds(int divisor, PeerId from, To to, long size) => _bytes + size > settings.QueueBytes / divisor
-        || (settings.QueueSenderBytes > 0 && _senders.GetValueOrDefault(from) + size > settings.QueueSenderBytes / divisor)
-        || (settings.QueueAddresseeBytes > 0 && _addressees.GetValueOrDefault(to) + size > settings.QueueAddresseeBytes / divisor);
+    public bool Exceeds(int divisor, PeerId from, To to, long size)
+    {
+        if (_bytes + size > settings.QueueBytes / divisor)
+            return true;
+        if (settings.QueueSenderBytes > 0 && _senders.GetValueOrDefault(from) + size > settings.QueueSenderBytes / divisor)
+            return true;
+        return settings.QueueAddresseeBytes > 0 && _addressees.GetValueOrDefault(to) + size > settings.QueueAddresseeBytes / divisor;
+    }
 
     /// <summary>Names the quota that refuses a message, and who uses it.</summary>
     public string Explain(PeerId from, To to, long size) => FindLimit(from, to, size) switch
@@ -84,20 +89,34 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
     private bool IsFarFromLimits(long size) =>
         settings is { QueueAddresseeBytes: 0, QueueSenderBytes: 0 } && _bytes + Math.Max(size, 0) < settings.QueueBytes / 2;
 
-    private Limit FindLimit(To from, To to, long size) => FindFixedLimit(from, to, size) is not Limit.None and var limit ? limit
-        : size > Free ? Limit.Total
-        : HasShare(from, to, Free) ? Limit.None
-        : Limit.Share;
+    private Limit FindLimit(To from, To to, long size)
+    {
+        Limit limit = FindFixedLimit(from, to, size);
+        if (limit != Limit.None)
+            return limit;
+        if (size > Free)
+            return Limit.Total;
+        return HasShare(from, to, Free) ? Limit.None : Limit.Share;
+    }
 
-    private Limit FindFixedLimit(To from, To to, long size) =>
-        settings.QueueAddresseeBytes > 0 && _addressees.GetValueOrDefault(to) + size > settings.QueueAddresseeBytes ? Limit.Addressee
-        : settings.QueueSenderBytes > 0 && _senders.GetValueOrDefault(from) + size > settings.QueueSenderBytes ? Limit.Sender
-        : Limit.None;
+    private Limit FindFixedLimit(To from, To to, long size)
+    {
+        if (settings.QueueAddresseeBytes > 0 && _addressees.GetValueOrDefault(to) + size > settings.QueueAddresseeBytes)
+            return Limit.Addressee;
+        if (settings.QueueSenderBytes > 0 && _senders.GetValueOrDefault(from) + size > settings.QueueSenderBytes)
+            return Limit.Sender;
+        return Limit.None;
+    }
 
     // At a custodian, all queues of one sender or one addressee together may use twice the free space.
-    private bool HasShare(To from, To to, long free) => _queues.GetValueOrDefault((from, to)) is var queue
-        && (queue <= settings.QueueBytes / ShortDivisor || (queue < free && free > settings.QueueBytes / ReserveDivisor
-            && (!IsShared || Math.Max(_senders[from], _addressees[to]) < 2 * free)));
+    private bool HasShare(To from, To to, long free)
+    {
+        long queue = _queues.GetValueOrDefault((from, to));
+        if (queue <= settings.QueueBytes / ShortDivisor)
+            return true;
+        bool mayGrow = queue < free && free > settings.QueueBytes / ReserveDivisor;
+        return mayGrow && (!IsShared || Math.Max(_senders[from], _addressees[to]) < 2 * free);
+    }
 
     private string Largest() => _addressees.Count == 0 ? "the message alone exceeds it" : "the most waits for " + string.Join(
         ", ", _addressees.OrderByDescending(queue => queue.Value).Take(3).Select(queue => $"{describe(queue.Key)} ({queue.Value} bytes)"));

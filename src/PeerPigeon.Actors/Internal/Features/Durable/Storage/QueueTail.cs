@@ -81,17 +81,24 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
     public IEnumerable<RowPosition> WithKey(UInt128 keyHash)
     {
         uint tag = TagOf(keyHash);
-        if (Keys == 0 || tag == 0 || !_keyFilter[BitOf(tag, 0)] || !_keyFilter[BitOf(tag, 1)] || !_keyFilter[BitOf(tag, 2)])
+        if (Keys == 0 || tag == 0 || !MayContain(tag))
             yield break;
 
         // An application that repeats its calls does so in order, so the search starts where the last one succeeded.
         for (int searched = 0, start = _lastFound; searched < _index.Chunks.Count; searched++)
         {
             int chunk = (start + searched) % _index.Chunks.Count;
-            for (var index = 0; (index = IndexOf(_index.Chunks[chunk], tag, index)) >= 0; index++)
-                yield return _index.Chunks[_lastFound = chunk][index].Position;
+            int index = IndexOf(_index.Chunks[chunk], tag, 0);
+            while (index >= 0)
+            {
+                _lastFound = chunk;
+                yield return _index.Chunks[chunk][index].Position;
+                index = IndexOf(_index.Chunks[chunk], tag, index + 1);
+            }
         }
     }
+
+    private bool MayContain(uint tag) => _keyFilter[BitOf(tag, 0)] && _keyFilter[BitOf(tag, 1)] && _keyFilter[BitOf(tag, 2)];
 
     private static int IndexOf(List<RowIndex<Entry>.Entry> chunk, uint tag, int start)
     {
@@ -111,14 +118,16 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
 
     private void AddToFilter(uint tag)
     {
-        if (++_filteredKeys <= _keyFilter.Length / FilterBitsPerKey)
+        _filteredKeys++;
+        if (_filteredKeys <= _keyFilter.Length / FilterBitsPerKey)
         {
             Set(tag);
             return;
         }
 
         // Building it again also forgets the keys that have left.
-        (_keyFilter, _filteredKeys) = (new((int)Math.Min(2L * Keys * FilterBitsPerKey, int.MaxValue)), Keys);
+        _keyFilter = new((int)Math.Min(2L * Keys * FilterBitsPerKey, int.MaxValue));
+        _filteredKeys = Keys;
         foreach ((_, Entry entry) in Entries.Where(entry => entry.Value.KeyTag != 0))
             Set(entry.KeyTag);
 

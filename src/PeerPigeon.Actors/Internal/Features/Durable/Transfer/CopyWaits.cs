@@ -16,7 +16,10 @@ internal sealed class CopyWaits
 
     public CopyWaits(QueueContext context, Forwarder forwarder, WorkDispatcher dispatcher, Func<PeerId, bool> isWritingDocuments)
     {
-        (_context, _forwarder, _dispatcher, _isWritingDocuments) = (context, forwarder, dispatcher, isWritingDocuments);
+        _context = context;
+        _forwarder = forwarder;
+        _dispatcher = dispatcher;
+        _isWritingDocuments = isWritingDocuments;
         forwarder.Progressed += Review;
         dispatcher.Progressed += Review;
         context.Members.Changed += () => _waits.ForEach(Deposit);
@@ -63,11 +66,13 @@ internal sealed class CopyWaits
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
     // Finished messages need no copies, and the caller then waits for the copies of documents.
-    private int CopiesOf(FlowKey key, QueueItem last) =>
-        _forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last)
-            || (flow is { UsesDocuments: true, Tail: null } && !_isWritingDocuments(key.To))
-            ? int.MaxValue
-            : flow.CopiesUpTo(last);
+    private int CopiesOf(FlowKey key, QueueItem last)
+    {
+        if (_forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last))
+            return int.MaxValue;
+        bool isStoredAsDocuments = flow is { UsesDocuments: true, Tail: null } && !_isWritingDocuments(key.To);
+        return isStoredAsDocuments ? int.MaxValue : flow.CopiesUpTo(last);
+    }
 
     private MeshProtocol.Refused? TimedOut(Wait wait, TimeSpan within)
     {

@@ -22,15 +22,16 @@ internal sealed class DeferredItems
         Hold(item);
         if (item.Topic is not { } topic)
             return;
-        _answered.TryAdd(topic, new(QueueItem.InOrder));
+        _answered.TryAdd(topic, new SortedSet<QueueItem>(QueueItem.InOrder));
         _answered[topic].Add(item);
     }
 
     /// <summary>Keeps a message back if it would have to wait behind a deferred one.</summary>
     public bool TryHold(QueueItem item)
     {
-        bool isHeld = _items.Count > 0 && item.Topic is { } topic
-            && (Follows(item, _barrier) || Follows(item, item.MayBeStrict ? First : _answered.GetValueOrDefault(topic)?.Min));
+        if (_items.Count == 0 || item.Topic is not { } topic)
+            return false;
+        bool isHeld = Follows(item, _barrier) || Follows(item, item.MayBeStrict ? First : _answered.GetValueOrDefault(topic)?.Min);
         if (isHeld)
             Hold(item);
         return isHeld;

@@ -15,7 +15,8 @@ internal sealed class Forwarder
 
     public Forwarder(QueueContext context, Func<PeerId, bool> isV030)
     {
-        (_context, IsV030) = (context, isV030);
+        _context = context;
+        IsV030 = isV030;
         context.Members.Changed += OnMembersChanged;
         context.Members.PresenceChanged += member =>
         {
@@ -55,7 +56,11 @@ internal sealed class Forwarder
     {
         _items.Add(item.Key, item);
         if (!_flows.TryGetValue(item.Key.Flow, out ItemFlow? flow))
-            _flows[item.Key.Flow] = flow = new(_context, this, item.Key.Flow);
+        {
+            flow = new(_context, this, item.Key.Flow);
+            _flows[item.Key.Flow] = flow;
+        }
+
         if (isFromTail && !flow.IsEmpty)
             flow.Promote(item);
         else
@@ -95,7 +100,7 @@ internal sealed class Forwarder
     /// <summary>An addressee has lost messages, or wants those that it has deferred.</summary>
     public void OnResend(PeerId addressee)
     {
-        FindFlow(new(_context.Self, addressee, IsNotices: false))?.ResendToAddressee();
+        FindFlow(new FlowKey(_context.Self, addressee, IsNotices: false))?.ResendToAddressee();
         foreach (ItemFlow flow in _flows.Values.Where(flow => flow.Key.To == addressee))
             flow.OfferDeferred();
     }

@@ -23,8 +23,10 @@ internal sealed class HeldItems
 
     public HeldItems(QueueContext context, Forwarder forwarder, Func<To, string> describe)
     {
-        (_context, _forwarder) = (context, forwarder);
-        (Quota, _notices) = (new(context.Settings, describe) { IsShared = true }, new(context.Settings, describe));
+        _context = context;
+        _forwarder = forwarder;
+        Quota = new(context.Settings, describe) { IsShared = true };
+        _notices = new(context.Settings, describe);
         forwarder.Done += (item, _) => Remove(item as Held);
         forwarder.HandedOver += item => Remove(item as Held);
         forwarder.Damaged += item => Remove(item as Held);
@@ -81,8 +83,9 @@ internal sealed class HeldItems
         if (IsStored(key))
             return OfferAnswer.Stored;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        if (!_context.Mesh.HasState || _context.Members.IsLeaf || key.From == _context.Self || (key.IsNotice && size > MaxNoticeBytes)
-            || !QuotaOf(key).Allows(key.From, key.To, size))
+        bool mayBeCustodian = _context.Mesh.HasState && !_context.Members.IsLeaf && key.From != _context.Self;
+        bool isOversizedNotice = key.IsNotice && size > MaxNoticeBytes;
+        if (!mayBeCustodian || isOversizedNotice || !QuotaOf(key).Allows(key.From, key.To, size))
             return OfferAnswer.Full;
         if (offer.Body.IsEmpty)
             return OfferAnswer.Wanted;
@@ -113,8 +116,7 @@ internal sealed class HeldItems
 
     /// <summary>A message whose sender and addressee have both been removed, and that no successor takes; null if there is none.</summary>
     public ItemKey? FindUnreadable() => !_bySender.Keys.Any(sender => _context.IsRemoved(sender.Id)) ? null
-        : _items.Values.Select(item => item.Key).FirstOrDefault(
-            key => !key.IsNotice && _context.IsRemoved(key.From) && _context.IsRemoved(key.To) && _context.SuccessorOf(key.To) is null);
+        : _items.Values.Select(item => item.Key).FirstOrDefault(key => !key.IsNotice && HasNoReader(key));
 
     /// <summary>The members that have replaced the addressee of a message.</summary>
     public IEnumerable<PeerId> FindSuccessors() => Depths.Members.Select(_context.SuccessorOf).OfType<PeerId>();
@@ -174,25 +176,38 @@ internal sealed class HeldItems
     {
         FlowKey key = item.Key.Flow;
         FlowTail? tail = _tails.GetValueOrDefault(key);
-        if (_forwarder.FindFlow(key) is not { } flow || item.Key.Id.Sequence <= flow.LastInWindow.Key.Id.Sequence
-            || (tail is null && _context.HasWindowRoom(_items.Count - _stored.Count, flow.Count)))
+        if (_forwarder.FindFlow(key) is not { } flow || BelongsInWindow(item, flow, tail))
         {
             _forwarder.Add(item);
             return;
         }
 
-        tail ??= _tails[key] = new(new(_context.SteadyDeadlines, position => Expire(Read(key, position))), position => Read(key, position));
+        if (tail is null)
+        {
+            QueueTail rows = new(_context.SteadyDeadlines, position => Expire(Read(key, position)));
+            tail = new FlowTail(rows, position => Read(key, position));
+            _tails[key] = tail;
+        }
+
         Unindex(item);
         tail.Rows.Add(item.Position, item.Deadline);
         item.IsSpilled = true;
         _forwarder.OnSpilled(item, tail);
     }
 
+    private bool HasNoReader(ItemKey key) => _context.IsRemoved(key.From) && _context.IsRemoved(key.To) && _context.SuccessorOf(key.To) is null;
+
+    private bool BelongsInWindow(QueueItem item, ItemFlow flow, FlowTail? tail) =>
+        item.Key.Id.Sequence <= flow.LastInWindow.Key.Id.Sequence
+        || (tail is null && _context.HasWindowRoom(_items.Count - _stored.Count, flow.Count));
+
     private Held Read(FlowKey flow, RowPosition position)
     {
         BinaryFieldReader fields = _context.Journal.ReadHead(position.Row);
         Held item = Held.Read(position.Row, ref fields, _context.Journal.IsOld(position.Row));
-        (item.Deadline, item.IsSpilled, item.WasSent) = (_tails[flow].Rows.ExpiryOf(position, item.Deadline), true, flow.From != _context.Self);
+        item.Deadline = _tails[flow].Rows.ExpiryOf(position, item.Deadline);
+        item.IsSpilled = true;
+        item.WasSent = flow.From != _context.Self;
         return item;
     }
 

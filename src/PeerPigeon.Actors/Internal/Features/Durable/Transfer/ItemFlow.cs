@@ -56,20 +56,43 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     public bool UsesDocuments { get; private set; }
 
     /// <summary>How long custodians have to wait. They would only take the line from an addressee that is getting the items itself.</summary>
-    public TimeSpan CustodianDelay => _wasAwaited ? TimeSpan.Zero
-        : DefersCopies ? TakeTimeout
-        : _direct?.TakingUntil + TakeTimeout - Now ?? TimeSpan.Zero;
+    public TimeSpan CustodianDelay
+    {
+        get
+        {
+            if (_wasAwaited)
+                return TimeSpan.Zero;
+            if (DefersCopies)
+                return TakeTimeout;
+            return _direct?.TakingUntil + TakeTimeout - Now ?? TimeSpan.Zero;
+        }
+    }
 
     private bool IsOwn => key.From == context.Self;
 
     // The author encrypts its messages again for the successor of a removed machine. A custodian can only pass its copies on as they are.
-    private PeerId Addressee => !IsOwn && !key.IsNotices && context.SuccessorOf(key.To) is { } next && next != context.Self ? next : key.To;
+    private PeerId Addressee
+    {
+        get
+        {
+            if (IsOwn || key.IsNotices)
+                return key.To;
+            return context.SuccessorOf(key.To) is { } next && next != context.Self ? next : key.To;
+        }
+    }
 
     private bool SharesTail => !IsOwn || _depositsTail;
 
-    private bool DefersCopies => _direct is null
-        ? _items.Count > SmallBacklog && context.Members.IsJoining
-        : context.Members.IsCongested || (_items.Count > SmallBacklog && _direct is { IsComplete: false, IsFailing: false });
+    private bool DefersCopies
+    {
+        get
+        {
+            bool hasBacklog = _items.Count > SmallBacklog;
+            if (_direct is null)
+                return hasBacklog && context.Members.IsJoining;
+            return context.Members.IsCongested || (hasBacklog && _direct is { IsComplete: false, IsFailing: false });
+        }
+    }
 
     private bool HasDeposits => _items.Count > _untaken.Count + _taken.Count;
 
@@ -84,7 +107,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             _chosen = IsOwn || item.IsOld ? null : context.Members.ChooseCustodians(key, _avoided);
             _items.Add(item);
-            _ = IsOwn && _untaken.Add(item);
+            if (IsOwn)
+                _untaken.Add(item);
             Review();
             return;
         }
@@ -101,7 +125,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>Moves the first item of the tail into the window. Transfers that have read it already do not send it again.</summary>
     public void Promote(QueueItem item)
     {
-        (item.AddedAt, item.WasSent) = (Now, item.WasSent || !(item.Position > SentUpTo));
+        item.AddedAt = Now;
+        item.WasSent = item.WasSent || !(item.Position > SentUpTo);
         _items.Add(item);
         _direct?.OnPromoted(item);
         if (SharesTail)
@@ -152,9 +177,12 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     public bool StartsAfter(QueueItem item) => QueueItem.InOrder.Compare(_items.Min, item) > 0;
 
     /// <summary>How many other members have confirmed an item.</summary>
-    public int CopiesOf(QueueItem item) =>
-        (key.To != context.Self && _direct?.Has(item) == true ? 1 : 0)
-        + (IsDeposited(item) ? _custodians.Count(custodian => custodian.Has(item) && !custodian.HasExpired(item)) : 0);
+    public int CopiesOf(QueueItem item)
+    {
+        int atAddressee = key.To != context.Self && _direct?.Has(item) == true ? 1 : 0;
+        int atCustodians = IsDeposited(item) ? _custodians.Count(custodian => custodian.Has(item) && !custodian.HasExpired(item)) : 0;
+        return atAddressee + atCustodians;
+    }
 
     /// <summary>How many other members have confirmed every item up to this one, after <see cref="DepositAll"/>.</summary>
     public int CopiesUpTo(QueueItem last) =>
@@ -169,7 +197,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>Gives the custodians all items now, because the application waits for copies.</summary>
     public void DepositAll()
     {
-        _isAwaited = _wasAwaited = true;
+        _wasAwaited = true;
+        _isAwaited = true;
         DepositWithTail();
         ReviewCustodians(isUrgent: true);
         _isAwaited = false;
@@ -197,7 +226,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     public void Review()
     {
         PeerId addressee = Addressee;
-        context.Members.Follow(new() { Id = addressee });
+        context.Members.Follow(new MemberSelector { Id = addressee });
         if (!context.Members.IsPresent(addressee))
         {
             StopDirect();
@@ -238,7 +267,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
         // The author of a receipt does not wait for the sender, whose own copy of the message asks again if the custodians lose the receipt.
         bool handsOver = IsOwn ? item.Key.Kind == ItemKind.Receipt : Array.IndexOf(_chosen ?? [], context.Self) < 0;
-        if (!transfer.IsDirect && handsOver && _custodians.Count == _chosen?.Length && _custodians.TrueForAll(custodian => custodian.Has(item)))
+        bool mayCompleteHandover = !transfer.IsDirect && handsOver && _custodians.Count == _chosen?.Length;
+        if (mayCompleteHandover && _custodians.TrueForAll(custodian => custodian.Has(item)))
             forwarder.OnHandedOver(item);
         forwarder.OnProgress();
     }
@@ -270,9 +300,12 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     }
 
     /// <summary>The present deadline of a spilled item, which the author may have extended at a custodian since it was read.</summary>
-    public long DeadlineOf(QueueItem item) => IsOwn ? item.Deadline
-        : _items.TryGetValue(item, out QueueItem? promoted) ? promoted.Deadline
-        : Tail!.Rows.ExpiryOf(item.Position, item.Deadline);
+    public long DeadlineOf(QueueItem item)
+    {
+        if (IsOwn)
+            return item.Deadline;
+        return _items.TryGetValue(item, out QueueItem? promoted) ? promoted.Deadline : Tail!.Rows.ExpiryOf(item.Position, item.Deadline);
+    }
 
     private bool IsDeposited(QueueItem item) => item.IsSpilled ? SharesTail : !_untaken.Contains(item) && !_taken.Contains(item);
 
@@ -318,7 +351,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private void DepositWithTail()
     {
         Deposit([.. _taken, .. _untaken]);
-        if (_depositsTail = Tail is not null)
+        _depositsTail = Tail is not null;
+        if (_depositsTail)
             _custodians.ForEach(custodian => custodian.PumpSoon());
     }
 
@@ -327,7 +361,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         bool isFirst = !HasDeposits;
         foreach (QueueItem item in items)
         {
-            _ = _untaken.Remove(item) || _taken.Remove(item);
+            if (!_untaken.Remove(item))
+                _taken.Remove(item);
             _custodians.ForEach(custodian => custodian.Add(item));
         }
 
@@ -344,38 +379,52 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (context.IsRemoved(key.To))
         {
             SetTransfers([]);
-            (_chosen, _isReplicating) = (null, false);
+            _chosen = null;
+            _isReplicating = false;
             return;
         }
 
         // Members that are known early would be sent copies that the right custodians already have.
-        if (IsOwn && _custodians.Count == 0 && !_isAwaited && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
+        bool mayPostponeChoice = IsOwn && _custodians.Count == 0 && !_isAwaited;
+        if (mayPostponeChoice && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
             return;
         bool isV030 = IsOwn && !key.IsNotices && forwarder.IsV030(key.To);
         PeerId[] best = isV030 ? [] : context.Members.ChooseCustodians(key, _avoided);
         if (IsOwn && !key.IsNotices)
             SetUsesDocuments(isV030 || (best.Length == 0 && context.Members.HasV030));
         bool isChanged = _chosen is null || _chosen.Length != best.Length || _chosen.Except(best).Any();
-        if (IsOwn && (isUrgent || _custodians.Count == 0 || _chosen is null || !_chosen.Except(best).Any()))
+        if (IsOwn && (isUrgent || DropsNoCustodian(best)))
         {
             _chosen = best;
         }
         else if (IsOwn ? isChanged : MustReplicate(best, isChanged))
         {
             if (isUrgent)
-                (_chosen, _isReplicating) = (best, true);
+            {
+                _chosen = best;
+                _isReplicating = true;
+            }
             else
+            {
                 ScheduleReplacement();
+            }
         }
 
         if (IsOwn || _isReplicating)
             SetTransfers([.. _chosen!.Where(member => member != context.Self && context.Members.IsPresent(member))]);
     }
 
+    private bool DropsNoCustodian(PeerId[] best) => _custodians.Count == 0 || _chosen is null || !_chosen.Except(best).Any();
+
     // A leaf knows only its uplinks, so they keep what it has given them.
-    private bool MustReplicate(PeerId[] best, bool isChanged) => _isReplicating ? isChanged
-        : Array.IndexOf(best, context.Self) < 0 ? !context.Members.IsOwnLeaf(key.From)
-        : isChanged && !context.Members.IsPresent(key.From);
+    private bool MustReplicate(PeerId[] best, bool isChanged)
+    {
+        if (_isReplicating)
+            return isChanged;
+        if (Array.IndexOf(best, context.Self) < 0)
+            return !context.Members.IsOwnLeaf(key.From);
+        return isChanged && !context.Members.IsPresent(key.From);
+    }
 
     private void ScheduleReplacement()
     {
@@ -407,8 +456,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
         foreach (PeerId target in targets.Where(target => !_custodians.Exists(custodian => custodian.Target == target)))
         {
-            context.Members.Follow(new() { Id = target });
-            _custodians.Add(new(context, forwarder, this, target));
+            context.Members.Follow(new MemberSelector { Id = target });
+            _custodians.Add(new Transfer(context, forwarder, this, target));
             _custodians[^1].Start(Deposits);
         }
     }

@@ -36,7 +36,7 @@ internal sealed class OfferIntake(
 
         (PeerIdentity, FlowKey) key = (member, offer.Key.Flow);
         if (offer.Index == 0)
-            _rounds.Set(key, new(offer.Round, context.Journal.Failures));
+            _rounds.Set(key, new Round(offer.Round, context.Journal.Failures));
         if (context.Journal.Fault is not null)
         {
             context.Send(member, new QueuePacket.Answer(offer.Round, offer.Index, OfferAnswer.Full), channel);
@@ -44,14 +44,19 @@ internal sealed class OfferIntake(
         }
 
         // A failed commit may have refused an earlier item of the round.
-        bool isNext = _rounds.TryPromote(key, out Round? round) && round.Id == offer.Round && round.Next == offer.Index
-            && round.Failures == context.Journal.Failures;
-        OfferAnswer result = !isNext ? OfferAnswer.Later
-            : isBlocked(member) || isBlocked(offer.Key.From) ? OfferAnswer.Full
-            : Accept(member, offer, age);
+        bool isSameRound = _rounds.TryPromote(key, out Round? round) && round.Id == offer.Round;
+        bool isNext = isSameRound && round!.Next == offer.Index && round.Failures == context.Journal.Failures;
+        OfferAnswer result = OfferAnswer.Later;
         if (isNext)
+        {
+            result = isBlocked(member) || isBlocked(offer.Key.From) ? OfferAnswer.Full : Accept(member, offer, age);
             round!.Next = result is OfferAnswer.Full or OfferAnswer.Later ? -1 : round.Next + 1;
-        (long id, long index, ItemKey item, bool mayDefer) = (offer.Round, offer.Index, offer.Key, offer.MayDefer);
+        }
+
+        long id = offer.Round;
+        long index = offer.Index;
+        ItemKey item = offer.Key;
+        bool mayDefer = offer.MayDefer;
         bool isExpiredCopy = IsExpiredCopy(offer);
         bool isSmallAndDirect = member == item.From && item.To == context.Self && offer.MayShareSegment;
         context.Journal.AfterCommit(() =>
@@ -111,15 +116,25 @@ internal sealed class OfferIntake(
             outbox.OnReceipt(key, messageId, outcome);
     }
 
-    private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) =>
-        predecessor.Includes(key) ? predecessor.Confirm(key)
-        : key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
-        : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
-        : inbox.Intake.Confirm(member, key, result, mayDefer);
+    private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer)
+    {
+        if (predecessor.Includes(key))
+            return predecessor.Confirm(key);
+        if (key.To != context.Self)
+            return (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default);
+        if (key.Kind == ItemKind.Receipt)
+            return (OfferAnswer.Done, default);
+        return inbox.Intake.Confirm(member, key, result, mayDefer);
+    }
 
     // An addressee whose clock agrees with this one will skip the copy. It is kept all the same, because this clock may be the wrong one.
-    private bool IsExpiredCopy(QueuePacket.Offer offer) => offer.Key is { IsNotice: false, Id.Expires: var expires } && offer.Key.To != context.Self
-        && expires <= context.Now && context.Now - expires + offer.TimeLeft.TotalMilliseconds > MaxSkew;
+    private bool IsExpiredCopy(QueuePacket.Offer offer)
+    {
+        if (offer.Key.IsNotice || offer.Key.To == context.Self)
+            return false;
+        long expires = offer.Key.Id.Expires;
+        return expires <= context.Now && context.Now - expires + offer.TimeLeft.TotalMilliseconds > MaxSkew;
+    }
 
     private sealed record Round(long Id, long Failures)
     {

@@ -10,7 +10,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal class QueueItem(ItemKey key, long row, long deadline, int size)
 {
     public static Comparer<QueueItem> InOrder { get; } = Comparer<QueueItem>.Create(static (left, right) =>
-        DurableId.BySequence.Compare(left.Key.Id, right.Key.Id) is not 0 and var order ? order : left.Key.Kind - right.Key.Kind);
+    {
+        int order = DurableId.BySequence.Compare(left.Key.Id, right.Key.Id);
+        return order != 0 ? order : left.Key.Kind - right.Key.Kind;
+    });
 
     public ItemKey Key => key;
 

@@ -51,8 +51,12 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
 
     private Dictionary<PeerIdentity, Member> Members => _members ??= FindMembers();
 
-    public bool IsPresent(PeerId peer) => peer == context.Self || Members.ContainsKey(peer)
-        || (_lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Elapsed < until);
+    public bool IsPresent(PeerId peer)
+    {
+        if (peer == context.Self || Members.ContainsKey(peer))
+            return true;
+        return _lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Elapsed < until;
+    }
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 

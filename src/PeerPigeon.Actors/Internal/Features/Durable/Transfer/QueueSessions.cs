@@ -62,7 +62,8 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             return client;
         if (_servers.TryGetValue(send.To, out Channel? server) && network.Now - server.Session.ActiveAt < ServerLifetime)
             return server;
-        _clients[send.To] = client = new(this, send.To);
+        client = new(this, send.To);
+        _clients[send.To] = client;
         client.Session = network.Sessions.Open(send.To, client);
         return client;
     }

@@ -53,8 +53,13 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private TimeSpan Now => context.Clock.Elapsed;
 
     /// <summary>Whether the member has stored an item that this transfer was given.</summary>
-    public bool Has(QueueItem item) =>
-        !_missing.Contains(item) && !_deferred.Contains(item) && !(item.Position > _readUpTo && IsInTail(item));
+    public bool Has(QueueItem item)
+    {
+        if (_missing.Contains(item) || _deferred.Contains(item))
+            return false;
+        bool isUnread = item.Position > _readUpTo && IsInTail(item);
+        return !isUnread;
+    }
 
     public bool HasAllUpTo(QueueItem last) => IsAfter(_missing.Min, last) && IsAfter(_deferred.First, last)
         && flow.Tail?.Rows.After(_readUpTo).Take(1).All(unread => unread > last.Position) != false;
@@ -71,7 +76,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _expired.Clear();
         _deferred.TakeAll();
         _missing.UnionWith(items);
-        (_failingSince, _readUpTo) = (null, default);
+        _failingSince = null;
+        _readUpTo = default;
         Restart(delay);
     }
 
@@ -159,18 +165,20 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         }
 
-        (_bytes, _offers, _activeAt) = (_bytes - sent.Bytes, _offers - (sent.Bytes == 0 ? 1 : 0), Now);
+        _bytes -= sent.Bytes;
+        _offers -= sent.Bytes == 0 ? 1 : 0;
+        _activeAt = Now;
         PumpSoon();
-        if (sent.Item == _checked && answer.Result is not (OfferAnswer.Stored or OfferAnswer.Skipped)
-            && !(answer.Result == OfferAnswer.Deferred && _deferred.Contains(sent.Item)))
+        if (sent.Item == _checked && !PassesCheck(sent.Item, answer.Result))
         {
             flow.Resend(this);
             return;
         }
 
         // A custodian that started with a slow clock has too late a deadline. No single clock may discard a message, but two that agree may.
-        if (answer.Result == OfferAnswer.Skipped && IsDirect && !flow.Key.IsNotices && flow.Key.From != context.Self
-            && sent.Item.Key.Id.Expires <= context.Now && !context.MayBeLastCopy(sent.Item.Key))
+        bool isSkippedByAddressee = answer.Result == OfferAnswer.Skipped && IsDirect;
+        bool isSkippedCopy = isSkippedByAddressee && !flow.Key.IsNotices && flow.Key.From != context.Self;
+        if (isSkippedCopy && sent.Item.Key.Id.Expires <= context.Now && !context.MayBeLastCopy(sent.Item.Key))
             forwarder.OnDone(sent.Item, QueueState.Expired);
 
         switch (answer.Result)
@@ -188,15 +196,19 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             case OfferAnswer.Stored:
                 if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
                     context.CheckTimeLimits(target);
-                (_failingSince, _storedAt, _quietSince) = (null, Now, Now);
-                if (!IsDirect && !flow.Key.IsNotices && flow.Key.From == context.Self && _missing.Contains(sent.Item)
-                    && (answer.State == QueueState.Expired || sent.Item.Key.Id.Expires <= context.Now))
+                _failingSince = null;
+                _storedAt = Now;
+                _quietSince = Now;
+                bool depositsOwnMessages = !IsDirect && !flow.Key.IsNotices && flow.Key.From == context.Self;
+                bool isNewDeposit = depositsOwnMessages && _missing.Contains(sent.Item);
+                if (isNewDeposit && (answer.State == QueueState.Expired || sent.Item.Key.Id.Expires <= context.Now))
                     _expired.Add(sent.Item.Key.Id);
                 if (_missing.Remove(sent.Item))
                     flow.OnStored(this, sent.Item);
                 break;
             case OfferAnswer.Done when IsDirect:
-                (_failingSince, _storedAt) = (null, Now);
+                _failingSince = null;
+                _storedAt = Now;
                 _missing.Remove(sent.Item);
                 forwarder.OnDone(sent.Item, answer.State);
                 break;
@@ -205,6 +217,9 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
                 break;
         }
     }
+
+    private bool PassesCheck(QueueItem item, OfferAnswer result) =>
+        result is OfferAnswer.Stored or OfferAnswer.Skipped || (result == OfferAnswer.Deferred && _deferred.Contains(item));
 
     public void PumpSoon()
     {
@@ -238,7 +253,11 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private void Restart(TimeSpan delay)
     {
         forwarder.EndRound(_round);
-        (_round, _sent, _bytes, _offers, _checked) = (forwarder.BeginRound(this), 0, 0, 0, null);
+        _round = forwarder.BeginRound(this);
+        _sent = 0;
+        _bytes = 0;
+        _offers = 0;
+        _checked = null;
         _missing.UnionWith(_deferred.TakeAll());
         _pending.Clear();
         _wanted.Clear();
@@ -252,8 +271,13 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         }
 
         // The addressee may have come back from a backup before membership shows its restart. No message must overtake those that it lost.
-        if (IsDirect && !flow.Key.IsNotices && (_missing.Min ?? FirstUnread()) is { } next && (_checked = flow.Before(next)) is { } confirmed)
-            _unsent.Enqueue((confirmed, NeedsOffer: true));
+        if (IsDirect && !flow.Key.IsNotices && (_missing.Min ?? FirstUnread()) is { } next)
+        {
+            _checked = flow.Before(next);
+            if (_checked is not null)
+                _unsent.Enqueue((_checked, NeedsOffer: true));
+        }
+
         foreach (QueueItem item in _missing)
             _unsent.Enqueue((item, item.IsOld || item.WasSent));
         PumpSoon();
@@ -269,7 +293,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         foreach (RowPosition position in tail.Rows.After(_readUpTo).Take(MaxPending))
         {
-            QueueItem item = tail.Read(_readUpTo = position);
+            _readUpTo = position;
+            QueueItem item = tail.Read(position);
             _missing.Add(item);
             _unsent.Enqueue((item, item.IsOld || item.WasSent || !(position > flow.SentUpTo)));
             flow.SentUpTo = position > flow.SentUpTo ? position : flow.SentUpTo;
@@ -319,24 +344,35 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     private void Send(QueueItem item, bool withBody)
     {
-        if (item != _checked && _deferred.First is not null && _missing.Contains(item) && _deferred.TryHold(item))
+        bool mayFollowDeferred = item != _checked && _deferred.First is not null && _missing.Contains(item);
+        if (mayFollowDeferred && _deferred.TryHold(item))
             _missing.Remove(item);
         if (item.IsSpilled && _missing.Contains(item))
             item.Deadline = flow.DeadlineOf(item);
         long timeLeft = item.TimeLeft(context);
-        if ((item != _checked && !_missing.Contains(item)) || timeLeft <= 0 || (withBody ? forwarder.BodyOf(item, IsDirect) : []) is not { } body)
+        bool isNeeded = item == _checked || _missing.Contains(item);
+        if (!isNeeded || timeLeft <= 0)
+            return;
+        byte[]? body = withBody ? forwarder.BodyOf(item, IsDirect) : [];
+        if (body is null)
             return;
         if (_pending.Count == 0)
             _activeAt = Now;
         _pending.Enqueue((item, body.Length));
-        (_bytes, _offers, item.WasSent) = (_bytes + body.Length, _offers + (withBody ? 0 : 1), true);
+        _bytes += body.Length;
+        _offers += withBody ? 0 : 1;
+        item.WasSent = true;
         QueuePacket.Offer offer = new(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body)
         {
             MayDefer = IsDirect && !item.Key.IsNotice,
         };
-        if (body.Length >= Compression.MinBytes && IsDirect && item.AddresseeKey is { } addressee && context.Members.MayCompressFor(target)
-            && context.Cipher.Unseal(item.Key, body, addressee) is { } unsealed)
-            offer = offer with { Body = unsealed, IsUnsealed = true };
+        bool isWorthCompressing = body.Length >= Compression.MinBytes && IsDirect;
+        if (isWorthCompressing && item.AddresseeKey is { } addressee && context.Members.MayCompressFor(target))
+        {
+            if (context.Cipher.Unseal(item.Key, body, addressee) is { } unsealed)
+                offer = offer with { Body = unsealed, IsUnsealed = true };
+        }
+
         context.Send(target, offer);
     }
 
@@ -372,9 +408,16 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         if (context.Clock.IsRunning(_delayTimer))
             return;
         if (_missing.Count > 0 || !context.Members.IsPresent(target))
+        {
             Fail();
-        else if ((_checked = flow.FirstFor(this)) is { } item)
-            Send(item, withBody: false);
+        }
+        else
+        {
+            _checked = flow.FirstFor(this);
+            if (_checked is not null)
+                Send(_checked, withBody: false);
+        }
+
         WakeAt(NextDeadline());
     }
 }

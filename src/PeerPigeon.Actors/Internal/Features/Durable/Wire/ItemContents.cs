@@ -38,7 +38,9 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         var fields = new BinaryFieldReader(bytes);
         DurableId id = DurableId.Read(ref fields);
         DurableId? after = fields.ReadFlag() ? DurableId.Read(ref fields) : null;
-        (int maxAttempts, bool isStrict, string name) = (fields.ReadCount(), fields.ReadFlag(), fields.ReadText(MaxNameBytes));
+        int maxAttempts = fields.ReadCount();
+        bool isStrict = fields.ReadFlag();
+        string name = fields.ReadText(MaxNameBytes);
         ImmutableSortedDictionary<string, string>? headers = fields.ReadFlag() ? MessageHeaders.Read(ref fields) : MessageHeaders.None;
         TopicPayload payload = TopicPayload.Read(ref fields);
         return fields.HasFailed || headers is null || Topics.Validate(payload.Topic, allowsWildcards: false) is not null
@@ -109,10 +111,14 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
         _ => null,
     };
 
-    public static string ReasonOf(Delivery delivery, SessionMessage.Reply reply) => Clip(
-        delivery.Decline?.Reason ?? (reply.ErrorType.Length > 0 ? $"{reply.ErrorType}: {Encoding.UTF8.GetString(reply.Body.Span)}"
-            : reply.Body.IsEmpty ? "the subscription ended before it asked for the next message"
-            : Encoding.UTF8.GetString(reply.Body.Span)));
+    public static string ReasonOf(Delivery delivery, SessionMessage.Reply reply)
+    {
+        if (delivery.Decline?.Reason is { } reason)
+            return Clip(reason);
+        if (reply.ErrorType.Length > 0)
+            return Clip($"{reply.ErrorType}: {Encoding.UTF8.GetString(reply.Body.Span)}");
+        return Clip(reply.Body.IsEmpty ? "the subscription ended before it asked for the next message" : Encoding.UTF8.GetString(reply.Body.Span));
+    }
 
     /// <summary>Bounds and escapes a reason, which may come from another member.</summary>
     public static string Clip(string reason) => Labels.Escape(reason, MaxReasonLength);
