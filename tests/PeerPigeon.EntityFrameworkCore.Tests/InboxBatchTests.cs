@@ -96,6 +96,27 @@ public sealed class InboxBatchTests(Postgres postgres) : InboxSpec(postgres)
         }
     }
 
+    [Fact]
+    public async Task Batch_with_many_rejections_continues_one_by_one()
+    {
+        Site office = await StartSiteAsync("office");
+        MeshInbox<Store> inbox = office.Machine.Services.GetRequiredService<MeshInbox<Store>>();
+        IReadOnlyList<EnqueuedMessage> sent = await EnqueueOneBatchAsync(office);
+        List<int> sizes = [];
+
+        office.Mesh.HandleBatch<int>("batched", (sales, _) => BookAllAsync(inbox, office.Database, sales, fresh =>
+        {
+            sizes.Add(fresh.Count);
+            foreach (TopicMessage<int> sale in fresh.Where(sale => sale.Value < 5))
+                sale.Reject("no such article");
+            return Task.CompletedTask;
+        }));
+        await office.Mesh.WaitForReceiptAsync(sent[^1].MessageId).WaitAsync(HangGuard);
+
+        Assert.Equal([6, 5, 4, 1, 1, 1], sizes);
+        Assert.Equal([0, 5, 6], office.Database.Booked);
+    }
+
     private static async Task<IReadOnlyList<EnqueuedMessage>> EnqueueOneBatchAsync(Site office)
     {
         IReadOnlyList<EnqueuedMessage> sent = await office.Mesh.EnqueueBatchAsync(

@@ -12,7 +12,7 @@ public sealed class MeshInbox<TContext>
     where TContext : DbContext
 {
     // After so many conflicts the handler fails, and the mesh delivers the message again later.
-    private const int MaxAttempts = 20;
+    private const int MaxAttempts = 20, MaxBatchRuns = 3;
 
     private const string NotCommitted = "the effect has caught an SQL error that aborted the inbox's transaction, or has rolled it back; avoid the "
         + "error, for example with ON CONFLICT DO NOTHING, or roll back to a savepoint after it";
@@ -82,11 +82,7 @@ public sealed class MeshInbox<TContext>
         Batch<T> batch = new([.. messages.Select(message => new InboxEntry<T>(message, _options.ConsumerName, now))], effect);
         try
         {
-            // Each run that commits nothing has dropped at least one message.
-            var committed = 0;
-            while (committed == 0 && batch.Pending.Count > 0)
-                committed = await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => RunAsync(db, batch, cancel), cancellationToken);
-            return committed;
+            return await CommitAsync(db, batch, cancellationToken);
         }
         catch (Exception error) when (SqlErrors.IsAborted(error))
         {
@@ -97,6 +93,35 @@ public sealed class MeshInbox<TContext>
             // The sender's operator gets only the message, which would refer to the inner exception.
             throw new DbUpdateException($"the effect cannot be saved: {cause.Message}", cause, error.Entries);
         }
+    }
+
+    private async Task<int> CommitAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
+    {
+        // Each run that commits nothing has dropped at least one message.
+        var committed = 0;
+        for (var run = 0; committed == 0 && batch.Pending.Count > 0; run++)
+        {
+            if (run == MaxBatchRuns)
+                return await CommitSinglyAsync(db, batch, cancel);
+
+            committed = await db.Database.CreateExecutionStrategy().ExecuteAsync(token => RunAsync(db, batch, token), cancel);
+        }
+
+        return committed;
+    }
+
+    // Otherwise an effect that rejects everything would take quadratic time.
+    private async Task<int> CommitSinglyAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
+    {
+        var committed = 0;
+        while (batch.Pending is [var next, ..])
+        {
+            committed += await CommitAsync(db, batch with { Pending = [next] }, cancel);
+            batch.DropDeclined();
+            batch.Pending.Remove(next);
+        }
+
+        return committed;
     }
 
     private async Task<int> RunAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
