@@ -95,6 +95,21 @@ public sealed class SegmentTests : IDisposable
     }
 
     [Fact]
+    public void Damaged_network_name_of_a_segment_is_corrected()
+    {
+        using (DocumentFile file = Open())
+        {
+            Commit(file, NewMessages(100));
+            file.Database.Connection.Execute("UPDATE queue_heads SET network = 'worj' WHERE number = (SELECT min(number) FROM queue_heads)");
+        }
+
+        using DocumentFile reopened = Open();
+
+        AssertMatches(reopened);
+        Assert.Contains("corrected", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Write_over_a_damaged_segment_succeeds_and_reports_the_loss()
     {
         using DocumentFile file = Open();

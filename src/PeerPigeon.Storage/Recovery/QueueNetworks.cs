@@ -69,15 +69,15 @@ internal static class QueueNetworks
     // A row must never move to a network that it is not from, so the name may differ in one byte at most, and its body must be waiting there.
     private static string? FindOriginal(SqliteConnection connection, byte[] name, object number)
     {
-        const string Row = "WHERE network = $network AND number = $number";
-        using SqliteCommand lacksHead =
-            connection.Command($"SELECT 1 FROM {Bodies} {Row} AND NOT EXISTS (SELECT 1 FROM {Heads} {Row})", "$network", "$number");
+        if (number is not long row)
+            return null;
+
+        using QueueTables tables = new(connection, onHeadsLost: static () => { });
         foreach (NetworkName network in connection.ListNetworks(Bodies))
         {
             byte[] candidate = Encoding.UTF8.GetBytes(network.WireName);
-            (lacksHead.Parameters[0].Value, lacksHead.Parameters[1].Value) = (network.WireName, number);
-            if (candidate.Length == name.Length && candidate.Zip(name).Count(pair => pair.First != pair.Second) <= 1
-                && lacksHead.ExecuteScalar() is not null)
+            bool isSimilar = candidate.Length == name.Length && candidate.Zip(name).Count(pair => pair.First != pair.Second) <= 1;
+            if (isSimilar && tables.ReadBody(network, row) is not null && tables.ReadHead(network, row) is null)
                 return network.WireName;
         }
 
