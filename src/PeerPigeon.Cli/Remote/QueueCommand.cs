@@ -80,7 +80,7 @@ internal static partial class QueueCommand
             ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting", "pigeon queue --member-role shop"],
             ("Without a verb",
             [
-                "outgoing  this peer's messages, by addressee; outcomes are counted since the peer started",
+                "outgoing  this peer's messages, by addressee; outcomes count from those that were listed at its start",
                 "incoming  the messages that wait for this peer's handlers, by sender",
                 "custody   the messages that this peer keeps for other members, by addressee",
                 "blocked   the topics whose messages are not getting through at this peer, if there are any",
