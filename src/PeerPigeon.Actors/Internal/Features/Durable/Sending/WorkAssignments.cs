@@ -162,7 +162,12 @@ internal sealed class WorkAssignments(
         }
 
         // A worker that enforces the limit must do so first, or it would end the next attempt together with this one.
-        TimeSpan margin = isStrict ? 2 * RetryPolicy.CancellationGrace : TimeSpan.FromSeconds(isLimited ? 1 : 0);
+        TimeSpan margin = TimeSpan.Zero;
+        if (isStrict)
+            margin = 2 * RetryPolicy.CancellationGrace;
+        else if (isLimited)
+            margin = TimeSpan.FromSeconds(1);
+
         SetTimer(assignment, message.WorkTimeout + margin, () =>
         {
             _overdue.TryAdd(message, []);
