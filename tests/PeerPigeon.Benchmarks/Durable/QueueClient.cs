@@ -70,13 +70,17 @@ internal abstract class QueueClient : IAsyncDisposable
 
     private async Task WaitForReceiptsAsync()
     {
+        // Receipts come from another process, so the benchmark polls in real time.
         while (await AwaitsReceiptsAsync())
             await Task.Delay(5);
     }
 
     private async Task ExpectAsync(int more)
     {
-        for (_expected += more; Interlocked.Read(ref _handled) < _expected;)
+        _expected += more;
+
+        // Polling keeps the cost of signalling out of the measured handlers.
+        while (Interlocked.Read(ref _handled) < _expected)
             await Task.Delay(5);
     }
 }

@@ -28,6 +28,7 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
 
     private async Task<int> SendAsync()
     {
+        // The addressee is in another process, so there is no virtual clock to advance.
         while (!mesh.GetMembers().Members.Any(member => member.Name == "accounting"))
             await Task.Delay(Poll, TimeProvider.System);
         var added = 0;
@@ -71,6 +72,7 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
 
     private async Task<int> DrainAsync()
     {
+        // Receipts come from another process. The interval affects only how soon the last one is noticed.
         while ((await mesh.Queue.GetUsageAsync()).Outgoing.Any(queue => queue.Waiting > 0))
             await Task.Delay(Poll, TimeProvider.System);
         return (await mesh.Queue.GetUsageAsync()).Outgoing.Sum(queue => queue.Failed);
