@@ -8,7 +8,7 @@ using PeerPigeon.Actors.Internal.Base.Settings;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Runs HTTP/1.1, HTTP/2 and WebSockets over the byte streams of the host's mesh (docs/streams.md).</summary>
+/// <summary>Runs HTTP/1.1, HTTP/2 and WebSockets over the byte streams of the host's mesh (docs/build/streams.md).</summary>
 public static class PeerPigeonHttpExtensions
 {
     /// <summary>

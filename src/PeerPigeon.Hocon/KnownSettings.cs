@@ -9,7 +9,7 @@ internal sealed record UnknownSetting(string Path, string? Suggestion)
 {
     /// <summary>The warning. It leaves the value out, which may be a secret.</summary>
     public override string ToString() =>
-        $"there is no setting {Path}, so it is ignored{(Suggestion is null ? "; docs/settings.md lists them all" : $"; did you mean {Suggestion}?")}";
+        $"there is no setting {Path}, so it is ignored{(Suggestion is null ? "; docs/reference/settings.md lists them all" : $"; did you mean {Suggestion}?")}";
 }
 
 /// <summary>The settings under <c>peerpigeon</c> that a <c>reference.conf</c> defines. Finds those of a configuration that it does not.</summary>
@@ -65,7 +65,7 @@ internal sealed class KnownSettings(Config reference)
 
         return given.GetString() is ("on" or "off" or "true" or "false" or "yes" or "no") and var value && known.Items.ContainsKey("enabled")
             ? $"{path} is a section and cannot be '{value}'; write {path}.enabled = {value}"
-            : $"{path} is a section and cannot be a single value; set its keys, such as {path}.{known.Items.Keys.First()} (see docs/settings.md)";
+            : $"{path} is a section and cannot be a single value; set its keys, such as {path}.{known.Items.Keys.First()} (see docs/reference/settings.md)";
     }
 
     private static bool IsLikeRoot(string key) => NearName.Distance(key.ToUpperInvariant(), Root.ToUpperInvariant(), MaxTypos) <= MaxTypos;

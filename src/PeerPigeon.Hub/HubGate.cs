@@ -96,8 +96,8 @@ public sealed partial class HubGate
     }
 
     /// <summary>
-    /// Opens a session for a new socket. The hub sends <c>connected</c>, or closes the socket with a reason. See docs/wire-protocol.md, "The hub
-    /// connection".
+    /// Opens a session for a new socket. The hub sends <c>connected</c>, or closes the socket with a reason. See docs/internals/wire-protocol.md,
+    /// "The hub connection".
     /// </summary>
     /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
     /// <param name="socket">The client's socket.</param>

@@ -135,7 +135,7 @@ internal static class LabFile
     {
         HoconValue settings = root.Settings("settings") ?? HoconValue.Parse("");
         if (ProgramSettings.Known.FindUnknown(settings).FirstOrDefault() is { } unknown)
-            throw root.Fault("settings", $"has {unknown.Path}, which is not a setting; see docs/settings.md");
+            throw root.Fault("settings", $"has {unknown.Path}, which is not a setting; see docs/reference/settings.md");
         Config config = settings.ToConfig();
         MeshSettings.Parse(config, new());
         HubSettings.From(config);

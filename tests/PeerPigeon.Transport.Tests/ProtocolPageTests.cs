@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Verifies the examples in docs/protocol.md, which other implementations use as test vectors.</summary>
+/// <summary>Verifies the examples in docs/internals/protocol.md, which other implementations use as test vectors.</summary>
 public sealed class ProtocolPageTests
 {
     private static readonly EcdsaSignatureVerifier Verifier = new();

@@ -1,4 +1,4 @@
-# Permission to list the pods of the namespace, which --cluster-kubernetes needs. See docs/hub-cluster.md.
+# Permission to list the pods of the namespace, which --cluster-kubernetes needs. See docs/operate/hub-cluster.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

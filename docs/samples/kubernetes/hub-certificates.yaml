@@ -1,4 +1,4 @@
-# For cert-manager: a certificate authority used only by the hub, and a certificate that it signs. See docs/hub-cluster.md.
+# For cert-manager: a certificate authority used only by the hub, and a certificate that it signs. See docs/operate/hub-cluster.md.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

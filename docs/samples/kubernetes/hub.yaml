@@ -1,4 +1,4 @@
-# A hub cluster of three pods. First create the secret pigeon-hub-cluster: see docs/hub-cluster.md.
+# A hub cluster of three pods. First create the secret pigeon-hub-cluster: see docs/operate/hub-cluster.md.
 #
 #   kubectl apply -f hub.yaml
 apiVersion: apps/v1
@@ -31,7 +31,7 @@ spec:
             matchLabels: { app: pigeon-hub }
       containers:
         - name: hub
-          image: peerpigeon/pigeon:latest # replace with your image: docs/reference/publishing.md#run-pigeon-in-a-container
+          image: peerpigeon/pigeon:latest # replace with your image: docs/operate/publishing.md#run-pigeon-in-a-container
           args:
             - hub
             - --listen=http://0.0.0.0:3000

@@ -149,7 +149,7 @@ public sealed class MeshOptions
     public NodeType? NodeType { get; set; }
 
     /// <summary>
-    /// Whether this peer is not expected back once it has left, like a container without a volume (docs/replicas.md). The default is false.
+    /// Whether this peer is not expected back once it has left, like a container without a volume (docs/operate/replicas.md). The default is false.
     /// </summary>
     /// <remarks>
     /// Other members forget it when it stops, or five minutes after they have lost it, and then leave it out of durable messages to all. The option

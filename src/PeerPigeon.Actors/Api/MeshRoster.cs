@@ -13,7 +13,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The members, invitations and policy of a managed network (docs/managed-networks.md).</summary>
+/// <summary>The members, invitations and policy of a managed network (docs/operate/managed-networks.md).</summary>
 /// <remarks>
 /// In a network that is not managed, everything but <see cref="IsManaged"/> fails with <see cref="MeshErrors.NotManaged"/>. Changes need the role
 /// <c>admin</c>, and fail with <see cref="MeshErrors.Forbidden"/> without it. They work offline, and complete when they are on this peer's disk. In
@@ -170,7 +170,9 @@ public sealed partial class MeshRoster
     }
 
     /// <summary>Removes a member for good, closes its links and sessions, and changes the message key.</summary>
-    /// <remarks>Other members hold its stored durable messages until <see cref="ReleaseMessagesAsync"/> or <see cref="DiscardMessagesAsync"/>.</remarks>
+    /// <remarks>
+    /// Other members hold its stored durable messages until <see cref="ReleaseMessagesAsync"/> or <see cref="DiscardMessagesAsync"/>.
+    /// </remarks>
     public Task RemoveAsync(To member, CancellationToken cancellationToken = default) => RemoveAsync(member, force: false, cancellationToken);
 
     /// <summary>The same. With <paramref name="force"/>, an admin is removed without a comparison of rosters.</summary>

@@ -22,7 +22,7 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
 
     private static readonly string[] Collector =
     [
-        "OTEL_EXPORTER_OTLP_ENDPOINT  a collector for metrics, traces and logs; the other OTEL_* variables also apply (docs/telemetry.md)",
+        "OTEL_EXPORTER_OTLP_ENDPOINT  a collector for metrics, traces and logs; the other OTEL_* variables also apply (docs/operate/telemetry.md)",
     ];
 
     private readonly HelpAction _standard;

@@ -8,7 +8,7 @@ namespace PeerPigeon.Core;
 /// <see cref="FallbackRules.ReachTimeout"/> while the local peer is in home with no link at all. It is then not counted until it is linked, rejoins,
 /// or the local peer has been away for a backoff of 30 s, 1 min … 5 min. With one open home link, the others count as reachable through the mesh.
 /// A native hub lists up to eight ids; beyond that, its totals are used for the peers not known by id.
-/// See docs/decisions/0007-whom-the-census-counts.md for the rationale.
+/// See docs/internals/decisions/0007-whom-the-census-counts.md for the rationale.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HomeCensus

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Decides which removals and demotions of admins take effect, and so which statements are void (docs/decisions/0026).</summary>
+/// <summary>Decides which removals and demotions of admins take effect, and so which statements are void (docs/internals/decisions/0026).</summary>
 internal sealed class Revocations
 {
     private readonly StatementGraph _graph;

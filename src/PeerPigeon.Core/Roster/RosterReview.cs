@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What an admin may have to repair in a <see cref="Roster"/> (docs/decisions/0026-managed-networks.md, "Repairs").</summary>
+/// <summary>What an admin may have to repair in a <see cref="Roster"/> (docs/internals/decisions/0026-managed-networks.md, "Repairs").</summary>
 internal sealed class RosterReview
 {
     private readonly StatementNode[] _policies;      // the valid ones, latest first

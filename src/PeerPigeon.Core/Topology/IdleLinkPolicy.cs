@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 /// <summary>
 /// The strategy for idle links, consulted when links are admitted, sought and shed. By default, links need not forward gossip to stay open.
 /// </summary>
-/// <remarks>docs/decisions/0014-links-have-to-bear.md says why. <see cref="IdleLinkDefence"/> has the rules.</remarks>
+/// <remarks>docs/internals/decisions/0014-links-have-to-bear.md says why. <see cref="IdleLinkDefence"/> has the rules.</remarks>
 internal abstract class IdleLinkPolicy
 {
     private static readonly IdleLinkPolicy Off = new NoDefence();

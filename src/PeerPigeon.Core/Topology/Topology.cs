@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 /// <summary>The link policy of one network, as pure functions: which peers get offers, which offers are accepted, which links are closed.</summary>
 /// <remarks>
 /// <para>
-/// Three rules keep a network connected (docs/reference/algorithms.md, "Links"). A full peer accepts one with fewer than two links and then
+/// Three rules keep a network connected (docs/internals/algorithms.md, "Links"). A full peer accepts one with fewer than two links and then
 /// gives up a link that is known to be redundant. At least one link of each peer is random. The leader of each component keeps asking
 /// others whether they belong to another one, and joins the two.
 /// </para>

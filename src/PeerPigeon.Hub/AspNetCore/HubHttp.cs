@@ -9,7 +9,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The hub's HTTP handlers: those of 1.1.3 (docs/wire-protocol.md, "The hub over HTTP"), health probes, networks and metrics.</summary>
+/// <summary>
+/// The hub's HTTP handlers: those of 1.1.3 (docs/internals/wire-protocol.md, "The hub over HTTP"), health probes, networks and metrics.
+/// </summary>
 internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
 {
     private const int LargeResponseBytes = 64 << 10;

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Encodes the messages that the hub sends to clients (docs/wire-protocol.md, "Messages between peer and hub").</summary>
+/// <summary>Encodes the messages that the hub sends to clients (docs/internals/wire-protocol.md, "Messages between peer and hub").</summary>
 internal static class HubFrames
 {
     public static string Unroutable(string type) =>

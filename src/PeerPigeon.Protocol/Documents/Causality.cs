@@ -4,7 +4,8 @@ using System.Globalization;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// The causal metadata of an entry version: its dot, version vector and expiry (docs/protocol.md, "Causal order"). Version 0.2.0 ignores it.
+/// The causal metadata of an entry version: its dot, version vector and expiry (docs/internals/protocol.md, "Causal order"). Version 0.2.0 ignores
+/// it.
 /// </summary>
 /// <param name="Dot">Identifies the write.</param>
 /// <param name="Clock">The hybrid logical clock, which orders concurrent writes: milliseconds shifted by <see cref="LogicalBits"/>.</param>

@@ -8,7 +8,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>A message of the document sync protocol, in which two members compare hash trees and exchange missing entries.</summary>
 /// <remarks>
-/// The steps between members with <c>storage/3</c> are in docs/protocol.md. Older members use these:
+/// The steps between members with <c>storage/3</c> are in docs/internals/protocol.md. Older members use these:
 /// <code>
 /// {"step":"branches","places":[3],"numbers":"…"}          -> "leaves"
 /// {"step":"leaves","places":[3,9],"numbers":"…"}          -> "versions", or nothing if no branch differs

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>One frame of gossip (docs/wire-protocol.md, "Gossip"), as read from a link or made here.</summary>
+/// <summary>One frame of gossip (docs/internals/wire-protocol.md, "Gossip"), as read from a link or made here.</summary>
 /// <remarks>
 /// It refers to the bytes it was read from, and forwarding rewrites only <c>ttl</c> and <c>path</c>. The router, not the decoder, checks for
 /// duplicates, foreign networks, exhausted hops and loops.

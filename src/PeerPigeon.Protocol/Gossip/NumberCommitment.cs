@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Extends a frame's signature to the digits that a double does not hold (docs/protocol.md, "Exact numbers").</summary>
+/// <summary>Extends a frame's signature to the digits that a double does not hold (docs/internals/protocol.md, "Exact numbers").</summary>
 /// <remarks>
 /// Older versions verify a hash of the content in which numbers are doubles, so that hash cannot change, and a forwarder could remove a second
 /// signature unnoticed. The id is signed, though: such a frame's id is a fixed prefix and a hash of those numbers.

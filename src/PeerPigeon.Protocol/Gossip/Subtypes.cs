@@ -1,7 +1,8 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// The gossip subtypes: those of 1.1.3 (docs/wire-protocol.md, "Gossip"), and native ones, which are sent only to peers that declare support.
+/// The gossip subtypes: those of 1.1.3 (docs/internals/wire-protocol.md, "Gossip"), and native ones, which are sent only to peers that declare
+/// support.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Subtypes

@@ -5,7 +5,7 @@ using System.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// Writes and applies the <c>numbers</c> field of a frame or record, which preserves exact numbers (docs/protocol.md, "Exact numbers").
+/// Writes and applies the <c>numbers</c> field of a frame or record, which preserves exact numbers (docs/internals/protocol.md, "Exact numbers").
 /// </summary>
 /// <remarks>
 /// A legacy peer parses what it forwards and writes it again, which rounds every number to a double. It leaves strings alone, so the numbers

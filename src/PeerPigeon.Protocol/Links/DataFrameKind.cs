@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>The type of a text frame on a link (docs/wire-protocol.md, "Frames on a link").</summary>
+/// <summary>The type of a text frame on a link (docs/internals/wire-protocol.md, "Frames on a link").</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DataFrameKind
 {

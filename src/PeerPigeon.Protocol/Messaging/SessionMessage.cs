@@ -28,7 +28,7 @@ internal enum ReplyStatus
     Forbidden,
 }
 
-/// <summary>A message in a session (docs/protocol.md, "Sessions").</summary>
+/// <summary>A message in a session (docs/internals/protocol.md, "Sessions").</summary>
 internal abstract partial record SessionMessage
 {
     public const int MaxBytes = TopicPayload.MaxBytes + MessageHeaders.MaxBytes + 4096;

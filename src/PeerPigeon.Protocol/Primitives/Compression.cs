@@ -3,7 +3,7 @@ using System.IO.Compression;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Compresses single messages with Brotli (docs/protocol.md, "Compression"). No state is shared between messages.</summary>
+/// <summary>Compresses single messages with Brotli (docs/internals/protocol.md, "Compression"). No state is shared between messages.</summary>
 internal static class Compression
 {
     /// <summary>Smaller messages share a packet with their headers anyway.</summary>

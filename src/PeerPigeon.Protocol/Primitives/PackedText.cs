@@ -4,8 +4,8 @@ using System.Buffers.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// A binary form of a text that contains base64url, such as JSON with keys and ciphertext (docs/protocol.md, "Compression"). Unpacking restores
-/// the exact bytes, so signatures stay valid.
+/// A binary form of a text that contains base64url, such as JSON with keys and ciphertext (docs/internals/protocol.md, "Compression"). Unpacking
+/// restores the exact bytes, so signatures stay valid.
 /// </summary>
 internal static class PackedText
 {

@@ -19,7 +19,7 @@ internal enum StatementKind
     Withdraw,
 }
 
-/// <summary>One signed entry of a managed network's roster (docs/protocol.md, "Managed networks").</summary>
+/// <summary>One signed entry of a managed network's roster (docs/internals/protocol.md, "Managed networks").</summary>
 internal sealed record RosterStatement(StatementKind Kind)
 {
     public const int SignatureBytes = 64, MaxBytes = AccessPolicy.MaxBytes + 8192;

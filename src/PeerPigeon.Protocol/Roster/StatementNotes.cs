@@ -1,6 +1,8 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Notes in fields of a statement that do not affect members or rights, and that version 0.4.0 ignores (docs/protocol.md).</summary>
+/// <summary>
+/// Notes in fields of a statement that do not affect members or rights, and that version 0.4.0 ignores (docs/internals/protocol.md).
+/// </summary>
 internal static class StatementNotes
 {
     /// <summary>The text of a removal that is part of a replacement.</summary>

@@ -2,7 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One message between a client and a hub, or one that a peer wraps for another.</summary>
 /// <remarks>
-/// Its fields: docs/wire-protocol.md, "Fields of every message". The sender's own values are not trusted: a native hub
+/// Its fields: docs/internals/wire-protocol.md, "Fields of every message". The sender's own values are not trusted: a native hub
 /// overwrites <see cref="From"/> and <see cref="Network"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]

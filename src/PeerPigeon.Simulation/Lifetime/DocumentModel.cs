@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// The reference model of docs/documents.md: it computes what a device must and may read from the operations that the device knows. It keeps each
-/// operation's full causal history, and shares no code with the product.
+/// The reference model of docs/build/documents.md: it computes what a device must and may read from the operations that the device knows. It keeps
+/// each operation's full causal history, and shares no code with the product.
 /// </summary>
 internal sealed class DocumentModel
 {

@@ -2,7 +2,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Rotates the network key as docs/networks.md describes, while one device may be away and write with the old key.</summary>
+/// <summary>Rotates the network key as docs/build/networks.md describes, while one device may be away and write with the old key.</summary>
 internal sealed class KeyRotation(DeviceFleet fleet, DocumentModel model, Workload workload)
 {
     public void Rotate()

@@ -16,8 +16,8 @@ internal sealed record LanCredentials(LanKey Network, IPeerKey Own, ISignatureVe
 /// <summary>An encrypted signaling session between two members in one LAN. Not thread-safe.</summary>
 /// <remarks>
 /// Each end first sends an ephemeral ECDH share, authenticated with the <see cref="LanKey"/>; the listener only after it has checked the dialer's.
-/// Everything after that is encrypted: a hello with a signature over both shares, which proves the id, and then signals (docs/protocol.md, "LAN
-/// discovery").
+/// Everything after that is encrypted: a hello with a signature over both shares, which proves the id, and then signals (docs/internals/protocol.md,
+/// "LAN discovery").
 /// </remarks>
 /// <param name="connection">Carries the messages. The session owns it.</param>
 /// <param name="isDialer">Whether this end opened the connection.</param>

@@ -17,7 +17,7 @@ internal enum RelayFrameType : byte
     Pong,
 }
 
-/// <summary>The binary WebSocket messages between a peer and a hub's relay (docs/protocol.md, "The relay").</summary>
+/// <summary>The binary WebSocket messages between a peer and a hub's relay (docs/internals/protocol.md, "The relay").</summary>
 /// <remarks>
 /// <code>
 /// Hello         1 | network name, UTF-8

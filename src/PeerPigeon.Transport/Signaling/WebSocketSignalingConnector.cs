@@ -48,7 +48,9 @@ public sealed record WebSocketSignalingOptions
     };
 }
 
-/// <summary>Reaches hubs over WebSockets (docs/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.</summary>
+/// <summary>
+/// Reaches hubs over WebSockets (docs/internals/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
 {

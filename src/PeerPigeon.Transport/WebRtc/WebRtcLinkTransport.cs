@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>WebRTC data channels as links: between native peers, and with legacy peers (docs/wire-protocol.md, "Making a link").</summary>
+/// <summary>WebRTC data channels as links: between native peers, and with legacy peers (docs/internals/wire-protocol.md, "Making a link").</summary>
 /// <remarks>
 /// The offer and the answer have the format that a browser sends, plus fields that a browser ignores: the attempt id, and each side's signature over
 /// the fingerprint of its DTLS certificate

@@ -120,9 +120,9 @@ public sealed class HostConfigurationTests
         Assert.Equal(
             [
                 "1007: Configuration: there is no setting PeerPigeon:Fallback:Dealy, so it is ignored; did you mean PeerPigeon:Fallback:Delay?",
-                "1007: Configuration: there is no setting PeerPigeon:Fallback:Drain:Seconds, so it is ignored; docs/settings.md lists them all",
+                "1007: Configuration: there is no setting PeerPigeon:Fallback:Drain:Seconds, so it is ignored; docs/reference/settings.md lists them all",
                 "1007: Configuration: there is no setting PeerPigeon:HubTokn, so it is ignored; did you mean PeerPigeon:HubToken?",
-                "1007: Configuration: there is no setting PeerPigeon:Outbox, so it is ignored; docs/settings.md lists them all",
+                "1007: Configuration: there is no setting PeerPigeon:Outbox, so it is ignored; docs/reference/settings.md lists them all",
                 "2007: Configuration: there is no setting PeerPigeon:Hub:Limits:Conections, so it is ignored; did you mean PeerPigeon:Hub:Limits:Connections?",
             ],
             host.Warnings.Order(StringComparer.Ordinal));

@@ -20,7 +20,7 @@ public sealed class UnknownSettingTests
             [
                 "1007: Configuration: there is no setting PeerPigeon.fallback.drain, so it is ignored; did you mean peerpigeon.fallback.drain?",
                 "1007: Configuration: there is no setting outbox.age, so it is ignored; did you mean peerpigeon.outbox.age?",
-                "1007: Configuration: there is no setting peerpigeon.colour, so it is ignored; docs/settings.md lists them all",
+                "1007: Configuration: there is no setting peerpigeon.colour, so it is ignored; docs/reference/settings.md lists them all",
                 "1007: Configuration: there is no setting peerpigeon.fallback.dealy, so it is ignored; did you mean peerpigeon.fallback.delay?",
                 "2007: Configuration: there is no setting peerpigeon.hub.limits.conections, so it is ignored; did you mean peerpigeon.hub.limits.connections?",
             ],

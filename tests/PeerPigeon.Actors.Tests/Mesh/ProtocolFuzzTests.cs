@@ -10,7 +10,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>
-/// Every example of docs/protocol.md reaches a mesh with one field at any depth damaged, and signed again so that it gets past the router.
+/// Every example of docs/internals/protocol.md reaches a mesh with one field at any depth damaged, and signed again so that it gets past the router.
 /// </summary>
 [Trait("Category", Fuzz.Category)]
 public sealed class ProtocolFuzzTests

@@ -147,7 +147,7 @@ public sealed class AccessTests
         Assert.Contains("token", (string?)JToken.Parse(await answer.Content.ReadAsStringAsync())["detail"], StringComparison.Ordinal);
     }
 
-    // Such a proxy cannot be detected (docs/api.md), so only the token keeps remote callers out.
+    // Such a proxy cannot be detected (docs/build/api.md), so only the token keeps remote callers out.
     [Theory]
     [InlineData(null, null, 200)]
     [InlineData(Token, null, 401)]

@@ -3,7 +3,7 @@ using PeerPigeon.Bench;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Runs the end-to-end benchmarks and writes <c>docs/benchmarks.md</c>.</summary>
+/// <summary>Runs the end-to-end benchmarks and writes <c>docs/reference/benchmarks.md</c>.</summary>
 internal static class BenchmarkPage
 {
     // Several times the duration of the longest section on a slow machine; only a hang takes this long.

@@ -41,7 +41,7 @@ public class ConfigOverlayTests
     [InlineData("PeerPigeon.fallback.delay = 2 s", "there is no setting PeerPigeon.fallback.delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
     [InlineData("peerpigeon.Fallback { Delay = 2 s }", "there is no setting peerpigeon.Fallback.Delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
     [InlineData("hub { naem = x }", "there is no setting hub.naem, so it is ignored; did you mean peerpigeon.hub.name?")]
-    [InlineData("hub { colour = x }", "there is no setting hub.colour, so it is ignored; docs/settings.md lists them all")]
+    [InlineData("hub { colour = x }", "there is no setting hub.colour, so it is ignored; docs/reference/settings.md lists them all")]
     public void Setting_without_its_root_or_in_the_wrong_case_is_reported(string text, string expected)
     {
         string file = Path.GetTempFileName();

@@ -6,7 +6,7 @@ using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The scripts of docs/api.md in a browser: they receive every event once, whatever responds while the node is down.</summary>
+/// <summary>The scripts of docs/build/api.md in a browser: they receive every event once, whatever responds while the node is down.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class EventSourceTests(Chromium chromium)
@@ -48,6 +48,6 @@ public sealed class EventSourceTests(Chromium chromium)
     }
 
     private static string Scripts() => string.Join('\n', Regex.Matches(
-        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docs", "api.md")), "```js\n(?<script>.*?)```",
+        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "docs", "build", "api.md")), "```js\n(?<script>.*?)```",
         RegexOptions.Singleline | RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(1)).Select(found => found.Groups["script"].Value));
 }

@@ -5,7 +5,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>The hub's answers over HTTP (docs/wire-protocol.md, "The hub over HTTP").</summary>
+/// <summary>The hub's answers over HTTP (docs/internals/wire-protocol.md, "The hub over HTTP").</summary>
 public sealed class HttpTests : IAsyncLifetime
 {
     private static readonly string A = new('a', 40);

@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>The protocol of 1.1.3 as one of its clients sees it (docs/wire-protocol.md, "Messages between peer and hub").</summary>
+/// <summary>The protocol of 1.1.3 as one of its clients sees it (docs/internals/wire-protocol.md, "Messages between peer and hub").</summary>
 public sealed class SignalingTests : IAsyncLifetime
 {
     private static readonly string A = new('a', 40);

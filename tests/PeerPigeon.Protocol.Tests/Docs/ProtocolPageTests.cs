@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol.Tests.Docs;
 
-/// <summary>Checks the examples of docs/protocol.md against the codecs, because other implementations copy them.</summary>
+/// <summary>Checks the examples of docs/internals/protocol.md against the codecs, because other implementations copy them.</summary>
 public sealed class ProtocolPageTests
 {
     // Its reader is in PeerPigeon.Transport, and so is its test.

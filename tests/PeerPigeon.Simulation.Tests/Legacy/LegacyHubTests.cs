@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation.Tests;
 
 /// <summary>
-/// The simulated legacy hub reproduces each defect that native peers must tolerate (docs/wire-protocol.md, "Defects of 1.1.3's hub").
+/// The simulated legacy hub reproduces each defect that native peers must tolerate (docs/internals/wire-protocol.md, "Defects of 1.1.3's hub").
 /// </summary>
 public sealed class LegacyHubTests : IDisposable
 {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prunes and imports counters at stale peers of the new version, as real processes on loopback (docs/reference/test-suites.md).
+"""Prunes and imports counters at stale peers of the new version, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/counters.py OLD NEW
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages while real processes are killed with SIGKILL (docs/reference/test-suites.md).
+"""Durable messages while real processes are killed with SIGKILL (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/crashes.py NEW [ROUNDS [SEED]]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages through an interrupted upgrade from 0.4.0 or 0.5.0, a downgrade and another upgrade (docs/reference/test-suites.md).
+"""Durable messages through an interrupted upgrade from 0.4.0 or 0.5.0, a downgrade and another upgrade (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/downgrade.py OLD NEW
 

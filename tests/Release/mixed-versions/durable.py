@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages between this version and 0.3.0 or later, as real processes on loopback (docs/reference/test-suites.md).
+"""Durable messages between this version and 0.3.0 or later, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/durable.py OLD NEW [CASE...]
 

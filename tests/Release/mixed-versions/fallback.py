@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service in fallback, of this version and of 0.4.0, as real processes on loopback (docs/reference/test-suites.md).
+"""A service in fallback, of this version and of 0.4.0, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/fallback.py OLD NEW
 

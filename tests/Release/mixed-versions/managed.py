@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Administration of a managed network that has a member of 0.4.0, as real processes on loopback (docs/reference/test-suites.md).
+"""Administration of a managed network that has a member of 0.4.0, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/managed.py OLD NEW
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Topics and requests between this version and 0.3.0, as real processes on loopback (docs/reference/test-suites.md).
+"""Topics and requests between this version and 0.3.0, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/messaging.py OLD NEW
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Documents in a network of this version and of 0.2.0 or 0.3.0, as real processes on loopback (docs/reference/test-suites.md).
+"""Documents in a network of this version and of 0.2.0 or 0.3.0, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/run.py OLD NEW [SEED [ROUNDS]]
 

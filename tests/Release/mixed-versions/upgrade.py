@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades a network one member at a time while all members write, as real processes on loopback (docs/reference/test-suites.md).
+"""Upgrades a network one member at a time while all members write, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/upgrade.py OLD NEW
 

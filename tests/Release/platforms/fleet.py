@@ -1,4 +1,4 @@
-"""The fleet of docs/getting-started.md, with `pigeon join` as the shops' program.
+"""The fleet of docs/start/getting-started.md, with `pigeon join` as the shops' program.
 
 The build under test runs the hub, the office, shop-1 and the commands. Shop-2 runs natively, so that both platforms must agree on the wire.
 """
@@ -52,7 +52,7 @@ def play(build: list[Any]) -> None:
     # Under qemu, the first request can take longer to compile than a command waits.
     status = urllib.request.Request(f"{office.ready['http'].rstrip('/')}/api/status", headers={"Authorization": f"Bearer {token}"})
     check("the office serves its API", urllib.request.urlopen(status, timeout=HANG_GUARD).read())
-    tutorial = (REPOSITORY / "docs/getting-started.md").read_text()
+    tutorial = (REPOSITORY / "docs/start/getting-started.md").read_text()
     Path("policy.json").write_text(re.search(r"```json policy.json(.*?)```", tutorial, re.DOTALL)[1])
     pigeon("policy set policy.json")
     office("subscribe", topic="status.*")

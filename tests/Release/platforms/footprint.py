@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares builds on Linux: the resident memory of an idle leaf, and the duration of `pigeon status` (docs/reference/platform-tests.md).
+"""Compares builds on Linux: the resident memory of an idle leaf, and the duration of `pigeon status` (docs/internals/platform-tests.md).
 
     tests/Release/platforms/footprint.py "dotnet OLD/pigeon.dll" artifacts/linux-x64/pigeon
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the builds of build/Publish.proj under Wine and qemu (docs/reference/platform-tests.md). Run it as root on Linux x64.
+# Tests the builds of build/Publish.proj under Wine and qemu (docs/internals/platform-tests.md). Run it as root on Linux x64.
 #
 #   tests/Release/platforms/run.sh [win-x64] [linux-arm64] [linux-x64] [services]     the fleet on a build, and the Windows services; all by default
 #   tests/Release/platforms/run.sh suite NAME [XUNIT-OPTION…]                         a built test project under Wine, such as Storage

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Tests;
 
-/// <summary>The examples of docs/protocol.md: each fenced block of JSON, with the heading above it.</summary>
+/// <summary>The examples of docs/internals/protocol.md: each fenced block of JSON, with the heading above it.</summary>
 internal static class ProtocolPage
 {
-    private const string Name = "docs/protocol.md";
+    private const string Name = "docs/internals/protocol.md";
     private const string Fence = "```";
 
     /// <summary>The whole page.</summary>

@@ -12,7 +12,7 @@ internal static class CliPage
     {
         GeneratedPage page = new("Command line reference", "the commands in src/PeerPigeon.Cli");
         Command[] verbs = [.. CreateRoot().Subcommands.Where(verb => !verb.Hidden)];
-        page.Add("`pigeon VERB --help` prints the same information. For common tasks, see the [guide](../cli.md).");
+        page.Add("`pigeon VERB --help` prints the same information. For common tasks, see the [guide](../build/cli.md).");
         page.Add("A section that several subcommands share appears only under the first of them.");
         page.AddTable(
             ["Command", "Description"],

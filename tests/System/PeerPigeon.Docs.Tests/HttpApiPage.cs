@@ -16,7 +16,7 @@ internal static class HttpApiPage
 
         GeneratedPage page = new("HTTP API reference", "the OpenAPI document and MeshErrors");
         page.Add(Description(document["info"]!));
-        page.Add("A peer serves its OpenAPI document at `/openapi/v1.json`. For common tasks, see the [guide](../api.md).");
+        page.Add("A peer serves its OpenAPI document at `/openapi/v1.json`. For common tasks, see the [guide](../build/api.md).");
         page.Add("## Requests");
         page.AddTable(["Request", "Purpose"], operations.Select(operation => new[] { Link(operation.Title), Summary(operation.Body) }));
         foreach ((string title, JToken operation) in operations)

@@ -17,7 +17,7 @@ internal static class LogPage
     public static GeneratedPage Write()
     {
         GeneratedPage page = new("Log event reference", "MeshLog, HubLog and the LoggerMessage methods, with their comments");
-        page.Add("Ids and names are stable, but messages may change. The [guide](../telemetry.md#logs) shows how to collect logs.");
+        page.Add("Ids and names are stable, but messages may change. The [guide](../operate/telemetry.md#logs) shows how to collect logs.");
         foreach (IGrouping<string, LogEvent> area in Read().GroupBy(AreaOf))
         {
             page.Add($"## {area.Key}");

@@ -9,8 +9,8 @@ public sealed partial class MetricNameTests
 
     [Theory]
     [InlineData(Grafana)]
-    [InlineData("docs/telemetry.md")]
-    [InlineData("docs/reference/fleet-monitoring.md")]
+    [InlineData("docs/operate/telemetry.md")]
+    [InlineData("docs/operate/fleet-monitoring.md")]
     [InlineData("docs/prometheus/alerts.yml")]
     public async Task Queries_and_alerts_name_existing_metrics(string file)
     {

@@ -14,7 +14,7 @@ internal static class MetricsPage
     public static async Task<GeneratedPage> WriteAsync()
     {
         GeneratedPage page = new("Metrics reference", "the instruments in src");
-        page.Add("Each metric has its OpenTelemetry name first and its Prometheus name second. The [guide](../telemetry.md) shows how to collect them.");
+        page.Add("Each metric has its OpenTelemetry name first and its Prometheus name second. The [guide](../operate/telemetry.md) shows how to collect them.");
         foreach (IGrouping<string, Metric> area in (await ReadAsync()).GroupBy(metric => AreaOf(metric.Instrument.Name)))
         {
             page.Add($"## {area.Key}");

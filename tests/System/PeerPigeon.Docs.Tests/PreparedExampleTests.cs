@@ -36,7 +36,7 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
             "pigeon hub", $"{Join} --network old --no-fallback --http 8080", $"{Join} --network new --no-fallback --http 8081",
             "pigeon store put milk '2 litres' --node http://127.0.0.1:8080");
 
-        await _shell.RunAsync(Example("docs/documents.md", "pigeon store export"));
+        await _shell.RunAsync(Example("docs/build/documents.md", "pigeon store export"));
 
         Assert.Contains("2 litres", await _shell.RunAsync("pigeon store get milk --node http://127.0.0.1:8081"), StringComparison.Ordinal);
     }
@@ -55,7 +55,7 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
         service.Services.GetRequiredService<IPeerPigeonMesh>().Handle<object, string>("ping", (_, _) => Task.FromResult("pong"));
         await service.StartAsync();
 
-        string replies = await _shell.RunAsync([WaitFor("8080/api/members", "edge-1"), .. Example("docs/cli.md", "pigeon ask ping")]);
+        string replies = await _shell.RunAsync([WaitFor("8080/api/members", "edge-1"), .. Example("docs/build/cli.md", "pigeon ask ping")]);
         await service.StopAsync();
 
         Assert.Contains("pong", replies, StringComparison.Ordinal);
@@ -66,7 +66,7 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     {
         await _shell.RunAsync("openssl rand -hex 32 > hub.token", "openssl rand -hex 32 > turn.secret");
 
-        await _shell.RunAsync(Example("docs/connectivity.md", "--turn-secret-file"));
+        await _shell.RunAsync(Example("docs/operate/connectivity.md", "--turn-secret-file"));
 
         Assert.Contains("ready", await _shell.RunAsync("curl http://127.0.0.1:3000/health/ready"), StringComparison.Ordinal);
     }
@@ -74,7 +74,7 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     [LinuxFact(NeedsBash)]
     public async Task Cluster_node_accepts_the_certificates_of_the_manual()
     {
-        const string Page = "docs/hub-cluster.md";
+        const string Page = "docs/operate/hub-cluster.md";
         string hub = Example(Page, "--cluster-dns").Single().Replace("hubs.example", "localhost", StringComparison.Ordinal);
 
         await _shell.RunAsync(string.Join('\n', ["set -eo pipefail", .. Example(Page, "-keyout ca.key")]), "cp hub1.pem node.pem", hub);

@@ -3,7 +3,7 @@ namespace PeerPigeon.Docs.Tests;
 public sealed class ReferenceTests
 {
     [Fact]
-    public void Settings_reference_is_current() => SettingsPage.Write().AssertCurrent("docs/settings.md");
+    public void Settings_reference_is_current() => SettingsPage.Write().AssertCurrent("docs/reference/settings.md");
 
     [Fact]
     public void Command_line_reference_is_current() => CliPage.Write().AssertCurrent("docs/reference/cli.md");

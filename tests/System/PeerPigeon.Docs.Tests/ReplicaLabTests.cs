@@ -8,7 +8,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Docs.Tests;
 
-/// <summary>Deploys the sample of docs/replicas.md, with that page's configuration, as real processes on loopback.</summary>
+/// <summary>Deploys the sample of docs/operate/replicas.md, with that page's configuration, as real processes on loopback.</summary>
 [Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public sealed class ReplicaLabTests : IAsyncLifetime
@@ -18,7 +18,7 @@ public sealed class ReplicaLabTests : IAsyncLifetime
 
     private static readonly int Stops = int.Parse(Environment.GetEnvironmentVariable("PIGEON_REPLICA_STOPS") ?? "30", CultureInfo.InvariantCulture);
 
-    private readonly Dictionary<string, string?> _environment = DocPage.Block("docs/replicas.md", "export").Lines
+    private readonly Dictionary<string, string?> _environment = DocPage.Block("docs/operate/replicas.md", "export").Lines
         .Where(line => line.StartsWith("export ", StringComparison.Ordinal))
         .Select(line => line["export ".Length..].Split('=', 2)).ToDictionary(pair => pair[0], string? (pair) => pair[1]);
 

@@ -12,7 +12,7 @@ internal sealed class Runbook(string heading, RunbookFleet fleet)
 {
     private const string Comment = "# ";
 
-    private readonly Queue<DocBlock> _blocks = new(DocPage.Blocks("docs/operations.md", heading));
+    private readonly Queue<DocBlock> _blocks = new(DocPage.Blocks("docs/operate/runbooks.md", heading));
 
     /// <summary>Runs the next block at a machine.</summary>
     public async Task NextAsync(string machine = "office")

@@ -4,7 +4,7 @@ using static PeerPigeon.Docs.Tests.RunbookFleet;
 
 namespace PeerPigeon.Docs.Tests;
 
-/// <summary>Causes each incident of docs/operations.md, follows its runbook, and checks what the services have handled in the end.</summary>
+/// <summary>Causes each incident of docs/operate/runbooks.md, follows its runbook, and checks what the services have handled in the end.</summary>
 [Trait("Category", "Long")]
 public sealed class RunbookTests : IAsyncLifetime
 {

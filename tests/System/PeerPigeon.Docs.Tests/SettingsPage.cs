@@ -27,7 +27,7 @@ internal static class SettingsPage
             """);
         foreach ((string title, string source) in Files)
         {
-            page.Add($"## {title}\n\nFrom [{source}](../{source}).");
+            page.Add($"## {title}\n\nFrom [{source}](../../{source}).");
             foreach (IGrouping<string, Setting> block in Read(Repository.LinesOf(source)).GroupBy(setting => setting.Block))
             {
                 page.Add($"### {block.Key}");

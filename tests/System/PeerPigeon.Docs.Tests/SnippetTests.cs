@@ -32,7 +32,7 @@ public sealed class SnippetTests
 
     public static TheoryData<string> Pages =>
     [
-        "README.md", "docs/reference/bridges.md", "docs/reference/hub-admission.md",
+        "README.md", "docs/browsers/bridges.md", "docs/operate/hub-admission.md",
         .. Repository.Pages.Where(page => Path.GetDirectoryName(page) == "docs" && Snippets(page).Length > 0),
     ];
 

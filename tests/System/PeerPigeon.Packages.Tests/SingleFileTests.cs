@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Packages.Tests;
 
-/// <summary>Publishes the program as a single file, as in docs/deployment.md, and starts it like a service.</summary>
+/// <summary>Publishes the program as a single file, as in docs/operate/deployment.md, and starts it like a service.</summary>
 public sealed class SingleFileTests : IDisposable
 {
     // Generous enough for a busy machine; only a hang takes this long.

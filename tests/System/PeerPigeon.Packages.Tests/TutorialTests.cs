@@ -6,7 +6,7 @@ namespace PeerPigeon.Packages.Tests;
 [Collection(nameof(Feed))]
 public sealed class TutorialTests(Feed feed, ITestOutputHelper output)
 {
-    private const string Page = "docs/getting-started.md", Expected = "# ";
+    private const string Page = "docs/start/getting-started.md", Expected = "# ";
 
     [RoutersFact]
     [Trait("Tier", "Commit")]

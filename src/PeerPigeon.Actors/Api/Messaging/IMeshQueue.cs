@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Inspects and manages the durable messages that this peer has enqueued (docs/durable-messages.md). It also works offline.</summary>
+/// <summary>Inspects and manages the durable messages that this peer has enqueued (docs/build/durable-messages.md). It also works offline.</summary>
 public interface IMeshQueue
 {
     /// <summary>Lists waiting messages, failed messages and recently finished messages, oldest first.</summary>

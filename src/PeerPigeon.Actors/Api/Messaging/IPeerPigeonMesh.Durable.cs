@@ -8,7 +8,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Sends a durable message to a member of the home network, which may be absent. Both sides need a state directory.</summary>
     /// <remarks>
     /// Completes when the message is on this peer's disk, also while offline or in a fallback. Custodians may keep a copy, but cannot read it. The
-    /// addressee passes it to one handler or subscription of the topic, at least once and in order (docs/durable-messages.md).
+    /// addressee passes it to one handler or subscription of the topic, at least once and in order (docs/build/durable-messages.md).
     /// </remarks>
     /// <param name="to">
     /// The name or id of a member that this peer has seen before. With a tag or <see cref="To.Any"/>, the message is work: this peer assigns it to
@@ -31,7 +31,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Enqueues durable messages in one commit and in their order: all of them, or none, also after a crash.</summary>
     /// <remarks>
     /// Each is then delivered like a message of <see cref="EnqueueAsync"/>, and has its own id, expiry and outcome. A deduplication key also
-    /// matches the messages before it in the batch (docs/reference/queues.md).
+    /// matches the messages before it in the batch (docs/reference/durable-messages.md).
     /// </remarks>
     /// <param name="messages">Up to 1,000 messages with 8 MiB in all, none of them for <see cref="To.All"/>. They are enumerated once.</param>
     /// <param name="cancellationToken">Cancels the wait. The batch may still be stored.</param>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-// Byte streams (docs/streams.md).
+// Byte streams (docs/build/streams.md).
 public partial interface IPeerPigeonMesh
 {
     /// <summary>Offers a service to the members of the home network, and runs a handler for each stream that one of them opens.</summary>

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// A duplex byte stream between two members, encrypted end to end (docs/streams.md). One read and one write can run at the same time.
+/// A duplex byte stream between two members, encrypted end to end (docs/build/streams.md). One read and one write can run at the same time.
 /// </summary>
 /// <remarks>
 /// A read returns 0 only if the other end has completed its writes or disposed the stream. If the stream breaks, reads return what has arrived and

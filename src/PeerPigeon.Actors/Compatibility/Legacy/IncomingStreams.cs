@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.Legacy;
 
-/// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/wire-protocol.md, "Streams").</summary>
+/// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/internals/wire-protocol.md, "Streams").</summary>
 /// <param name="mesh">Provides the stream limits.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Notifies the neighbour of refused streams.</param>

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Serves DHT requests from legacy neighbours: adopts the records they store and runs lookups for their queries.</summary>
-/// <remarks>docs/reference/dht.md, "Requests of legacy peers".</remarks>
+/// <remarks>docs/internals/dht.md, "Requests of legacy peers".</remarks>
 internal sealed class LegacyRequests(
     MeshContext mesh,
     RecordValidator checks,

@@ -8,7 +8,9 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.Legacy;
 
-/// <summary>Sends streams in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers (docs/wire-protocol.md, "Streams").</summary>
+/// <summary>
+/// Sends streams in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers (docs/internals/wire-protocol.md, "Streams").
+/// </summary>
 /// <remarks>A chunk is queued, and its sender waits, until the link has room for it.</remarks>
 /// <param name="mesh">How many streams may go out at once.</param>
 /// <param name="remote">The neighbour.</param>

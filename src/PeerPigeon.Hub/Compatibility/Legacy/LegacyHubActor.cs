@@ -11,8 +11,8 @@ namespace PeerPigeon.Hub;
 /// Maintains the connection to one legacy (PeerPigeon 1.1.3) hub, so that the clients of both hubs can discover and signal each other.
 /// </summary>
 /// <remarks>
-/// This hub connects as a hub: see docs/wire-protocol.md, "Hubs among themselves". The legacy hub announces its clients and forwards signals between
-/// them and local ones. It can act only for its own clients: a locally connected client keeps its id.
+/// This hub connects as a hub: see docs/internals/wire-protocol.md, "Hubs among themselves". The legacy hub announces its clients and forwards
+/// signals between them and local ones. It can act only for its own clients: a locally connected client keeps its id.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
 internal sealed class LegacyHubActor : UntypedActor, IWithTimers

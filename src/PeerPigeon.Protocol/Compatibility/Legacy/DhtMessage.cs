@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>A legacy (1.1.3) DHT message between neighbours (docs/wire-protocol.md, "Records of the DHT").</summary>
+/// <summary>A legacy (1.1.3) DHT message between neighbours (docs/internals/wire-protocol.md, "Records of the DHT").</summary>
 /// <remarks><c>{"type":"dht","messageType":…,"data":…,"from":…,"timestamp":…}</c></remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record DhtMessage

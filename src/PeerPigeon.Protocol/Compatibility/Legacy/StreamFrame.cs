@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The frames of a stream to one neighbour (docs/wire-protocol.md, "Streams").</summary>
+/// <summary>The frames of a stream to one neighbour (docs/internals/wire-protocol.md, "Streams").</summary>
 /// <param name="StreamId">Chosen by the sender; opaque.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StreamFrame(string StreamId)

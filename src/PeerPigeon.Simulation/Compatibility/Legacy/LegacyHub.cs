@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A hub that behaves as the server of 1.1.3 does, defects included (docs/wire-protocol.md, "Defects of 1.1.3's hub").</summary>
+/// <summary>A hub that behaves as the server of 1.1.3 does, defects included (docs/internals/wire-protocol.md, "Defects of 1.1.3's hub").</summary>
 /// <remarks>
 /// An id has one socket, and belongs to no network once it has left. Cleanup is keyed by id, so the close of an old socket also removes a new
 /// registration. The hub reports no counts and trusts every field of a message. Native peers must tolerate all this.

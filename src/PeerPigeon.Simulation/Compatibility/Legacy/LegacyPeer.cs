@@ -6,7 +6,7 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>
 /// Simulates a PeerPigeon 1.1.3 peer in a browser: the greater id offers, offers from smaller ids are refused, gossip is flooded, a periodic loop
-/// keeps a minimum of links, only a goodbye ends a link, and there is no fallback (docs/wire-protocol.md, "Making a link" and "Gossip").
+/// keeps a minimum of links, only a goodbye ends a link, and there is no fallback (docs/internals/wire-protocol.md, "Making a link" and "Gossip").
 /// </summary>
 /// <remarks>
 /// It uses and announces in-memory links in place of WebRTC, so that both sides have a transport in common. Media, streams and crypto are left out,

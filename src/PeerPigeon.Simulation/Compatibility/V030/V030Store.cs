@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The entries that a member of an older version keeps, by the rules in docs/protocol.md.</summary>
+/// <summary>The entries that a member of an older version keeps, by the rules in docs/internals/protocol.md.</summary>
 /// <param name="isCausal">True for version 0.3.0, which has <c>storage/2</c>; false for version 0.2.0.</param>
 internal sealed class V030Store(bool isCausal)
 {

@@ -12,7 +12,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Stands in for the storage actor of an older version: it takes floods and answers comparisons as docs/protocol.md describes. It starts no
+/// Stands in for the storage actor of an older version: it takes floods and answers comparisons as docs/internals/protocol.md describes. It starts no
 /// comparison and serves no calls; tests/Release/mixed-versions runs the real programs.
 /// </summary>
 internal sealed class V030StoreActor(MeshContext mesh, NetworkName network, V030Store store) : UntypedActor

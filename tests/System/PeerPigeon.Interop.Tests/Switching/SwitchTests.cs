@@ -4,7 +4,7 @@ namespace PeerPigeon.Interop.Tests;
 
 /// <summary>
 /// Changing the network on PeerPigeon 1.1.3's own server, which keeps one network and one socket per id and cleans up by id
-/// (docs/wire-protocol.md, "Defects of 1.1.3's hub"): the one sequence that works, and the short cuts that do not.
+/// (docs/internals/wire-protocol.md, "Defects of 1.1.3's hub"): the one sequence that works, and the short cuts that do not.
 /// </summary>
 public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
 {

@@ -6,7 +6,9 @@ using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;
 
-/// <summary>Reads and writes durable messages as the documents of version 0.3.0 (docs/protocol.md, "Durable messages as documents").</summary>
+/// <summary>
+/// Reads and writes durable messages as the documents of version 0.3.0 (docs/internals/protocol.md, "Durable messages as documents").
+/// </summary>
 /// <remarks>The storage actor has the documents, so each operation is a request. Reads are answered in order.</remarks>
 internal sealed class QueueStore(QueueContext context)
 {

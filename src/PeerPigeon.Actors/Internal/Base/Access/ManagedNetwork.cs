@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Base.Access;
 /// <summary>This peer's copy of a managed network's roster and message keys. It is thread-safe, and the mesh's actors share it.</summary>
 /// <remarks>
 /// <see cref="Roster"/> and <see cref="Version"/> are read without a lock. A change is on the disk before they show it, unless the disk fails, so
-/// that a crash cannot make this peer forget a removal or a key that it has acted on (docs/decisions/0019-what-actors-share.md).
+/// that a crash cannot make this peer forget a removal or a key that it has acted on (docs/internals/decisions/0019-what-actors-share.md).
 /// </remarks>
 internal sealed class ManagedNetwork : IMessageKeys
 {
@@ -82,7 +82,9 @@ internal sealed class ManagedNetwork : IMessageKeys
     /// <inheritdoc cref="RosterJournal.Fault" />
     public string? Fault => _journal.Fault;
 
-    /// <summary>Waits for <see cref="FirstComparison"/>. Task.WaitAsync would continue on the thread pool, outside a simulation's scheduler.</summary>
+    /// <summary>
+    /// Waits for <see cref="FirstComparison"/>. Task.WaitAsync would continue on the thread pool, outside a simulation's scheduler.
+    /// </summary>
     public async Task WaitForComparisonAsync(CancellationToken cancellationToken)
     {
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);

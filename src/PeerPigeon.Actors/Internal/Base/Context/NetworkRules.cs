@@ -16,7 +16,7 @@ internal enum InFallback
     Fails,
 }
 
-/// <summary>Decides which network a call belongs to, and what a peer in fallback offers in "global" (docs/networks.md).</summary>
+/// <summary>Decides which network a call belongs to, and what a peer in fallback offers in "global" (docs/build/networks.md).</summary>
 /// <remarks>
 /// The rules are functions of the status. <see cref="Overlay.Networks.OverlayView.Status"/> includes the application's pending changes, and the
 /// <see cref="MeshActor"/> handles commands in order, so both apply a change to every later call. A call of several steps carries the network of

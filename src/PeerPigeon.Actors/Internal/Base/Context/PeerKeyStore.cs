@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Internal.Base.Context;
 /// <summary>The keys that other peers have presented, in any network of the mesh. Thread-safe.</summary>
 /// <remarks>
 /// Actors read this store directly instead of receiving copies: once one actor has seen a key, no other may accept an unsigned frame from
-/// that peer or send it clear text (docs/decisions/0019-what-actors-share.md).
+/// that peer or send it clear text (docs/internals/decisions/0019-what-actors-share.md).
 /// </remarks>
 internal sealed class PeerKeyStore
 {

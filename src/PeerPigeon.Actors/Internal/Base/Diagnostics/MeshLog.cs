@@ -28,7 +28,7 @@ public static class MeshLog
         new(1023, nameof(StateInProject)), LogLevel.WarningLevel,
         "The state directory '{Directory}' is inside the project '{Project}', so building or publishing can copy this peer's private key; "
         + "move it outside the project and update StatePath or --state, unless the project has PeerPigeon.Actors.targets, as it does "
-        + "with a package reference (docs/state.md)");
+        + "with a package reference (docs/operate/state.md)");
 
     /// <summary>The state directory is in a git working tree, and its own .gitignore does not cover the state files.</summary>
     /// <remarks>Give the peer a directory of its own, or add the lines to that file.</remarks>
@@ -42,7 +42,7 @@ public static class MeshLog
     public static readonly LogLine StateInWebRoot = new(
         new(1025, nameof(StateInWebRoot)), LogLevel.ErrorLevel,
         "The state directory '{Directory}' is in the web root, so static files can serve this peer's private key to anyone; "
-        + "move it and update StatePath (docs/state.md)");
+        + "move it and update StatePath (docs/operate/state.md)");
 
     /// <summary>A room has closed.</summary>
     /// <remarks>None.</remarks>

@@ -14,7 +14,7 @@ using static PeerPigeon.Actors.Internal.Overlay.Members.ProfileProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Runs the topics and requests of a mesh (docs/reference/algorithms.md, "Topics and requests"). Each network has separate state.</summary>
+/// <summary>Runs the topics and requests of a mesh (docs/internals/algorithms.md, "Topics and requests"). Each network has separate state.</summary>
 internal sealed class MessagingActor : GuardedActor, IWithTimers
 {
     // A host's timeout ends a patient flush. This bounds it when only the actor system stops.

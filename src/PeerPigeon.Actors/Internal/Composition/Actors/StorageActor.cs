@@ -20,7 +20,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Runs the documents of a mesh's home network (docs/documents.md).</summary>
+/// <summary>Runs the documents of a mesh's home network (docs/build/documents.md).</summary>
 /// <remarks>
 /// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. A member has all
 /// documents of the buckets that it keeps.

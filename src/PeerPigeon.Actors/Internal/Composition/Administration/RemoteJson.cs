@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Administration;
 
-/// <summary>An admin's request to another member (docs/protocol.md, "Remote administration").</summary>
+/// <summary>An admin's request to another member (docs/internals/protocol.md, "Remote administration").</summary>
 internal sealed record RemoteRequest(string Operation)
 {
     public const string Status = "status", Usage = "usage", List = "list", Get = "get", Cancel = "cancel", Retry = "retry", RetryAll = "retry-all";

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>
-/// Stops the meshes of a host in one order (docs/embedding.md, "Start and stop"): request handlers drain first, then hosted services and actors
+/// Stops the meshes of a host in one order (docs/build/embedding.md, "Start and stop"): request handlers drain first, then hosted services and actors
 /// stop, then Akka.Remote flushes, and the meshes leave last. The host or the actor system can start the sequence.
 /// </summary>
 internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null) : IHostedLifecycleService

@@ -14,7 +14,7 @@ using static PeerPigeon.Actors.DhtProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/reference/dht.md).
+/// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/internals/dht.md).
 /// </summary>
 /// <remarks>
 /// A <i>record</i> is stored by the members whose ids are closest to its key. Each member divides its records among <i>shards</i>, which are actors.

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
-/// <summary>The binary form of a text frame that carries documents (docs/protocol.md, "Compression").</summary>
+/// <summary>The binary form of a text frame that carries documents (docs/internals/protocol.md, "Compression").</summary>
 internal static class PackedFrames
 {
     // Neither JSON, nor a session packet, nor a fragment begins with it.

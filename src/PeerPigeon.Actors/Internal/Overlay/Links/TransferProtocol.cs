@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
-/// <summary>Messages about transfers: streams between native peers, which outlive a link (docs/protocol.md, "Streams").</summary>
+/// <summary>Messages about transfers: streams between native peers, which outlive a link (docs/internals/protocol.md, "Streams").</summary>
 internal static class TransferProtocol
 {
     /// <summary>To the actor of a link: queue these bytes of an outgoing transfer.</summary>

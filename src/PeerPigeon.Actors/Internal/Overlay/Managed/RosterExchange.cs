@@ -6,7 +6,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
-/// <summary>Merges the rosters at the two ends of one link, and then keeps the other end up to date (docs/protocol.md, "Managed networks").</summary>
+/// <summary>
+/// Merges the rosters at the two ends of one link, and then keeps the other end up to date (docs/internals/protocol.md, "Managed networks").
+/// </summary>
 /// <param name="network">This peer's roster.</param>
 /// <param name="peer">The other end, whose id is proven.</param>
 /// <param name="send">Sends a message ahead of the link's other traffic.</param>

@@ -16,7 +16,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>
 /// Runs the membership protocol of one network: announces this peer, accepts the signed announcements of others, and detects members that are gone
-/// (docs/reference/algorithms.md, "Members").
+/// (docs/internals/algorithms.md, "Members").
 /// </summary>
 /// <remarks>
 /// <see cref="MemberView"/> holds the members, and <see cref="AnnouncePlan"/> decides when to announce. The router floods notices; neighbours also

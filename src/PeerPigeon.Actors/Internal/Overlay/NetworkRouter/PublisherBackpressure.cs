@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
-/// <summary>Applies backpressure to publishers by delaying the replies to their calls (docs/reference/algorithms.md, "Slow members").</summary>
+/// <summary>Applies backpressure to publishers by delaying the replies to their calls (docs/internals/algorithms.md, "Slow members").</summary>
 /// <remarks>
 /// The fastest neighbour sets the pace, until the backlog of a slower one is full. Replies are released one by one as that backlog drains. A
 /// neighbour slower than <c>link.min-rate</c> is ignored. A backlog can stand still for many seconds, because a transport reopens its window in large

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Overlay.Servers;
 
-/// <summary>Encrypts a signal into datagrams, and reassembles those of others (docs/protocol.md, "Signals without a hub").</summary>
+/// <summary>Encrypts a signal into datagrams, and reassembles those of others (docs/internals/protocol.md, "Signals without a hub").</summary>
 /// <param name="self">This peer.</param>
 /// <param name="cipher">The cipher of the network's signals.</param>
 internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)

@@ -17,7 +17,7 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>
 /// A legacy hub allows one socket per id and cleans up by id. To change networks there, the actor sends a goodbye, closes, waits for the close and a
-/// further delay, and reconnects. Skipping a step leaves the peer unreachable (docs/wire-protocol.md, "Defects of 1.1.3's hub").
+/// further delay, and reconnects. Skipping a step leaves the peer unreachable (docs/internals/wire-protocol.md, "Defects of 1.1.3's hub").
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
 [EditorBrowsable(EditorBrowsableState.Never)]

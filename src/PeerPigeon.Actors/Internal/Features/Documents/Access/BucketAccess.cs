@@ -5,7 +5,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>Applies a managed network's policy to the replication of one bucket (docs/decisions/0026-managed-networks.md, "Policy").</summary>
+/// <summary>
+/// Applies a managed network's policy to the replication of one bucket (docs/internals/decisions/0026-managed-networks.md, "Policy").
+/// </summary>
 internal sealed class BucketAccess(ManagedNetwork network, Bucket bucket, LateWrites lateWrites)
 {
     private readonly HashSet<PeerIdentity> _formerWriters = [];

@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>Retires the counter shares of departed writers without changing a value (docs/decisions/0023-history-is-bounded.md).</summary>
+/// <summary>Retires the counter shares of departed writers without changing a value (docs/internals/decisions/0023-history-is-bounded.md).</summary>
 /// <remarks>
 /// Deleting a sum also deletes its later versions, and no peer knows that it has the latest. A prune therefore only writes a claim. During the
 /// grace period, a later sum voids the claim, and one of several concurrent claims wins. Its writer then absorbs the shares of that prune:

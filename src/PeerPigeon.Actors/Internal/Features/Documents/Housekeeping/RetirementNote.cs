@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>The content of an operator's note that retires departed owners (docs/protocol.md, "Retirement").</summary>
+/// <summary>The content of an operator's note that retires departed owners (docs/internals/protocol.md, "Retirement").</summary>
 /// <param name="Owners">The first eight bytes of ids: of the retired owners or, with <paramref name="Before"/>, of those that are exempt.</param>
 /// <param name="Before">
 /// If set, the note retires the private documents of all other owners that have no other reader, unless the owner has written since.

@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>The merge rules that decide which versions of an entry are kept and which are visible (docs/protocol.md, "Causal order").</summary>
+/// <summary>
+/// The merge rules that decide which versions of an entry are kept and which are visible (docs/internals/protocol.md, "Causal order").
+/// </summary>
 /// <remarks>
 /// A version is dropped only when its replacement is stored or it was deleted, so a writer that leaves during a transfer causes no data loss. A place
 /// has at most one version without causality, called its old version because it has the format of 0.2.0.

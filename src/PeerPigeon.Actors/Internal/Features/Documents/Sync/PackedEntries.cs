@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>Compresses the encrypted values of entries for one transfer, and restores them (docs/protocol.md, "Compression").</summary>
+/// <summary>Compresses the encrypted values of entries for one transfer, and restores them (docs/internals/protocol.md, "Compression").</summary>
 /// <remarks>
 /// Ciphertext does not compress, and the stored form must stay as it was signed. The sender therefore compresses the plaintext, and encrypts it
 /// with the value's own key. A receiver that has this key recreates the original ciphertext, and any other learns nothing new but a length.

@@ -51,7 +51,7 @@ internal enum WorkStatus
     Busy,
 }
 
-/// <summary>A packet of durable messaging (docs/protocol.md, "Durable messages").</summary>
+/// <summary>A packet of durable messaging (docs/internals/protocol.md, "Durable messages").</summary>
 internal abstract record QueuePacket
 {
     public const int MaxIds = 256;

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
-/// Queues broadcasts for slow neighbours (docs/reference/algorithms.md, "Slow members").
+/// Queues broadcasts for slow neighbours (docs/internals/algorithms.md, "Slow members").
 /// A frame counts once against the limit, however many queues hold it.
 /// When the backlog is too large or too old, the oldest frame is dropped and the affected neighbours are notified.
 /// </summary>
