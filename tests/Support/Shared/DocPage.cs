@@ -8,8 +8,11 @@ internal sealed record DocBlock(string Info, int Line, ImmutableArray<string> Li
     /// <summary>Commands that a test runs: <c>sh run</c>.</summary>
     public bool Runs => Info == "sh run";
 
-    /// <summary>A file that the commands need: <c>hocon NAME</c>; else null.</summary>
-    public string? FileName => Info.Split(' ') is ["hocon", string name] ? name : null;
+    /// <summary>Lines that the commands must print: <c>text output</c>.</summary>
+    public bool IsOutput => Info == "text output";
+
+    /// <summary>The path of a file that the commands need, as in <c>csharp Shop/Program.cs</c>; otherwise null.</summary>
+    public string? FileName => Info.Split(' ') is [_, string name] && Path.HasExtension(name) ? name : null;
 }
 
 /// <summary>Reads the code blocks, prose and headings of a Markdown page.</summary>

@@ -10,7 +10,7 @@ namespace PeerPigeon.Docs.Tests;
 /// <remarks>
 /// Long-running commands (hub, join, demo, the sample, event streams) are started and awaited until ready, and are stopped with SIGINT in reverse
 /// order at the end. Other commands must exit with 0, and requests must return a status below 400. Ports are replaced with free ones, and the id in
-/// <c>dm 3fa1</c> with that of the last peer.
+/// <c>dm 3fa1</c> with that of the last peer. <c>dotnet run --project Shop</c> and <c>dotnet test Shop.Tests</c> build the page's own files.
 /// </remarks>
 internal sealed partial class DocRunner : IAsyncDisposable
 {
@@ -18,7 +18,8 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-docs-").FullName;
     private readonly Dictionary<string, string> _ports = [];
     private readonly Dictionary<string, string> _variables = [];
-    private readonly List<(string Command, Process Process)> _longRunning = [];
+    private readonly List<(string Command, Process Process, Screen Output)> _longRunning = [];
+    private readonly List<Screen> _outputsOfLatestBlock = [];
     private string _lastPeer = "";
 
     /// <summary>Runs the page. A failure throws with its line number.</summary>
@@ -28,14 +29,17 @@ internal sealed partial class DocRunner : IAsyncDisposable
         foreach (DocBlock block in DocPage.Blocks(page))
         {
             if (block.FileName is { } file)
-                await File.WriteAllLinesAsync(Path.Combine(_directory, file), block.Lines);
+                await WriteAsync(Path.Combine(_directory, file), block);
+            if (block.IsOutput)
+                await ExpectAsync($"{page}:{block.Line}", block);
             if (!block.Runs)
                 continue;
+            _outputsOfLatestBlock.Clear();
             foreach (string command in DocPage.Commands(block))
                 await RunOneAsync($"{page}:{block.Line}", Rewrite(command));
         }
 
-        foreach ((string command, Process process) in Enumerable.Reverse(_longRunning))
+        foreach ((string command, Process process, _) in Enumerable.Reverse(_longRunning))
             await StopAsync($"{page}: '{command}'", process);
     }
 
@@ -55,7 +59,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach ((_, Process process) in _longRunning)
+        foreach ((_, Process process, _) in _longRunning)
         {
             if (!process.HasExited)
                 process.Kill(entireProcessTree: true);
@@ -80,6 +84,14 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex(@"^dotnet run --project docs/samples/(?<name>\w+) -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Sample();
 
+    [GeneratedRegex(
+        @"^dotnet (run --project|(?<test>test)) (?<name>[\w.]+)( --no-build)?( --(?<arguments> .*))?$", RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000)]
+    private static partial Regex OwnProject();
+
+    [GeneratedRegex(@"^(\s|\[|info: |warn: |$)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex LogLine();
+
     [GeneratedRegex(@"^(\S+ \()?(?<id>[0-9a-f]{8})\)? in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Joined();
 
@@ -103,6 +115,54 @@ internal sealed partial class DocRunner : IAsyncDisposable
             : command;
     }
 
+    private Task WriteAsync(string path, DocBlock block)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        return File.WriteAllLinesAsync(path, block.Lines.Select(LocalizeUrls));
+    }
+
+    // In a file or in output, a bare 5000 can be any number.
+    private string LocalizeUrls(string line) => line.Contains("://", StringComparison.Ordinal) ? Localize(line) : line;
+
+    private async Task ExpectAsync(string where, DocBlock shown)
+    {
+        Screen[] outputs = [.. _outputsOfLatestBlock.Union(_longRunning.Select(running => running.Output))];
+        string[] lines = [.. shown.Lines.Select(LocalizeUrls)];
+        try
+        {
+            await Polling.UntilAsync(() => outputs.Any(output => ShownOutput.Matches(lines, output.Lines)), TestTimeouts.Mesh, "output");
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail($"{where}: no command printed this block; output:\n{string.Join('\n', outputs.Select(EndOf))}");
+        }
+    }
+
+    private static string EndOf(Screen output) => string.Join(" | ", output.Lines.TakeLast(20));
+
+    private Launch Prepare(string command)
+    {
+        if (OwnProject().Match(command) is not { Success: true } match)
+            return new(Shell(command), _directory, IsLongRunning(command) ? line => IsReady(command, line) : null);
+
+        string project = Path.Combine(_directory, match.Groups["name"].Value);
+        string assembly = ExampleProject.Build(project);
+        if (match.Groups["test"].Success)
+            return new($"dotnet test '{assembly}' -- RunConfiguration.TreatNoTestsAsError=true", project, null);
+
+        // As with dotnet run, only a web project starts in its own directory.
+        string directory = ExampleProject.IsWeb(project) ? project : _directory;
+        return new($"dotnet '{assembly}'{match.Groups["arguments"].Value}", directory, ExampleProject.IsService(project) ? HasStarted : null);
+    }
+
+    private static bool HasStarted(string line) => line.Contains("Application started", StringComparison.Ordinal) || !LogLine().IsMatch(line);
+
+    private static bool IsReady(string command, string line) =>
+        command.StartsWith("curl -N ", StringComparison.Ordinal)
+        || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
+        || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
+        || line.Contains("\"event\":\"ready\"", StringComparison.Ordinal);
+
     private async Task<string> RunOneAsync(string where, string command)
     {
         if (command.StartsWith("export ", StringComparison.Ordinal))
@@ -112,17 +172,19 @@ internal sealed partial class DocRunner : IAsyncDisposable
             return "";
         }
 
-        bool stays = IsLongRunning(command);
-        ProcessStartInfo start = new("bash", ["-c", (stays ? "exec " : "") + Shell(command)])
+        Launch launch = Prepare(command);
+        bool stays = launch.IsReady is not null;
+        ProcessStartInfo start = new("bash", ["-c", (stays ? "exec " : "") + launch.Script])
         {
-            WorkingDirectory = _directory, UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
+            WorkingDirectory = launch.Directory, UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
         foreach ((string name, string value) in _variables)
             start.Environment[name] = value;
         start.Environment["PIGEON"] = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
         Process process = PigeonProcess.StartInterruptible(start);
-        List<string> output = [];
+        Screen output = new();
+        _outputsOfLatestBlock.Add(output);
         TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
         process.OutputDataReceived += (_, line) => Take(line.Data);
         process.ErrorDataReceived += (_, line) => Take(line.Data);
@@ -130,10 +192,10 @@ internal sealed partial class DocRunner : IAsyncDisposable
         process.BeginErrorReadLine();
         if (stays)
         {
-            _longRunning.Add((command, process));
+            _longRunning.Add((command, process, output));
             await Task.WhenAny(ready.Task, process.WaitForExitAsync(), Task.Delay(TestTimeouts.Start));      // the delay only ends a hang
-            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; output: {LastOutput()}");
-            return LastOutput();
+            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; output: {EndOf(output)}");
+            return EndOf(output);
         }
 
         process.StandardInput.Close();
@@ -141,29 +203,19 @@ internal sealed partial class DocRunner : IAsyncDisposable
         bool ended = process.HasExited;
         if (!ended)
             process.Kill(entireProcessTree: true);
-        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; output: {LastOutput()}");
+        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; output: {EndOf(output)}");
         process.Dispose();
-        return LastOutput();
+        return EndOf(output);
 
         void Take(string? line)
         {
             if (line is null)
                 return;
-            lock (output)
-                output.Add(line);
+            output.WriteLine(line);
             if (Joined().Match(line) is { Success: true } joined)
                 _lastPeer = joined.Groups["id"].Value;
-            if (command.StartsWith("curl -N ", StringComparison.Ordinal)
-                || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
-                || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
-                || line.Contains("\"event\":\"ready\"", StringComparison.Ordinal))
+            if (launch.IsReady?.Invoke(line) == true)
                 ready.TrySetResult();
-        }
-
-        string LastOutput()
-        {
-            lock (output)
-                return string.Join(" | ", output.TakeLast(8));
         }
     }
 
@@ -195,4 +247,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int process, int signal);
+
+    /// <summary>How to start a command. Only a long-running one has <c>IsReady</c>, which is called with each line of its output.</summary>
+    private sealed record Launch(string Script, string Directory, Func<string, bool>? IsReady);
 }

@@ -20,11 +20,12 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [LinuxFact(NeedsBash)]
-    public async Task Chat_peers_of_the_readme_link()
+    public async Task Chat_peers_on_two_machines_link()
     {
-        string join = Example("README.md", "pigeon.dll join").Single();
+        const string Page = "docs/start/two-machines.md";
+        string join = Example(Page, "pigeon.dll join").Single();
 
-        await _shell.RunAsync([.. Example("README.md", "pigeon.dll hub"), join, $"{join} --http 8080"]);
+        await _shell.RunAsync([.. Example(Page, "pigeon.dll hub"), join, $"{join} --http 8080"]);
 
         Assert.Contains("gaming", await _shell.RunAsync(WaitFor("8080/api/peers", "connected")), StringComparison.Ordinal);
     }

@@ -1,4 +1,4 @@
-// The usings, variables and example types that a C# block of the manual may use without declaring them. SnippetTests compiles this file.
+// The usings, variables and example types that examples in the manual and in XML comments need not declare. SnippetTests compiles this file.
 global using System.Net;
 global using Akka.Actor;
 global using Akka.Cluster.Hosting;
@@ -8,12 +8,14 @@ global using Akka.Streams;
 global using Akka.Streams.Dsl;
 global using Examples;
 global using Microsoft.AspNetCore.HttpOverrides;
+global using Microsoft.EntityFrameworkCore;
 global using Newtonsoft.Json.Linq;
 global using PeerPigeon.ActorKernel;
 global using PeerPigeon.Actors;
 global using PeerPigeon.AspNetCore;
 global using PeerPigeon.Cluster;
 global using PeerPigeon.Dashboard;
+global using PeerPigeon.EntityFrameworkCore;
 global using PeerPigeon.Hub;
 global using PeerPigeon.Hub.Cluster;
 global using PeerPigeon.Protocol;
@@ -42,3 +44,5 @@ public sealed record Reading(decimal Celsius);
 public sealed record Ping;
 
 public sealed record Pong;
+
+public sealed class AppDbContext : DbContext;

@@ -1,11 +1,12 @@
 using System.Globalization;
+using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace PeerPigeon.Docs.Tests;
 
-/// <summary>Compiles the C# blocks of the manual against the public API.</summary>
+/// <summary>Compiles the C# blocks of the manual, and the examples in XML comments, against the public API.</summary>
 /// <remarks>
 /// A complete program, which has using directives and creates its host, gets only the implicit usings of a web project. Any other block also gets
 /// SnippetContext.csx and the types that the other blocks of its page declare. A block marked <c>csharp packages</c> needs packages that this
@@ -14,43 +15,44 @@ namespace PeerPigeon.Docs.Tests;
 [Trait("Category", "Long")]
 public sealed class SnippetTests
 {
-    private static readonly string[] ImplicitUsings =
-    [
-        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks",
-        "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http", "Microsoft.Extensions.Configuration",
-        "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
-    ];
-
     private static readonly SyntaxTree Context = Parse(File.ReadAllText(Repository.PathOf("tests/System/PeerPigeon.Docs.Tests/SnippetContext.csx")));
 
-    private static readonly CSharpCompilation WebProject = CSharpCompilation.Create(
-        "Snippet",
-        [Parse(string.Concat(ImplicitUsings.Select(name => $"global using {name};")))],
-        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            .Select(path => MetadataReference.CreateFromFile(path)),
-        new(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
+    private static readonly CSharpCompilation WebProject = ExampleProject.Empty("Snippet", OutputKind.ConsoleApplication, ExampleProject.WebUsings);
 
-    public static TheoryData<string> Pages =>
-    [
-        "README.md", "docs/browsers/bridges.md", "docs/operate/hub-admission.md",
-        .. Repository.Pages.Where(page => Path.GetDirectoryName(page) == "docs" && Snippets(page).Length > 0),
-    ];
+    public static TheoryData<string> Pages => [.. Repository.Pages
+        .Where(page => page.Split('/') is ["README.md"] or ["docs", not ("samples" or "internals"), ..] && Snippets(page).Length > 0)];
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_snippet_of_a_page_compiles(string page)
-    {
-        SyntaxTree[] snippets = Snippets(page);
-        string[] errors = [.. snippets.SelectMany(snippet => ErrorsOf(snippet, snippets))
-            .Select(error => CSharpDiagnosticFormatter.Instance.Format(error, CultureInfo.InvariantCulture)).Distinct()];
+    public void Every_snippet_of_a_page_compiles(string page) => AssertCompile(Snippets(page));
 
-        Assert.True(errors.Length == 0, string.Join('\n', errors));
+    [Theory]
+    [InlineData("PeerPigeon.Actors")]
+    [InlineData("PeerPigeon.EntityFrameworkCore")]
+    [InlineData("PeerPigeon.Testing")]
+    public void Every_example_in_an_XML_comment_compiles(string assembly)
+    {
+        SyntaxTree[] examples = [..
+            from member in XDocument.Load(Path.Combine(AppContext.BaseDirectory, $"{assembly}.xml")).Descendants("member")
+            from code in member.Elements("example").Elements("code")
+            select CSharpSyntaxTree.ParseText(code.Value, path: member.Attribute("name")!.Value)];
+
+        Assert.NotEmpty(examples);
+        AssertCompile(examples);
     }
 
     [Theory]
     [InlineData("await mesh.NoSuchMethodAsync();")]
     [InlineData("using System.Text; WebApplication.CreateBuilder(args); IPeerPigeonMesh? lacksItsUsing = null;")]
     public void Invalid_snippet_is_reported(string code) => Assert.Single(ErrorsOf(Parse(code), []));
+
+    private static void AssertCompile(SyntaxTree[] snippets)
+    {
+        string[] errors = [.. snippets.SelectMany(snippet => ErrorsOf(snippet, snippets))
+            .Select(error => CSharpDiagnosticFormatter.Instance.Format(error, CultureInfo.InvariantCulture)).Distinct()];
+
+        Assert.True(errors.Length == 0, string.Join('\n', errors));
+    }
 
     private static IEnumerable<Diagnostic> ErrorsOf(SyntaxTree snippet, SyntaxTree[] page)
     {
