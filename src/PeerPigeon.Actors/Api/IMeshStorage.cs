@@ -61,6 +61,11 @@ public interface IMeshStorage
     /// <see cref="MeshErrors.Frozen"/>, <see cref="MeshErrors.StoreFull"/>; <see cref="MeshErrors.Conflict"/>: the current version does not match
     /// <see cref="StoreOptions.IfVersion"/>.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// await mesh.Storage.StoreAsync("vat", 19, new StoreOptions { Space = DocumentSpace.Shared });
+    /// </code>
+    /// </example>
     Task<Document> StoreAsync(string name, JToken value, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Writes any value as a JSON document.</summary>
@@ -147,6 +152,12 @@ public interface IMeshStorage
     /// Streams every existing document, and then future changes like <see cref="SubscribeAsync"/>. A version may be reported twice.
     /// </summary>
     /// <inheritdoc cref="SubscribeAsync" path="/param" />
+    /// <example>
+    /// <code>
+    /// await foreach (DocumentChange change in mesh.Storage.WatchAsync("vat", stop))
+    ///     Console.WriteLine(change.Document?.Value);
+    /// </code>
+    /// </example>
     IAsyncEnumerable<DocumentChange> WatchAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         Watches.Documents(this, prefix, SubscribeAsync(prefix, cancellationToken), cancellationToken);
 

@@ -45,6 +45,14 @@ public sealed class MeshInbox<TContext>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>Whether this call has committed the effect.</returns>
     /// <exception cref="InvalidOperationException">The context tracks entities or has a transaction, or the effect has aborted its own.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMeshHandler(
+    ///     "readings",
+    ///     (TopicMessage&lt;Reading&gt; reading, AppDbContext db, MeshInbox&lt;AppDbContext&gt; inbox, CancellationToken cancel) =>
+    ///         inbox.HandleAsync(db, reading, async token => await db.AddAsync(reading.Value, token), cancel));
+    /// </code>
+    /// </example>
     public async Task<bool> HandleAsync<T>(
         TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancellationToken = default)
     {

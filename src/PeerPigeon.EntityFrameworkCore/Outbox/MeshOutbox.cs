@@ -61,6 +61,16 @@ public sealed class MeshOutbox<TContext>
     /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it; or a convention
     /// of the context has made a column too short; or no relay reads its database.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// app.MapPost("/readings", async (Reading reading, AppDbContext db, MeshOutbox&lt;AppDbContext&gt; outbox) =>
+    /// {
+    ///     db.Add(reading);
+    ///     outbox.Add(db, To.Name("office"), "readings", reading);
+    ///     await db.SaveChangesAsync();
+    /// });
+    /// </code>
+    /// </example>
     public Guid Add<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
         Add(db, StoredAddressee.Format(to, to.IsAll), topic, value, options);
 

@@ -42,10 +42,11 @@ public sealed partial class MeshRegistry
     /// </remarks>
     /// <example>
     /// <code>
+    /// MeshRegistry registry = app.Services.GetRequiredService&lt;MeshRegistry&gt;();
     /// await using MeshHandle room = await registry.OpenAsync(
     ///     "room-7",
-    ///     new MeshOptions { SignalingUrl = hub, NetworkName = "room-7", AllowGlobalFallback = false },
-    ///     room => room.AddHandler("move", (TopicMessage&lt;Move&gt; move, GameStore store) => store.SaveAsync(room.Name, move.Value)));
+    ///     new MeshOptions { SignalingUrl = new("ws://localhost:3000"), NetworkName = "room-7", AllowGlobalFallback = false },
+    ///     room => room.AddHandler("greet", (TopicMessage&lt;string&gt; name) => $"Welcome to {room.Name}, {name.Value}"));
     /// </code>
     /// </example>
     /// <param name="name">The name of the room in this process, and the default of <see cref="MeshOptions.NetworkName"/>.</param>

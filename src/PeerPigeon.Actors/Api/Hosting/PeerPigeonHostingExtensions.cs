@@ -18,6 +18,15 @@ public static class PeerPigeonHostingExtensions
     /// <exception cref="ValidationException">
     /// An option is invalid. This is thrown when the host starts, or earlier if a mesh is resolved first.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddAkka("shop", akka => akka.WithPeerPigeon(options =>
+    /// {
+    ///     options.SignalingUrl = new("ws://localhost:3000");
+    ///     options.NetworkName = "team-alpha";
+    /// }));
+    /// </code>
+    /// </example>
     public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, Action<MeshOptions> configure) =>
         akka.WithPeerPigeon(MeshRegistry.DefaultName, configure);
 

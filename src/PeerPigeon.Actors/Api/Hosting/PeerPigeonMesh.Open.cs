@@ -10,8 +10,9 @@ public sealed partial class PeerPigeonMesh
     /// <remarks>The task completes when the peer has started. It connects in the background, and retries while its hub is down.</remarks>
     /// <example>
     /// <code>
-    /// await using MeshHandle game = await PeerPigeonMesh.OpenAsync(new MeshOptions { SignalingUrl = hub, NetworkName = "gaming" });
-    /// await game.Mesh.SendMessageAsync("hello");
+    /// await using MeshHandle game = await PeerPigeonMesh.OpenAsync(
+    ///     new MeshOptions { SignalingUrl = new("ws://localhost:3000"), NetworkName = "gaming" });
+    /// await game.Mesh.PublishAsync("chat", "hello");
     /// </code>
     /// </example>
     /// <param name="options">The options, which are copied.</param>

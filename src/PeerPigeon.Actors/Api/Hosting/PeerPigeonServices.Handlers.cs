@@ -20,6 +20,13 @@ public static partial class PeerPigeonServices
     /// gets the batches of <see cref="IPeerPigeonMesh.HandleBatch"/>, each in one scope.
     /// </param>
     /// <exception cref="ArgumentException">The pattern is invalid or already has a handler, or the signature is not supported.</exception>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddMeshHandler("greet", (TopicMessage&lt;string&gt; name) => $"Hello {name.Value}");
+    /// builder.Services.AddMeshHandler("telemetry.*", (TopicMessage&lt;Reading&gt; reading, ILogger&lt;Reading&gt; log) =>
+    ///     log.LogInformation("{Topic}: {Celsius}", reading.Topic, reading.Value.Celsius));
+    /// </code>
+    /// </example>
     public static IServiceCollection AddMeshHandler(this IServiceCollection services, string pattern, Delegate handler) =>
         services.AddMeshHandler(pattern, ReceiveOptions.Default, handler);
 

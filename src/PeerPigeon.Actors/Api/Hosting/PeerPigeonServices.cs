@@ -16,6 +16,16 @@ public static partial class PeerPigeonServices
     /// </remarks>
     /// <param name="services">The services of the host.</param>
     /// <param name="configure">Sets the options of the mesh, in order with the host's <c>Configure&lt;MeshOptions&gt;</c> calls.</param>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddPeerPigeon(options =>
+    /// {
+    ///     options.SignalingUrl = new("ws://localhost:3000");
+    ///     options.NetworkName = "team-alpha";
+    ///     options.AllowGlobalFallback = false;
+    /// });
+    /// </code>
+    /// </example>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, Action<MeshOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -26,6 +36,12 @@ public static partial class PeerPigeonServices
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The options and settings: a section, or the root configuration, whose <c>PeerPigeon</c> section is then
     /// used.</param>
+    /// <example>
+    /// <code>
+    /// // appsettings.json: { "PeerPigeon": { "SignalingUrl": "ws://localhost:3000", "NetworkName": "team-alpha" } }
+    /// builder.Services.AddPeerPigeon(builder.Configuration);
+    /// </code>
+    /// </example>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);

@@ -24,6 +24,12 @@ public partial interface IPeerPigeonMesh
     /// <see cref="MeshErrors.NoState"/>, <see cref="MeshErrors.UnknownPeer"/>, <see cref="MeshErrors.NameChanged"/>,
     /// <see cref="MeshErrors.AmbiguousName"/>, <see cref="MeshErrors.StoreFull"/>, <see cref="MeshErrors.TooLarge"/>.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// EnqueuedMessage command = await mesh.EnqueueAsync(To.Name("shop-1"), "commands", "stocktaking", TimeSpan.FromDays(7));
+    /// await mesh.WaitForReceiptAsync(command.MessageId, stop);
+    /// </code>
+    /// </example>
     Task<EnqueuedMessage> EnqueueAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw NoMessaging();

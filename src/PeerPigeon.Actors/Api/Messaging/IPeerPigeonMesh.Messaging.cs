@@ -25,6 +25,11 @@ public partial interface IPeerPigeonMesh
     /// <see cref="MeshErrors.BadTopic"/>, <see cref="MeshErrors.BadContent"/>, <see cref="MeshErrors.TooLarge"/>, <see cref="MeshErrors.HomeAway"/>,
     /// <see cref="MeshErrors.NotConnected"/>, <see cref="MeshErrors.Busy"/>.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// await mesh.PublishAsync("telemetry.garden", new Reading(21.5m));
+    /// </code>
+    /// </example>
     Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default) =>
         PublishAsync(topic, value, CallOptions.Default, cancellationToken);
 
@@ -38,6 +43,12 @@ public partial interface IPeerPigeonMesh
     /// <param name="topic">A topic or a pattern, in which <c>*</c> matches one token and a final <c>&gt;</c> matches one or more.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadTopic"/>.</exception>
+    /// <example>
+    /// <code>
+    /// await foreach (TopicMessage&lt;Reading&gt; reading in mesh.SubscribeAsync&lt;Reading&gt;("telemetry.*", stop))
+    ///     Console.WriteLine($"{reading.Topic}: {reading.Value.Celsius}");
+    /// </code>
+    /// </example>
     IAsyncEnumerable<TopicMessage<T>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default) =>
         SubscribeAsync<T>(topic, ReceiveOptions.Default, cancellationToken);
 
@@ -64,6 +75,11 @@ public partial interface IPeerPigeonMesh
     /// <param name="handler">Returns the reply. Its token is cancelled at the caller's deadline, or when the caller cancels.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadTopic"/>; <see cref="MeshErrors.Conflict"/> if the topic has a handler.</exception>
+    /// <example>
+    /// <code>
+    /// await using IAsyncDisposable handler = mesh.Handle&lt;string, string&gt;("greet", (name, _) => Task.FromResult($"Hello {name}"));
+    /// </code>
+    /// </example>
     IAsyncDisposable Handle<TRequest, TReply>(string topic, Func<TRequest, CancellationToken, Task<TReply>> handler, ReceiveOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -100,6 +116,11 @@ public partial interface IPeerPigeonMesh
     /// run. It did not run after <see cref="MeshErrors.NoHandler"/>, <see cref="MeshErrors.UnknownPeer"/>, <see cref="MeshErrors.AmbiguousName"/>,
     /// <see cref="MeshErrors.PeerUnreachable"/>, <see cref="MeshErrors.Busy"/> or <see cref="MeshErrors.HomeAway"/>.
     /// </exception>
+    /// <example>
+    /// <code>
+    /// string greeting = await mesh.AskAsync&lt;string&gt;(To.Name("office"), "greet", "anna");
+    /// </code>
+    /// </example>
     Task<TReply> AskAsync<TReply>(To to, string topic, object? request, CancellationToken cancellationToken = default) =>
         AskAsync<TReply>(to, topic, request, CallOptions.Default, cancellationToken);
 

@@ -23,5 +23,12 @@ public partial interface IPeerPigeonMesh
     /// With one candidate that announces the service and is in session, this does not wait for it, so a refusal fails the first read.
     /// </remarks>
     /// <exception cref="MeshException">No member has accepted the stream.</exception>
+    /// <example>
+    /// <code>
+    /// await using ServiceStream download = await mesh.OpenAsync(To.Name("office"), "firmware", stop);
+    /// await using FileStream file = File.Create("firmware.bin");
+    /// await download.CopyToAsync(file, stop);
+    /// </code>
+    /// </example>
     Task<ServiceStream> OpenAsync(To to, string service, CancellationToken cancellationToken = default) => throw NoMessaging();
 }

@@ -35,6 +35,12 @@ public sealed partial class MeshPubSub
     /// <param name="system">The actor system of the host.</param>
     /// <param name="meshName">The name given to <c>WithPeerPigeon</c> or <c>OpenAsync</c>, if any.</param>
     /// <exception cref="InvalidOperationException">No such mesh has started.</exception>
+    /// <example>
+    /// <code>
+    /// IActorRef mediator = MeshPubSub.Get(system).Mediator;
+    /// mediator.Tell(new MeshPubSub.Publish("telemetry.garden", new Reading(21.5m)));
+    /// </code>
+    /// </example>
     public static MeshPubSub Get(ActorSystem system, string meshName = MeshRegistry.DefaultName) =>
         PubSubExtension.Of(system).Meshes.GetValueOrDefault(meshName) ?? throw new InvalidOperationException(
             $"no mesh{(meshName.Length == 0 ? "" : $" '{meshName}'")} has started in actor system '{system.Name}'; call WithPeerPigeon before "
