@@ -136,7 +136,7 @@ def tests(name: str, project: str, selection: str, *needs: str, **environment: s
 
 def readme_tests(*needs: str) -> Suite:
     """Its build removes the precompiled assemblies from the test projects, so it follows their other suites."""
-    [command] = re.findall(r"^dotnet test .*", read("README.md"), re.MULTILINE)
+    [command] = re.findall(r"^dotnet test \S+\.sln .*", read("README.md"), re.MULTILINE)
     return Suite("readme", command.split(), BUILT.union(needs), PREPARED, runs_alone=True)
 
 
