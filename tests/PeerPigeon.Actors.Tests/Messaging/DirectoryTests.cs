@@ -36,6 +36,25 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
         Assert.Equal("edge", Ask(office, To.Name("edge")));
     }
 
+    [Fact]
+    public void Missing_member_error_mentions_the_hub_only_while_the_caller_has_no_link()
+    {
+        World.Hub.Crash();
+        TestPeer office = Add("office");
+        Serve(Add("edge"));
+
+        Assert.All(Errors(), message => Assert.Contains("check its connection to the hub", message, StringComparison.Ordinal));
+        World.Hub.Start();
+        World.WaitUntil(() => office.Mesh.FindMembers(To.Name("edge")).Count == 1);
+        Assert.All(Errors(), message => Assert.DoesNotContain("this peer", message, StringComparison.Ordinal));
+
+        string[] Errors() =>
+        [
+            Fails(MeshErrors.UnknownPeer, () => Ask(office, To.Name("other"))).Message,
+            Fails(MeshErrors.NoHandler, () => Ask(office, To.Any, "other")).Message,
+        ];
+    }
+
     [Theory, InlineData(-9), InlineData(9), InlineData(-24 * 365)]
     public void Member_with_a_wrong_clock_can_ask_and_be_asked_through_a_forwarder(int hours)
     {

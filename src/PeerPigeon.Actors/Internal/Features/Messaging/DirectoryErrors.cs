@@ -43,7 +43,11 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         }
 
         if (topic is not null && (isMember || !to.IsSingle))
-            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
+        {
+            string hint = isMember && to.IsSingle ? "" : ConnectionHint();
+            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it{hint}");
+        }
+
         if (isMember)
             return new(MeshErrors.NoHandler, $"the {to} announces no services; expose one, or enable remoting there");
         if (LegacyAddressee.Explain(to, network.Links) is { } legacy)
@@ -53,7 +57,7 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         return new(MeshErrors.UnknownPeer, directory.Members.Any(member => member.Matches(to))
             ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
             : directory.Absent.HasUnknown ? $"this peer reaches no server of '{network.Name}', and knows no {to}; try again when a server is back"
-            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");
+            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running{ConnectionHint()}");
     }
 
     /// <summary>Explains why a call cannot wait any longer for the directory.</summary>
@@ -65,4 +69,12 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
             ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
             : $"this peer has received only {directory.Facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
                 + "try again, or raise the timeout");
+
+    // The member may be running and spelt correctly, while this peer cannot know about it.
+    private string ConnectionHint()
+    {
+        if (network.Links.Count == 0)
+            return "; this peer has no link there, so also check its connection to the hub, and the network's name and key";
+        return directory.IsPending ? "; this peer is still receiving the member list, so a later call may succeed" : "";
+    }
 }
