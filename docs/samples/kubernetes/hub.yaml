@@ -31,7 +31,7 @@ spec:
             matchLabels: { app: pigeon-hub }
       containers:
         - name: hub
-          image: peerpigeon/pigeon:latest # replace with your image: docs/operate/publishing.md#run-pigeon-in-a-container
+          image: peerpigeon/pigeon:latest # replace with your image: docs/operate/deployment.md#run-pigeon-in-a-container
           args:
             - hub
             - --listen=http://0.0.0.0:3000

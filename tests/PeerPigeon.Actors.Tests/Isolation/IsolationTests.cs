@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace PeerPigeon.Actors.Tests.Isolation;
 
-/// <summary>Checks each <see cref="Rule"/> while peers use every feature and move between networks at random (docs/test/testing.md).</summary>
+/// <summary>
+/// Checks each <see cref="Rule"/> while peers use every feature and move between networks at random (docs/internals/test-suites.md).
+/// </summary>
 [Trait("Category", "Long")]
 public sealed class IsolationTests
 {

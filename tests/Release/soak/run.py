@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades and downgrades a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/test/lab.md).
+"""Upgrades and downgrades a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/internals/soak-lab.md).
 
 OLD, PREVIOUS and NEW are directories with a built pigeon.dll, of 0.3.0, 0.4.0 and this version. Exit 0: every check has passed.
 """

@@ -9,8 +9,8 @@ namespace PeerPigeon.Docs.Tests;
 /// <summary>Runs the commands of one documentation page in order, in a temporary directory.</summary>
 /// <remarks>
 /// Long-running commands (hub, join, demo, the sample, event streams) are started and awaited until ready, and are stopped with SIGINT in reverse
-/// order at the end. Other commands must exit with 0, and requests must return a status below 400. Ports are replaced with free ones, and the id in
-/// <c>dm 3fa1</c> with that of the last peer. <c>dotnet run --project Shop</c> and <c>dotnet test Shop.Tests</c> build the page's own files.
+/// order at the end. Other commands must exit with 0, and requests must return a status below 400. Ports are replaced with free ones.
+/// <c>dotnet run --project Shop</c> and <c>dotnet test Shop.Tests</c> build the page's own files.
 /// </remarks>
 internal sealed partial class DocRunner : IAsyncDisposable
 {
@@ -20,7 +20,6 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private readonly Dictionary<string, string> _variables = [];
     private readonly List<(string Command, Process Process, Screen Output)> _longRunning = [];
     private readonly List<Screen> _outputsOfLatestBlock = [];
-    private string _lastPeer = "";
 
     /// <summary>Runs the page. A failure throws with its line number.</summary>
     public async Task FollowAsync(string page)
@@ -92,7 +91,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex(@"^(\s|\[|info: |warn: |$)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex LogLine();
 
-    [GeneratedRegex(@"^(\S+ \()?(?<id>[0-9a-f]{8})\)? in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^(\S+ \()?[0-9a-f]{8,40}\)? in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Joined();
 
     private static bool IsLongRunning(string command) =>
@@ -109,10 +108,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
         // Without a terminal, a subscriber reports that it is ready only in JSON.
         if (command.StartsWith("pigeon sub ", StringComparison.Ordinal))
             command += " --json";
-        command = Localize(command);
-        return command.StartsWith("pigeon dm 3fa1", StringComparison.Ordinal)
-            ? command.Replace("3fa1", _lastPeer, StringComparison.Ordinal)
-            : command;
+        return Localize(command);
     }
 
     private Task WriteAsync(string path, DocBlock block)
@@ -160,7 +156,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private static bool IsReady(string command, string line) =>
         command.StartsWith("curl -N ", StringComparison.Ordinal)
         || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
-        || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
+        || Joined().IsMatch(line)
         || line.Contains("\"event\":\"ready\"", StringComparison.Ordinal);
 
     private async Task<string> RunOneAsync(string where, string command)
@@ -212,8 +208,6 @@ internal sealed partial class DocRunner : IAsyncDisposable
             if (line is null)
                 return;
             output.WriteLine(line);
-            if (Joined().Match(line) is { Success: true } joined)
-                _lastPeer = joined.Groups["id"].Value;
             if (launch.IsReady?.Invoke(line) == true)
                 ready.TrySetResult();
         }

@@ -62,8 +62,8 @@ internal static class ExampleProject
             ? Empty(name, OutputKind.DynamicallyLinkedLibrary, ["Xunit"])
             : Empty(name, OutputKind.ConsoleApplication, IsWeb(directory) ? WebUsings : []);
 
-        // The samples' public types, such as Program, would collide with those of the page.
-        project = project.RemoveReferences(References.Where(IsSample));
+        // The types of the tool and the samples, such as Program, would collide with those of the page.
+        project = project.RemoveReferences(References.Where(IsProgram));
         project = project.AddSyntaxTrees(SourcesOf(directory).Select(file => CSharpSyntaxTree.ParseText(File.ReadAllText(file), path: file)));
         if (isTest && directory[..^TestSuffix.Length] is var tested && Directory.Exists(tested))
             project = project.AddReferences(MetadataReference.CreateFromFile(Compile(tested, output)));
@@ -74,8 +74,11 @@ internal static class ExampleProject
         return assembly;
     }
 
-    private static bool IsSample(MetadataReference reference) =>
-        Directory.Exists(Repository.PathOf($"docs/samples/{Path.GetFileNameWithoutExtension(reference.Display)}"));
+    private static bool IsProgram(MetadataReference reference)
+    {
+        string? name = Path.GetFileNameWithoutExtension(reference.Display);
+        return name == "pigeon" || Directory.Exists(Repository.PathOf($"docs/samples/{name}"));
+    }
 
     // The SDK also suppresses these two warnings about assembly versions.
     private static bool IsProblem(Diagnostic diagnostic) => diagnostic is { Severity: >= DiagnosticSeverity.Warning, Id: not ("CS1701" or "CS1702") };

@@ -25,6 +25,25 @@ public sealed partial class LinkTests
         }
     }
 
+    [Fact]
+    public void Index_links_every_page_of_the_manual()
+    {
+        string index = File.ReadAllText(Repository.PathOf("docs/README.md"));
+        string[] pages = [.. Repository.Pages.Where(page => page.Split('/') is ["docs", not "README.md"] or ["docs", _, _])];
+
+        Assert.NotEmpty(pages);
+        Assert.Empty(pages.Except(Link().Matches(index).Select(link => $"docs/{link.Groups["target"].Value}")));
+    }
+
+    [Fact]
+    public void Pages_that_error_messages_and_comments_name_exist()
+    {
+        string[] pages = [.. Repository.SourcesOf("src").SelectMany(file => PagePath().Matches(File.ReadAllText(file))).Select(page => page.Value)];
+
+        Assert.NotEmpty(pages);
+        Assert.Empty(pages.Except(Repository.Pages));
+    }
+
     [Theory]
     [InlineData("Who may use it?", "who-may-use-it")]
     [InlineData("`dht_query` of PeerPigeon 1.1.3", "dht_query-of-peerpigeon-113")]
@@ -33,4 +52,7 @@ public sealed partial class LinkTests
 
     [GeneratedRegex(@"\]\((?!https?:|mailto:)(?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"docs/[\w/-]+\.md", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex PagePath();
 }

@@ -10,7 +10,6 @@ public sealed partial class MetricNameTests
     [Theory]
     [InlineData(Grafana)]
     [InlineData("docs/operate/telemetry.md")]
-    [InlineData("docs/operate/fleet-monitoring.md")]
     [InlineData("docs/prometheus/alerts.yml")]
     public async Task Queries_and_alerts_name_existing_metrics(string file)
     {

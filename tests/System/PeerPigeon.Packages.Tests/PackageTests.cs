@@ -124,7 +124,7 @@ public sealed class PackageTests(Feed feed)
     public async Task A_service_published_as_one_trimmed_file_sends_messages_and_keeps_documents()
     {
         const string Order = """{"Id":7,"Price":1.10,"Items":["tea"],"Notes":{"door":2}}""";
-        string properties = DocPage.Blocks("docs/operate/publishing.md")
+        string properties = DocPage.Blocks("docs/operate/deployment.md")
             .Select(block => string.Join('\n', block.Lines))
             .Single(text => text.Contains("<PublishTrimmed>", StringComparison.Ordinal));
         string project = feed.WriteProject("published", Web, properties, [("Program.cs", Source("Published.cs"))], ("PeerPigeon.AspNetCore", null));
