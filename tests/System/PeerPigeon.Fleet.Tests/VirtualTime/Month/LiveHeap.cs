@@ -30,7 +30,7 @@ internal sealed class LiveHeap
         "MessageCipher._sending",             // 256 contexts
         "NetworkCipher._decryptionKeys",      // 1,024 keys
         "OfferIntake._rounds",                // 32,768 flows
-        "OutgoingTable._handledHistory",      // 1,000 messages
+        "OutgoingHistory._handled",           // 1,000 messages
         "CacheBudget._cached",                // 64 replaced versions, or as many as there are current ones
         "PublisherPositions._positions",      // 8,192 runs of publishers
         "QueueJournal._cached",               // 4,096 row numbers
@@ -39,6 +39,14 @@ internal sealed class LiveHeap
 
     private readonly Dictionary<Type, Layout?> _layouts = [];
     private readonly Queue<(object Item, string Owner)> _pending = [];
+
+    /// <summary>The listed caches that have been renamed or removed.</summary>
+    public static IEnumerable<string?> MissingCaches() => Bounded.Except(
+        Directory.GetFiles(AppContext.BaseDirectory, "PeerPigeon.*.dll")
+            .SelectMany(file => Assembly.LoadFrom(file).GetTypes())
+            .SelectMany(FieldsOf)
+            .Select(NameOf),
+        StringComparer.Ordinal);
 
     /// <returns>The bytes, without padding, by the nearest field of PeerPigeon that leads to them.</returns>
     public Dictionary<string, long> Measure(TestPeer peer)
