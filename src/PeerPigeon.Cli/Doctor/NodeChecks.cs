@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
 
@@ -21,7 +22,7 @@ internal static class NodeChecks
             using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
             JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
             JArray peers = await node.ListAsync("api/peers?all=true");
-            return [Privacy(status), .. ProblemsOf(status), .. Losses(status), .. Connectivity(status), .. PathFaults(peers)];
+            return [Privacy(status), .. Isolation(status), .. ProblemsOf(status), .. Losses(status), .. Connectivity(status), .. PathFaults(peers)];
         }
         catch (CliException refused)
         {
@@ -37,6 +38,15 @@ internal static class NodeChecks
             Check,
             $"link to {NodeJson.Text(links.First()["peerId"])}{(links.Count() > 1 ? $" and {links.Count() - 1} more" : "")}: {fault}",
             NodeJson.Text(links.First()["pathRemedy"])));
+
+    /// <summary>The peer lists a missing hub among its problems only after a grace period, but a diagnosis must show it at once.</summary>
+    internal static IEnumerable<Finding> Isolation(JObject status)
+    {
+        bool lacksHub = status["signalingUrl"] is { Type: JTokenType.String } && JToken.DeepEquals(status["connected"], false);
+        bool isListed = NodeJson.Objects(status["problems"]).Any(problem => NodeJson.Text(problem["code"]) == MeshStatus.Problem.NoHub);
+        if (lacksHub && !isListed && JToken.DeepEquals(status["connectedCount"], 0))
+            yield return Finding.Warning(Check, "the peer has neither a hub connection nor a link", "run pigeon doctor with the hub's URL on its machine");
+    }
 
     private static Finding Privacy(JObject status)
     {
