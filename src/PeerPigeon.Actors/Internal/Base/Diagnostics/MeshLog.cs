@@ -86,7 +86,7 @@ public static class MeshLog
     public static readonly LogLine FellBackUnasked = new(
         new(1202, nameof(FellBackUnasked)),
         LogLevel.WarningLevel,
-        "Network '{Home}' is empty, so this service's messages now go to every peer in 'global'; set AllowGlobalFallback = false to prevent this, or true to allow it");
+        "Network '{Home}' is empty, so this service's broadcasts, direct messages and records now go to the peers in 'global'; set AllowGlobalFallback = false to prevent this, or true to allow it");
 
     /// <summary>The WebRTC stack reported a problem, such as a failing STUN or TURN server, or a fixed port that another mesh has.</summary>
     /// <remarks>Check the server or port that the message names.</remarks>
