@@ -37,6 +37,8 @@ internal sealed class Operator(Chain chain)
     public void Poll(OfficeMachine office)
     {
         List<ShopMachine> steady = chain.Shops.FindAll(shop => shop.IsSteady);
+        if (steady.Count == 0)
+            return;      // Nobody has to answer, and an office without a link refuses the call.
         bool mustBeCurrent = MustBeCurrent;
         IReadOnlyDictionary<string, EdgeStatus?> statuses = chain.World.Run(() => office.Office.AskAllAsync());
         foreach (ShopMachine shop in steady)
