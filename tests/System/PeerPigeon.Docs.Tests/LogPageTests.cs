@@ -29,7 +29,11 @@ public sealed partial class LogPageTests
     public void No_library_logs_at_information_or_above_without_an_event_id() => Assert.All(
         ((string[])["Actors", "Hub", "Transport", "Storage", "WebRtc", "AspNetCore", "Dashboard", "Cli", "Cli.Common", "Lab", "Bench"])
             .SelectMany(project => Repository.SourcesOf($"src/PeerPigeon.{project}")),
-        path => Assert.False(Bare().IsMatch(File.ReadAllText(path)), $"{path} logs without a number; put the line into MeshLog"));
+        path => Assert.False(CodeOf(path).Any(line => Bare().IsMatch(line)), $"{path} logs without a number; put the line into MeshLog"));
+
+    // The examples in XML comments are an application's code, which needs no event ID.
+    private static IEnumerable<string> CodeOf(string path) =>
+        File.ReadLines(path).Where(line => !line.TrimStart().StartsWith("///", StringComparison.Ordinal));
 
     [GeneratedRegex(
         @"\b_?log(ger)?\.(Info|Warning|Error|LogInformation|LogWarning|LogError|LogCritical)\(",
