@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Applies each mutant to a copy of the working tree and lets the simulation find it.
-#   tests/Release/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checkers that caught it, the scenario, the first seed
+#   tests/Release/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checker that caught it, the scenario, the first seed
 #   tests/Release/mutants/run.sh --check                  only checks that every patch still applies
 # Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee.
 set -euo pipefail
@@ -26,7 +26,36 @@ plan() { sed -n '1s/^plan: //p' "tests/Release/mutants/$1.patch"; }
 # A patch for IsolationTests names the rule that it breaks there.
 rule() { sed -n '1s/^rule: //p' "tests/Release/mutants/$1.patch"; }
 
-build() { dotnet build "$copy/$1" -c Release -v q -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }; }
+projects() { sed -n 's|^+++ b/src/\([^/]*\)/.*|\1|p' "tests/Release/mutants/$1.patch" | sort -u; }
+
+build() {
+  local options=(-c Release -v q -p:TreatWarningsAsErrors=false -p:GenerateDocumentationFile=false)
+  dotnet build "$copy/$1" "${options[@]}" "${@:2}" >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
+}
+
+# Compiles only the patched projects into a copy of the tool, so a patch must not change a constant or a signature that another project uses.
+build_mutant() {
+  local project
+  rm -rf "$copy/mutant"
+  cp -r "$copy/original" "$copy/mutant"
+  for project in $(projects "$1"); do
+    build "src/$project" --no-restore --no-dependencies
+    cp "$copy/src/$project/bin/Release/net10.0/$project.dll" "$copy/mutant"
+  done
+}
+
+# Prints a scenario's first violation, or else its result. One process runs all seeds, because its start takes longer than most seeds.
+simulate() {
+  local name=$1 scenario=$2 options=()
+  case $scenario in
+    attack) options=(--plan impersonate --nodes 30) ;;
+    lifetime) options=(--plan "$(plan "$name")") ;;
+  esac
+  exec 3< <(exec dotnet "$copy/mutant/pigeon.dll" sim "$scenario" "${options[@]}" --seeds "$seeds" --json 2>"$copy/errors.log")
+  local simulation=$!
+  grep -m1 -E '"checker":|"violations":' <&3 || true
+  kill -KILL "$simulation" 2>/dev/null || true
+}
 
 # The scenario that is about the broken promise comes first; soak mixes all of them.
 scenarios() {
@@ -53,6 +82,8 @@ scenarios() {
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
 git ls-files -z | tar cf - --null -T - | tar xf - -C "$copy"
+build src/PeerPigeon.Cli
+cp -r "$copy/src/PeerPigeon.Cli/bin/Release/net10.0" "$copy/original"
 missed=0
 for name in "${names[@]}"; do
   patch -d "$copy" -p1 -s <"tests/Release/mutants/$name.patch"
@@ -63,16 +94,18 @@ for name in "${names[@]}"; do
     out=$(dotnet test "$copy/tests/PeerPigeon.Actors.Tests" -c Release --no-build --filter IsolationTests) || true
     caught=$(grep -om1 "violates $rule ([^)]*)" <<<"$out") && echo "$name: $caught (IsolationTests)"
   else
-    build src/PeerPigeon.Cli
+    build_mutant "$name"
   fi
   for scenario in $(scenarios "$name"); do
-    for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
-      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) $([[ $scenario == lifetime ]] && echo --plan "$(plan "$name")") --seed "$seed" --json 2>/dev/null) && continue
-      [[ $out == *'"violation"'* ]] || { echo "$name: $scenario did not run" >&2; exit 1; }
-      caught=$(grep -o '"checker":"[A-Za-z]*"' <<<"$out" | sort | uniq -c | sort -rn | sed 's/.*:"\(.*\)"/\1/' | paste -sd, - || true)
-      echo "$name: $caught ($scenario, seed $seed)"
-    done
-    [[ -n $caught ]] && break
+    out=$(simulate "$name" "$scenario")
+    if [[ $out =~ \"checker\":\"([A-Za-z]+)\",\"seed\":([0-9]+) ]]; then
+      caught=${BASH_REMATCH[1]}
+      echo "$name: $caught ($scenario, seed ${BASH_REMATCH[2]})"
+      break
+    elif [[ -z $out ]]; then
+      echo "$name: $scenario did not run: $(<"$copy/errors.log")" >&2
+      exit 1
+    fi
   done
   if [[ -z $caught ]]; then echo "$name: NOT CAUGHT in $seeds seeds"; missed=3; fi
   patch -d "$copy" -p1 -s -R <"tests/Release/mutants/$name.patch"
