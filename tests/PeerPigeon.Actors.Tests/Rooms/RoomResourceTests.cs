@@ -158,7 +158,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
     }
 
     private Usage Measure(RoomService service) => new(
-        Heap: GC.GetTotalMemory(forceFullCollection: true),
+        Heap: ManagedHeap.LiveBytes(),
         Threads: Directory.GetDirectories("/proc/self/task").Length - ThreadPool.ThreadCount,
         Sockets: new DirectoryInfo(Proc).GetFileSystemInfos().Count(file => file.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true),
         Actors: CountActors(service.System.Provider.RootGuardian),

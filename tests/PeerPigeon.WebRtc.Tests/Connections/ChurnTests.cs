@@ -90,7 +90,7 @@ public sealed class ChurnTests
 
             using var self = Process.GetCurrentProcess();
             int handles = OperatingSystem.IsLinux() ? Directory.GetFileSystemEntries("/proc/self/fd").Length : self.HandleCount;
-            return new(self.Threads.Count, handles, GC.GetTotalMemory(forceFullCollection: true), self.WorkingSet64);
+            return new(self.Threads.Count, handles, ManagedHeap.LiveBytes(), self.WorkingSet64);
         }
     }
 }

@@ -54,7 +54,7 @@ public sealed class SctpAdversaryTests
     {
         var random = new Random(seed);
         var options = new SctpOptions { ReceiveWindow = 300_000, MaxMessageBytes = 100_000, StreamStates = 64, OutOfOrderTsns = 1_024, GapRuns = 64 };
-        long before = GC.GetTotalMemory(forceFullCollection: true);
+        long before = ManagedHeap.LiveBytes();
         var kept = new List<SctpEnd>();
         for (int round = 0; round < 25; round++)
         {
@@ -75,7 +75,7 @@ public sealed class SctpAdversaryTests
             }
         }
 
-        long each = (GC.GetTotalMemory(forceFullCollection: true) - before) / kept.Count;
+        long each = (ManagedHeap.LiveBytes() - before) / kept.Count;
         Assert.True(each < 1_500_000, $"{each} bytes held for each victim");
     }
 
