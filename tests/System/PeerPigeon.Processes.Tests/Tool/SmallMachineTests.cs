@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using Microsoft.Data.Sqlite;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Processes.Tests;
 
@@ -127,11 +128,12 @@ public sealed class SmallMachineTests : IAsyncLifetime
         await ResultAsync(shop, "storePut", ("name", "prices"), ("value", 1));
         await StopAsync(shop);
 
-        // Only the number of rows matters, and writing them through the peer would take minutes.
+        // Writing the rows through the peer would take minutes. Only their heads are valid, so a row that is read is removed as damaged.
         await ChangeRowsAsync(
             """
             WITH RECURSIVE numbers(n) AS (VALUES (1) UNION ALL SELECT n + 1 FROM numbers WHERE n < 200000)
-            INSERT INTO entries SELECT 'fleet', n, 0, x'', 0, 0, 0, NULL, 0, x'' FROM numbers
+            INSERT INTO entries SELECT 'fleet', n, 0, head, checksum_of(n, head), 0, 0, NULL, 0, x''
+            FROM numbers, (SELECT head FROM entries WHERE instr(head, CAST('prices' AS BLOB)) LIMIT 1)
             """);
         shop = await JoinShopAsync();
 
@@ -181,6 +183,7 @@ public sealed class SmallMachineTests : IAsyncLifetime
     {
         await using SqliteConnection database = new($"Data Source={Path.Combine(_state.FullName, "shop", "documents.db")};Pooling=False");
         await database.OpenAsync();
+        database.CreateFunction<long, byte[], long>("checksum_of", DocumentLayout.ChecksumOf);
         await using SqliteCommand command = new(statement, database);
         return await command.ExecuteNonQueryAsync();
     }
