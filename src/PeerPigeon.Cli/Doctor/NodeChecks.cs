@@ -45,7 +45,10 @@ internal static class NodeChecks
         bool lacksHub = status["signalingUrl"] is { Type: JTokenType.String } && JToken.DeepEquals(status["connected"], false);
         bool isListed = NodeJson.Objects(status["problems"]).Any(problem => NodeJson.Text(problem["code"]) == MeshStatus.Problem.NoHub);
         if (lacksHub && !isListed && JToken.DeepEquals(status["connectedCount"], 0))
-            yield return Finding.Warning(Check, "the peer has neither a hub connection nor a link", "run pigeon doctor with the hub's URL on its machine");
+        {
+            yield return Finding.Warning(
+                Check, "the peer has neither a hub connection nor a link", "run pigeon doctor with the hub's URL on its machine");
+        }
     }
 
     private static Finding Privacy(JObject status)
