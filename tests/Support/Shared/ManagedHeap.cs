@@ -6,6 +6,7 @@ internal static class ManagedHeap
     /// <remarks><see cref="GC.GetTotalMemory"/> is too low while the pinned heap has gaps, which looks like a leak when they close.</remarks>
     public static long LiveBytes()
     {
+        // Objects with a finalizer survive the first collection.
         GC.Collect();
         GC.WaitForPendingFinalizers();
         GC.Collect();
