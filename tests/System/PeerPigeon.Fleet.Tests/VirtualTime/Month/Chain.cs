@@ -30,7 +30,7 @@ internal sealed class Chain : IDisposable
         World = new((ulong)seed, $"akka {{ loggers = [], stdout-loglevel = OFF, loglevel = {(trace is null ? "ERROR" : "DEBUG")} }}");
         Agenda = new(World, seed, trace);
         World.Links.Options = World.Links.Options with { MinLatency = TimeSpan.FromMilliseconds(10), MaxLatency = TimeSpan.FromMilliseconds(60) };
-        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new LogReader(this))), typeof(LogEvent));
+        World.System.EventStream.Subscribe(new LogReader(this), typeof(LogEvent));
 
         Offices = [AddOffice("office-1", World.AddFirstAdmin(options => Configure(options, "office-1", "office")))];
         World.Run(() => Offices[0].Mesh.Roster.SetPolicyAsync(File.ReadAllText("edge-policy.json")));
@@ -173,12 +173,19 @@ internal sealed class Chain : IDisposable
             options.NodeType = NodeType.Server;
     }
 
-    private sealed class LogReader : ReceiveActor
+    // The seed orders the mailboxes, so a reader with a mailbox would make a traced run differ from the run that failed.
+    private sealed class LogReader(Chain chain) : MinimalActorRef
     {
-        public LogReader(Chain chain)
+        public override IActorRefProvider Provider => ((ExtendedActorSystem)chain.World.System).Provider;
+
+        public override ActorPath Path => Provider.RootPath / "log-reader";
+
+        protected override void TellInternal(object message, IActorRef sender)
         {
-            Receive<Error>(error => chain._errors.Add(error.ToString()));
-            Receive<LogEvent>(other => chain.Agenda.Log($"{other.LogLevel()} from {other.LogSource}: {other.Message}"));
+            if (message is Error error)
+                chain._errors.Add(error.ToString());
+            else if (message is LogEvent other)
+                chain.Agenda.Log($"{other.LogLevel()} from {other.LogSource}: {other.Message}");
         }
     }
 }
