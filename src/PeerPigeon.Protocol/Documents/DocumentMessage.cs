@@ -119,8 +119,8 @@ public sealed record DocumentMessage(
     /// <summary>In a fetch: the answer may contain packed values. In that answer: it may do so.</summary>
     internal bool IsPacked { get; init; }
 
-    /// <summary>Whether an earlier attempt went unanswered. It is not encoded.</summary>
-    internal bool IsRepeated { get; init; }
+    /// <summary>Whether earlier attempts went unanswered, so that the router should search for a route. It is not encoded.</summary>
+    internal bool NeedsSearch { get; init; }
 
     /// <summary>The JSON form.</summary>
     public RawJson Encode()

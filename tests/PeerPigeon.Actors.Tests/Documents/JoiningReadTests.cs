@@ -129,6 +129,23 @@ public sealed class JoiningReadTests : BucketBench
         Assert.All(shops, shop => Assert.Equal((CatchUpState.Compared, 20), (shop.Mesh.Storage.CatchUp, Names(shop).Length)));
     }
 
+    // All newcomers ask the oldest member, and every search also crosses its line.
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Late_answers_of_a_slow_source_cause_few_route_searches(ulong seed)
+    {
+        Seed = seed;
+        SimulatedPeer oldest = Members(1)[0];
+        Members(15);
+        LimitUpload(oldest, 4_000);
+
+        SimulatedPeer[] newcomers = Members(6);
+
+        Assert.All(newcomers, peer => Assert.Equal(CatchUpState.Compared, peer.Mesh.Storage.CatchUp));
+        Assert.InRange(newcomers.Sum(peer => peer.Counters.Routing.Of(RoutingEvent.SearchSent)), 0, newcomers.Length);
+    }
+
     [Fact]
     public void Silent_member_delays_the_comparison_of_newcomers_for_ten_minutes()
     {

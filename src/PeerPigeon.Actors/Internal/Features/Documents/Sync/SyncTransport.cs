@@ -47,7 +47,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
         // These stay in order on a link, so that a probe is answered after a slow fetch, which then need not be repeated.
         bool isBulk = message.Step is DocumentStep.Changes or DocumentStep.Fetched or DocumentStep.Compared;
-        Tell(new Unicast(to, UnicastKind.Document, payload) { NeedsSearch = message.IsRepeated, IsBulk = isBulk });
+        Tell(new Unicast(to, UnicastKind.Document, payload) { NeedsSearch = message.NeedsSearch, IsBulk = isBulk });
         if (isBulk && LinkTo(to) is null)
             Demand(to, payload.Utf8.Length, isUrgent: false);
     }

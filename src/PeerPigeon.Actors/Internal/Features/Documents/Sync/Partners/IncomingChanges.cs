@@ -46,6 +46,10 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private PartnerFilter Filter => new(partner.Id, sync.Context.Bucket.KeepsOnlyQueues, []);
 
+    // All newcomers compare once with the same few members. Their answers are then late, and flooded searches would keep a slow line full.
+    // A member whose announcement has not arrived has no route yet.
+    private int FailuresUntilSearch => partner.MutualInterest == PartnerInterest.None && sync.Context.Memory.Keepers.ContainsKey(partner.Id) ? 2 : 1;
+
     /// <summary>Starts a new session, with a comparison.</summary>
     public void Compare()
     {
@@ -178,7 +182,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
             new(DocumentStep.Compare, [], isNew ? _comparison!.Next(sync.Offered, Filter, limit: 1) : [], [])
             {
                 Interest = (int)partner.Interest, Epoch = partner.Epoch, IsQueuesOnly = Filter.IsQueuesOnly, Without = isNew ? host.Blocked : [],
-                Room = sync.Intake.Room, IsRepeated = _failures > 0,
+                Room = sync.Intake.Room, NeedsSearch = _failures >= FailuresUntilSearch,
             },
             SyncComponents.Backoff(Timeout, _failures));
     }
