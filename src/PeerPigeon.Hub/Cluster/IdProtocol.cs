@@ -1,3 +1,5 @@
+using Akka.Event;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>
@@ -6,14 +8,14 @@ namespace PeerPigeon.Hub;
 internal static class IdProtocol
 {
     /// <summary>Requests the id for a session.</summary>
-    public sealed record Claim(HubSession Session);
+    public sealed record Claim(HubSession Session) : IDeadLetterSuppression;
 
     /// <summary>The hub has given a session its id.</summary>
-    public sealed record Accepted(HubSession Session);
+    public sealed record Accepted(HubSession Session) : IDeadLetterSuppression;
 
     /// <summary>A waiting session has proved that it holds the key of its id.</summary>
-    public sealed record Proved(HubSession Session);
+    public sealed record Proved(HubSession Session) : IDeadLetterSuppression;
 
     /// <summary>A session has ended, whether or not it owned its id.</summary>
-    public sealed record Ended(HubSession Session);
+    public sealed record Ended(HubSession Session) : IDeadLetterSuppression;
 }

@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
@@ -13,12 +14,13 @@ internal static class HomeCountsProtocol
     /// <param name="Home">The network that is counted as its home.</param>
     /// <param name="WantsCounts">Whether the peer declared the capability <see cref="Capabilities.Counts"/>.</param>
     /// <param name="TakesCoarseCounts">It declared the capability <see cref="Capabilities.CoarseCounts"/>.</param>
-    public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts, bool TakesCoarseCounts = false);
+    public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts, bool TakesCoarseCounts = false)
+        : IDeadLetterSuppression;
 
     /// <summary>Restores many sessions at once, so that no intermediate count is pushed.</summary>
-    public sealed record AllPlaced(IReadOnlyCollection<Placed> Places);
+    public sealed record AllPlaced(IReadOnlyCollection<Placed> Places) : IDeadLetterSuppression;
 
     /// <summary>A peer is no longer in any network.</summary>
     /// <param name="Peer">The peer.</param>
-    public sealed record Gone(PeerId Peer);
+    public sealed record Gone(PeerId Peer) : IDeadLetterSuppression;
 }

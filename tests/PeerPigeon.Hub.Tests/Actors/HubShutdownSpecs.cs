@@ -52,6 +52,23 @@ public sealed class HubShutdownSpecs
         await Task.WhenAll(first, second).WaitAsync(HangGuard);
     }
 
+    // Akka.NET logs only the first ten dead letters, so those of an embedded hub would hide the application's own.
+    [Fact]
+    public async Task Closing_sessions_and_stopping_cause_no_dead_letters()
+    {
+        using VirtualHub hub = new();
+        List<object> undelivered = hub.RecordDeadLetters();
+        VirtualClient[] clients = [.. Enumerable.Range(1, 6).Select(number => hub.Join(HubClient.Name(number), $"room-{number % 3}"))];
+
+        Task stopped = hub.Gate.StopAsync();
+        hub.Time.RunUntilIdle();
+        foreach (VirtualClient client in clients)
+            client.Break();
+        await stopped.WaitAsync(HangGuard);
+
+        Assert.Empty(undelivered);
+    }
+
     [Fact]
     public async Task Query_fails_when_the_actor_system_terminates()
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Microsoft.Extensions.Logging.Abstractions;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.ActorKernel;
@@ -53,6 +54,14 @@ public sealed class VirtualHub : IDisposable
     /// <summary>Connects this hub to a legacy hub through a connector.</summary>
     public void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(LegacyHubActor.Props(hub, Gate, connector, new Random(1)));
 
+    /// <summary>Returns a list that receives the messages of all later dead letters.</summary>
+    public List<object> RecordDeadLetters()
+    {
+        List<object> messages = [];
+        _system.EventStream.Subscribe(_system.ActorOf(Props.Create(() => new DeadLetterRecorder(messages))), typeof(DeadLetter));
+        return messages;
+    }
+
     /// <summary>Makes the hub actor throw.</summary>
     public void Fail()
     {
@@ -63,6 +72,11 @@ public sealed class VirtualHub : IDisposable
     public void Dispose()
     {
         Time.Terminate();
+    }
+
+    private sealed class DeadLetterRecorder : ReceiveActor
+    {
+        public DeadLetterRecorder(List<object> messages) => Receive<DeadLetter>(letter => messages.Add(letter.Message));
     }
 }
 
