@@ -20,7 +20,7 @@ public static class PeerPigeonHealthChecks
     /// </summary>
     /// <remarks>
     /// Without a name, the checks also cover the host's rooms, and are degraded while any has trouble. In a host without a default mesh, they cover
-    /// all declared meshes in its place.
+    /// all declared meshes in its place. In a host that has only rooms, the readiness check fails if none of them can reach a hub or a peer.
     /// </remarks>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>

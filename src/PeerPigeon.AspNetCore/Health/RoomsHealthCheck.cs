@@ -5,7 +5,7 @@ namespace PeerPigeon.AspNetCore;
 
 /// <summary>Combines the checks of many meshes in one short result. One failing room must not take the others out of service.</summary>
 /// <param name="declared">The meshes whose failure fails the check.</param>
-/// <param name="rooms">The rooms, which can only degrade it.</param>
+/// <param name="rooms">The rooms, which only degrade it, unless the host has no declared mesh and all its rooms are isolated.</param>
 /// <param name="checkOf">Creates the check of one mesh.</param>
 internal sealed class RoomsHealthCheck(IPeerPigeonMesh[] declared, IReadOnlyList<MeshHandle> rooms, Func<IPeerPigeonMesh, IHealthCheck> checkOf)
     : IHealthCheck
@@ -31,10 +31,17 @@ internal sealed class RoomsHealthCheck(IPeerPigeonMesh[] declared, IReadOnlyList
             return new(own.Status, own.Description, data: data);
 
         string summary = $"{troubles.Length} of {rooms.Count} rooms have trouble: {string.Join("; ", troubles.Take(MaxNamed))}";
+        // Otherwise a rolling deployment with a wrong hub address would replace every working replica.
+        bool haveAllFailed = Array.TrueForAll(results, result => result.Status == HealthStatus.Unhealthy);
+        if (declared.Length == 0 && haveAllFailed && rooms.All(IsIsolated))
+            return HealthCheckResult.Unhealthy(summary, data: data);
+
         return own.Status == HealthStatus.Healthy
             ? HealthCheckResult.Degraded(summary, data: data)
             : new HealthCheckResult(own.Status, $"{own.Description}. {summary}", data: data);
     }
+
+    private static bool IsIsolated(MeshHandle room) => room.Mesh.GetStatus() is { IsActive: true, Connected: false, ConnectedCount: 0 };
 
     private static string Describe(MeshHandle room, HealthCheckResult result) =>
         room.Mesh.GetStatus() is { IsActive: true, Connected: false, SignalingUrl: { } hub }

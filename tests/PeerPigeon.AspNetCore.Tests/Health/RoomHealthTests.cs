@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -32,5 +34,33 @@ public sealed class RoomHealthTests
         Assert.Equal(HealthStatus.Healthy, report.Entries["peerpigeon-live"].Status);
         Assert.StartsWith("12 of 13 rooms have trouble: 'r10': disconnected;", report.Entries["peerpigeon-ready"].Description);
         Assert.EndsWith("'r19': disconnected", report.Entries["peerpigeon-ready"].Description);
+    }
+
+    [Fact]
+    public async Task Host_is_not_ready_while_none_of_its_rooms_reaches_a_hub()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
+        using var unused = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var mistyped = new Uri($"ws://127.0.0.1:{((IPEndPoint)unused.LocalEndPoint!).Port}");
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddPeerPigeon().AddHealthChecks().AddPeerPigeon();
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        MeshRegistry registry = host.Services.GetRequiredService<MeshRegistry>();
+        HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
+
+        await registry.OpenAsync("acme", new MeshOptions { SignalingUrl = mistyped });
+        await registry.OpenAsync("globex", new MeshOptions { SignalingUrl = mistyped });
+        HealthReport isolated = await health.CheckHealthAsync();
+        MeshHandle good = await registry.OpenAsync("good", new MeshOptions { SignalingUrl = new Uri(hub.Urls[0]) });
+        await Polling.UntilAsync(() => good.Mesh.GetStatus().Connected, TimeSpan.FromMinutes(1), "connected room");
+        HealthReport connected = await health.CheckHealthAsync();
+        await host.StopAsync();
+
+        Assert.Equal(HealthStatus.Unhealthy, isolated.Entries["peerpigeon-ready"].Status);
+        Assert.Contains($"no connection to the hub ws://127.0.0.1:{mistyped.Port}", isolated.Entries["peerpigeon-ready"].Description);
+        Assert.Equal(HealthStatus.Healthy, isolated.Entries["peerpigeon-live"].Status);
+        Assert.Equal(HealthStatus.Degraded, connected.Status);
     }
 }
