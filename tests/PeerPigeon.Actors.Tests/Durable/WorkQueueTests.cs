@@ -46,6 +46,44 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Theory]
+    [InlineData("is handled")]
+    [InlineData("is cancelled")]
+    [InlineData("loses its member")]
+    public void Topic_that_no_selected_member_handles_is_reported_after_a_minute_until_it(string ending)
+    {
+        TestPeer printer = Add("printer");
+        Serve(printer, "orders");
+        EnqueuedMessage misspelt = Enqueue(1, "ordres", to: To.Tag("role", "printer"));
+        Pass(50);
+        Assert.Empty(WarningsOf(Office));
+
+        Pass(30);
+        Assert.StartsWith(
+            "1 durable messages on 'ordres' are blocked: no online member with tag role=printer handles the topic",
+            Assert.Single(WarningsOf(Office)), StringComparison.Ordinal);
+
+        if (ending == "is handled")
+            Serve(printer, "ordres");
+        else if (ending == "is cancelled")
+            Cancel(misspelt);
+        else
+            printer.Leave();
+        Pass(10);
+        Assert.Empty(WarningsOf(Office));
+    }
+
+    [Fact]
+    public void Work_that_waits_for_an_absent_worker_is_not_reported()
+    {
+        Enqueue(1, to: To.Any);
+        Enqueue(2, to: To.Tag("role", "printer"));
+
+        Pass(300);
+
+        Assert.Empty(WarningsOf(Office));
+    }
+
+    [Theory]
     [InlineData("throws")]
     [InlineData("crashes")]
     [InlineData("hangs")]

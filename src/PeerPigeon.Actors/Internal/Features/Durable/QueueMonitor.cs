@@ -69,7 +69,7 @@ internal sealed class QueueMonitor
         if (held is not null && !_wasHolding)
             MeshLog.MessagesHeld.To(_context.Log, held);
         _wasHolding = held is not null;
-        if (_blocked.MayAge(usage.Blocked) || _incoming.MayAge)
+        if (_blocked.MayAge(usage.Blocked) || _incoming.MayAge || _work.MayAge)
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>

@@ -40,6 +40,9 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>Whether this peer would be a candidate if it had a receiver.</summary>
     public bool SelectsSelf { get; set; }
 
+    /// <summary>Since when members with its role or tag have been online, although none of them handles its topic.</summary>
+    public TimeSpan? UnhandledSince { get; set; }
+
     /// <summary>The last worker that has given a reason for declining this work.</summary>
     public (Worker Worker, string Reason)? Refusal { get; set; }
 

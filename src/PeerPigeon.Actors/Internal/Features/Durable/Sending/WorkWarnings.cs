@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -8,7 +9,10 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
     private readonly Dictionary<OutgoingMessage, int> _timeouts = [];
 
     /// <summary>Describes the first problem; null if there is none.</summary>
-    public string? Warning => DescribeTimeouts() ?? queues.Select(DescribeRefusal).FirstOrDefault(warning => warning is not null);
+    public string? Warning => DescribeTimeouts() ?? queues.Select(Describe).FirstOrDefault(warning => warning is not null);
+
+    /// <summary>Whether a warning can appear merely because time passes.</summary>
+    public bool MayAge => queues.Any(queue => UnhandledFor(queue) < BlockedTopics.StartupTime);
 
     public void OnFailed(OutgoingMessage message, string reason)
     {
@@ -25,6 +29,15 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
             ? null
             : $"work on '{message.Topic}' keeps timing out: {RetryPolicy.TimeLimitReason(message.WorkTimeout)}; {RetryPolicy.TimeLimitRemedy}";
     }
+
+    private string? Describe(WorkQueue queue) => DescribeRefusal(queue) ?? DescribeUnhandled(queue);
+
+    private string? DescribeUnhandled(WorkQueue queue) => queue.HasReady && UnhandledFor(queue) >= BlockedTopics.StartupTime
+        ? $"{queue.Waiting} durable messages on '{queue.Topic}' are blocked: no online {queue.To} handles the topic; "
+            + "check its spelling, and register a handler or cancel the messages"
+        : null;
+
+    private TimeSpan? UnhandledFor(WorkQueue queue) => context.Clock.Elapsed - queue.UnhandledSince;
 
     private string? DescribeRefusal(WorkQueue queue)
     {

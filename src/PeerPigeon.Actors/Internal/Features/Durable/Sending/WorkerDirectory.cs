@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -24,14 +25,30 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
             && MayWork(context.Self, queue.Topic);
         if (queue.SelectsSelf && receivers.Find(queue.Topic, isWork: true) is { } endpoint)
             found.Add(WorkerOf(context.Self, context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
+        TrackUnhandled(queue, found);
         return found;
+    }
+
+    // To.Any also selects the members that only send, so it is no mistake if none of them handles the topic.
+    private void TrackUnhandled(WorkQueue queue, List<WorkerSlots> candidates)
+    {
+        bool isUnhandled = candidates.Count == 0 && queue.To != To.Any && context.Members.All.Any(member => IsSelected(member, queue));
+        if (isUnhandled == queue.UnhandledSince.HasValue)
+            return;
+
+        queue.UnhandledSince = isUnhandled ? context.Clock.Elapsed : null;
+        receivers.OnBlocksChanged();
+    }
+
+    private bool IsSelected(QueueMembers.Member member, WorkQueue queue)
+    {
+        bool isOnline = context.Members.HasLinks && !member.Keeper.IsSuspected;
+        return isOnline && queue.To.Matches(member.Id, member.Profile) && MayWork(member.Id, queue.Topic);
     }
 
     private WorkerSlots? SlotsOf(QueueMembers.Member member, WorkQueue queue)
     {
-        if (!context.Members.HasLinks || member.Keeper.IsSuspected)
-            return null;
-        if (member.Profile is not { } profile || !queue.To.Matches(member.Id, profile) || !MayWork(member.Id, queue.Topic))
+        if (member.Profile is not { } profile || !IsSelected(member, queue))
             return null;
 
         string? pattern = profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
