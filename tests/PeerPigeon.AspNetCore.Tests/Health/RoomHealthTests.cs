@@ -14,10 +14,7 @@ public sealed class RoomHealthTests
     public async Task Troubled_rooms_are_named_and_only_degrade_the_host()
     {
         await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddPeerPigeon().AddHealthChecks().AddPeerPigeon();
-        using IHost host = builder.Build();
-        await host.StartAsync();
+        using IHost host = await StartHostAsync();
         MeshRegistry registry = host.Services.GetRequiredService<MeshRegistry>();
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
@@ -43,10 +40,7 @@ public sealed class RoomHealthTests
         using var unused = new Socket(SocketType.Stream, ProtocolType.Tcp);
         unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var mistyped = new Uri($"ws://127.0.0.1:{((IPEndPoint)unused.LocalEndPoint!).Port}");
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddPeerPigeon().AddHealthChecks().AddPeerPigeon();
-        using IHost host = builder.Build();
-        await host.StartAsync();
+        using IHost host = await StartHostAsync();
         MeshRegistry registry = host.Services.GetRequiredService<MeshRegistry>();
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
 
@@ -62,5 +56,14 @@ public sealed class RoomHealthTests
         Assert.Contains($"no connection to the hub ws://127.0.0.1:{mistyped.Port}", isolated.Entries["peerpigeon-ready"].Description);
         Assert.Equal(HealthStatus.Healthy, isolated.Entries["peerpigeon-live"].Status);
         Assert.Equal(HealthStatus.Degraded, connected.Status);
+    }
+
+    private static async Task<IHost> StartHostAsync()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddPeerPigeon().AddHealthChecks().AddPeerPigeon();
+        IHost host = builder.Build();
+        await host.StartAsync();
+        return host;
     }
 }
