@@ -8,19 +8,19 @@ from pathlib import Path
 from repository import OUTPUT, files, has_commit, read, test_projects
 from runner import Suite
 
-RELEASES = {"0.1.0": "39d570b", "0.2.0": "9c8a2a08", "0.3.0": "b1abaf8f", "0.4.0": "9bff67ca", "0.5.0": "b295cfdc"}
+RELEASES = {"0.1.0": "39d570b", "0.2.0": "9c8a2a08", "0.3.0": "b1abaf8f", "0.4.0": "9bff67ca", "0.5.0": "b295cfdc", "0.6.0": "0e4d2e11"}
 PREVIOUS = list(RELEASES)[-1]
 
 # The releases that each script of tests/Release/mixed-versions is written for.
 MIXED_VERSIONS = {
-    "capabilities": ["0.4.0", "0.5.0"],
-    "transport": ["0.4.0", "0.5.0"],
+    "capabilities": ["0.4.0", "0.5.0", "0.6.0"],
+    "transport": ["0.4.0", "0.5.0", "0.6.0"],
     "downgrade": ["0.4.0", "0.5.0"],
     "managed": ["0.4.0"],
     "fallback": ["0.4.0"],
     "counters": ["0.4.0"],
     "messaging": ["0.3.0"],
-    "durable": ["0.3.0", "0.4.0", "0.5.0"],
+    "durable": ["0.3.0", "0.4.0", "0.5.0", "0.6.0"],
     "run": ["0.2.0", "0.3.0"],
     "upgrade": ["0.1.0", "0.2.0", "0.3.0"],
 }
