@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Applies each mutant to a copy of the working tree and lets the simulation find it.
-#   tests/Release/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checker that caught it, the scenario, the first seed
-#   tests/Release/mutants/run.sh --check                  only checks that every patch still applies
-# Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee.
+# Compiles each mutant into a temporary copy of the build, and lets the simulation or IsolationTests find it.
+#   tests/Release/mutants/run.sh [--seeds N] [--no-build] [NAME…]   prints, per mutant: the checker that caught it, the scenario, the first seed
+#   tests/Release/mutants/run.sh --check                            only checks that every patch still applies
+# Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee. --no-build uses the checkout's Release build as it is.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
@@ -14,7 +14,14 @@ if [[ "${1:-}" == --check ]]; then
 fi
 
 seeds=100
-if [[ "${1:-}" == --seeds ]]; then seeds=$2; shift 2; fi
+builds=true
+while [[ ${1:-} == -* ]]; do
+  case $1 in
+    --seeds) seeds=${2:?give the number of seeds}; shift 2 ;;
+    --no-build) builds=false; shift ;;
+    *) echo "unknown option $1; use [--seeds N] [--no-build] [NAME…], or --check" >&2; exit 2 ;;
+  esac
+done
 names=("$@")
 if [[ ${#names[@]} -eq 0 ]]; then
   for patch in tests/Release/mutants/*.patch; do names+=("$(basename "$patch" .patch)"); done
@@ -26,22 +33,22 @@ plan() { sed -n '1s/^plan: //p' "tests/Release/mutants/$1.patch"; }
 # A patch for IsolationTests names the rule that it breaks there.
 rule() { sed -n '1s/^rule: //p' "tests/Release/mutants/$1.patch"; }
 
-projects() { sed -n 's|^+++ b/src/\([^/]*\)/.*|\1|p' "tests/Release/mutants/$1.patch" | sort -u; }
-
-build() {
-  local options=(-c Release -v q -p:TreatWarningsAsErrors=false -p:GenerateDocumentationFile=false)
-  dotnet build "$copy/$1" "${options[@]}" "${@:2}" >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
+# The project whose program checks a mutant.
+checker() {
+  if [[ -n $(rule "$1") ]]; then echo tests/PeerPigeon.Actors.Tests; else echo src/PeerPigeon.Cli; fi
 }
 
-# Compiles only the patched projects into a copy of the tool, so a patch must not change a constant or a signature that another project uses.
-build_mutant() {
-  local project
-  rm -rf "$copy/mutant"
-  cp -r "$copy/original" "$copy/mutant"
-  for project in $(projects "$1"); do
-    build "src/$project" --no-restore --no-dependencies
-    cp "$copy/src/$project/bin/Release/net10.0/$project.dll" "$copy/mutant"
+build_checkers() {
+  local name project
+  for project in $(for name in "${names[@]}"; do checker "$name"; done | sort -u); do
+    dotnet build "$project" -c Release -v quiet >"$scratch/build.log" 2>&1 || { cat "$scratch/build.log"; exit 1; }
   done
+}
+
+build_mutant() {
+  rm -rf "$scratch/mutant"
+  cp -r "$(checker "$1")/bin/Release/net10.0" "$scratch/mutant"
+  python3 -B tests/Release/mutants/compile.py "tests/Release/mutants/$1.patch" "$scratch/mutant"
 }
 
 # Prints a scenario's first violation, or else its result. One process runs all seeds, because its start takes longer than most seeds.
@@ -51,7 +58,7 @@ simulate() {
     attack) options=(--plan impersonate --nodes 30) ;;
     lifetime) options=(--plan "$(plan "$name")") ;;
   esac
-  exec 3< <(exec dotnet "$copy/mutant/pigeon.dll" sim "$scenario" "${options[@]}" --seeds "$seeds" --json 2>"$copy/errors.log")
+  exec 3< <(exec dotnet "$scratch/mutant/pigeon.dll" sim "$scenario" "${options[@]}" --seeds "$seeds" --json 2>"$scratch/errors.log")
   local simulation=$!
   grep -m1 -E '"checker":|"violations":' <&3 || true
   kill -KILL "$simulation" 2>/dev/null || true
@@ -79,22 +86,21 @@ scenarios() {
   esac
 }
 
-copy=$(mktemp -d)
-trap 'rm -rf "$copy"' EXIT
-git ls-files -z | tar cf - --null -T - | tar xf - -C "$copy"
-build src/PeerPigeon.Cli
-cp -r "$copy/src/PeerPigeon.Cli/bin/Release/net10.0" "$copy/original"
+for name in "${names[@]}"; do
+  [[ -f tests/Release/mutants/$name.patch ]] || { echo "there is no mutant $name in tests/Release/mutants" >&2; exit 2; }
+done
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+if $builds; then build_checkers; fi
 missed=0
 for name in "${names[@]}"; do
-  patch -d "$copy" -p1 -s <"tests/Release/mutants/$name.patch"
+  build_mutant "$name"
   caught=
   rule=$(rule "$name")
   if [[ -n $rule ]]; then
-    build tests/PeerPigeon.Actors.Tests
-    out=$(dotnet test "$copy/tests/PeerPigeon.Actors.Tests" -c Release --no-build --filter IsolationTests) || true
+    out=$(dotnet test "$scratch/mutant/PeerPigeon.Actors.Tests.dll" --filter FullyQualifiedName~.Isolation.IsolationTests. \
+      --settings tests/tests.runsettings --results-directory "$scratch/results") || true
     caught=$(grep -om1 "violates $rule ([^)]*)" <<<"$out") && echo "$name: $caught (IsolationTests)"
-  else
-    build_mutant "$name"
   fi
   for scenario in $(scenarios "$name"); do
     out=$(simulate "$name" "$scenario")
@@ -103,11 +109,10 @@ for name in "${names[@]}"; do
       echo "$name: $caught ($scenario, seed ${BASH_REMATCH[2]})"
       break
     elif [[ -z $out ]]; then
-      echo "$name: $scenario did not run: $(<"$copy/errors.log")" >&2
+      echo "$name: $scenario did not run: $(<"$scratch/errors.log")" >&2
       exit 1
     fi
   done
   if [[ -z $caught ]]; then echo "$name: NOT CAUGHT in $seeds seeds"; missed=3; fi
-  patch -d "$copy" -p1 -s -R <"tests/Release/mutants/$name.patch"
 done
 exit $missed
