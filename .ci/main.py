@@ -1,9 +1,9 @@
 """usage:
   .ci/run quick AREA       one feature's tests, and the layer check
   .ci/run                  the checks for every commit
-  .ci/run full             every suite that has not yet passed at this commit
+  .ci/run full             every suite that has not yet passed with its present inputs
   .ci/run full SUITE...    these suites again; a name can contain *
-  .ci/run status           each suite's last result and commit"""
+  .ci/run status           each suite's last result, and whether it is current or stale"""
 import fcntl
 import fnmatch
 import re
@@ -18,6 +18,7 @@ import suites
 from repository import OUTPUT, revision
 from results import Result, Results
 from runner import Run, Suite, run_all, stop
+from snapshot import Snapshot
 
 RESULTS = OUTPUT / "results.json"
 MAX_PRINTED_LINES = 200
@@ -26,7 +27,7 @@ MAX_PRINTED_LINES = 200
 def main(arguments: list[str]) -> bool:
     match arguments:
         case []:
-            return check(suites.commit())
+            return check_and_record(suites.commit(), Results(RESULTS), Snapshot())
         case ["quick", area] if area.lower() in suites.areas():
             return check(suites.quick(area.lower()))
         case ["quick"]:
@@ -34,9 +35,9 @@ def main(arguments: list[str]) -> bool:
         case ["quick", *given]:
             refuse(f"'{' '.join(given)}' is not an area; use one of: {', '.join(sorted(suites.areas()))}")
         case ["full", *patterns]:
-            return check_full(suites.full(), patterns, Results(RESULTS))
+            return check_full(suites.full(), patterns, Results(RESULTS), Snapshot())
         case ["status"]:
-            return show_status(suites.full(), Results(RESULTS))
+            return show_status(suites.full(), suites.commit(), Results(RESULTS), Snapshot())
         case ["--help" | "-h"]:
             print(__doc__)
             return True
@@ -44,20 +45,29 @@ def main(arguments: list[str]) -> bool:
             refuse(f"unknown arguments '{' '.join(arguments)}'\n{__doc__}")
 
 
-def check_full(everything: list[Suite], patterns: list[str], results: Results) -> bool:
-    commit = revision()
+def check_full(everything: list[Suite], patterns: list[str], results: Results, snapshot: Snapshot) -> bool:
     if patterns:
         due = select(everything, patterns)
     else:
-        due = [suite for suite in everything if not results.has_passed(suite.name, commit)]
-        print(f"{len(everything) - len(due)} of {len(everything)} suites have already passed at {commit}", flush=True)
+        due = [suite for suite in everything if not results.has_passed(suite.name, snapshot.key(suite))]
+        print(f"{len(everything) - len(due)} of {len(everything)} suites have already passed with their present inputs", flush=True)
+    return check_and_record(due, results, snapshot) and not any(suite.skip_reason for suite in due)
+
+
+def check_and_record(selected: list[Suite], results: Results, snapshot: Snapshot) -> bool:
+    """The snapshot precedes the build, so an edit between the build and a suite's start also voids that suite's result."""
+    commit = revision()
 
     def record(run: Run) -> None:
-        # Some suites read the working tree, so after an edit the result belongs to no commit.
-        tested = commit if revision() == commit else f"{commit}, edited during the run"
-        results.record(run.suite.name, Result(run.result, tested, round(run.seconds)))
+        seconds = round(run.seconds)
+        if snapshot.was_edited(run.suite.inputs):
+            print(f"The inputs of {run.suite.name} were edited during the run, so its result is stale")
+            key = None
+        else:
+            key = snapshot.key(run.suite)
+        results.record(run.suite.name, Result(run.result, commit, seconds, key))
 
-    return check(due, record) and not any(suite.skip_reason for suite in due)
+    return check(selected, record)
 
 
 def select(everything: list[Suite], patterns: list[str]) -> list[Suite]:
@@ -68,13 +78,16 @@ def select(everything: list[Suite], patterns: list[str]) -> list[Suite]:
     return [suite for suite in everything if any(fnmatch.fnmatch(suite.name, pattern) for pattern in patterns)]
 
 
-def show_status(everything: list[Suite], results: Results) -> bool:
-    commit = revision()
-    for suite in everything:
-        print(results.describe(suite.name))
-    passed = sum(results.has_passed(suite.name, commit) for suite in everything)
-    print(f"{passed} of {len(everything)} suites have passed at {commit}")
-    return passed == len(everything)
+def show_status(everything: list[Suite], commit_tier: list[Suite], results: Results, snapshot: Snapshot) -> bool:
+    keys = {suite.name: snapshot.key(suite) for suite in everything}
+    width = max(map(len, keys))
+    for name, key in keys.items():
+        print(f"{name:{width}}  {results.describe(name, key)}")
+    passed = {name for name, key in keys.items() if results.has_passed(name, key)}
+    for title, tier in ("Commit", commit_tier), ("Full", everything):
+        count = sum(suite.name in passed for suite in tier)
+        print(f"{title} tier: {count} of {len(tier)} suites have passed with their present inputs")
+    return len(passed) == len(everything)
 
 
 def check(selected: list[Suite], record: Callable[[Run], None] = lambda _: None) -> bool:

@@ -1,5 +1,4 @@
 """Facts about the checkout."""
-import hashlib
 import subprocess
 from pathlib import Path
 
@@ -7,14 +6,14 @@ ROOT = Path(__file__).resolve().parents[1]
 OUTPUT = ROOT / "artifacts/ci"
 
 
-def git(*arguments: str) -> bytes:
-    return subprocess.run(["git", *arguments], cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout
+def git(*arguments: str, root: Path = ROOT) -> bytes:
+    return subprocess.run(["git", *arguments], cwd=root, check=True, stdout=subprocess.PIPE).stdout
 
 
-def files(*patterns: str) -> list[Path]:
+def files(*patterns: str, root: Path = ROOT) -> list[Path]:
     """The files that git does not ignore, relative to the root. A * also matches slashes."""
-    names = git("ls-files", "-z", "--cached", "--others", "--exclude-standard", *patterns).decode().split("\0")
-    return sorted(Path(name) for name in set(names) if (ROOT / name).is_file())
+    names = git("ls-files", "-z", "--cached", "--others", "--exclude-standard", *patterns, root=root).decode().split("\0")
+    return sorted(Path(name) for name in set(names) if (root / name).is_file())
 
 
 def read(path: Path | str) -> str:
@@ -30,10 +29,6 @@ def has_commit(commit: str) -> bool:
 
 
 def revision() -> str:
-    """The commit, followed by a hash of the uncommitted changes if there are any."""
+    """The commit, followed by a + if there are uncommitted changes."""
     commit = git("rev-parse", "HEAD").decode()[:8]
-    changes = git("diff", "--binary", "HEAD")
-    for name in git("ls-files", "-z", "--others", "--exclude-standard").decode().split("\0"):
-        if (ROOT / name).is_file():
-            changes += name.encode() + (ROOT / name).read_bytes()
-    return f"{commit}+{hashlib.sha256(changes).hexdigest()[:8]}" if changes else commit
+    return f"{commit}+" if git("status", "--porcelain") else commit

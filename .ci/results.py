@@ -1,6 +1,7 @@
-"""The last result of each suite of the full tier."""
+"""The last result of each suite."""
 import json
 import os
+import sys
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
@@ -10,6 +11,7 @@ class Result:
     result: str
     commit: str
     seconds: int
+    key: str | None = None  # None if the tested inputs are not known
 
 
 class Results:
@@ -19,11 +21,12 @@ class Results:
             saved = json.loads(file.read_bytes()) if file.exists() else {}
             self.by_suite = {suite: Result(**fields) for suite, fields in saved.items()}
         except (ValueError, TypeError, AttributeError) as error:
-            raise SystemExit(f"{file} cannot be read ({error}); delete it to run all suites again") from error
+            print(f"{file} cannot be read ({error}), so no suite counts as passed", file=sys.stderr)
+            self.by_suite = {}
 
-    def has_passed(self, suite: str, commit: str) -> bool:
+    def has_passed(self, suite: str, key: str) -> bool:
         last = self.by_suite.get(suite)
-        return last is not None and last.result == "passed" and last.commit == commit
+        return last is not None and last.result == "passed" and last.key == key
 
     def record(self, suite: str, result: Result) -> None:
         self.by_suite[suite] = result
@@ -34,6 +37,9 @@ class Results:
             os.fsync(output.fileno())
         draft.replace(self.file)
 
-    def describe(self, suite: str) -> str:
+    def describe(self, suite: str, key: str) -> str:
         last = self.by_suite.get(suite)
-        return f"{suite:24} {last.result:9} {last.seconds:6} s  {last.commit}" if last else f"{suite:24} not run"
+        if last is None:
+            return "not run"
+        validity = "current" if last.key == key else "stale"
+        return f"{last.result:9} {validity:7} {last.seconds:6} s  {last.commit}"

@@ -9,6 +9,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from inputs import EVERYTHING, Inputs
+
 # Most suites wait for timers and processes in real time, so they must not starve each other.
 MAX_CONCURRENT_SUITES = 2
 
@@ -22,6 +24,7 @@ class Suite:
     command: list[str]
     needs: frozenset[str] = frozenset()  # arguments of .ci/prepare
     environment: dict[str, str] = field(default_factory=dict)
+    inputs: Inputs = EVERYTHING  # an edit to any other file keeps its result
     runs_alone: bool = False
     downloads: bool = False  # otherwise it gets a network namespace with only loopback
     skip_reason: str | None = None

@@ -1,10 +1,14 @@
 """The suites of each tier (tests/README.md)."""
+import html
 import os
+import posixpath
 import re
+import shlex
 from collections import defaultdict
 from dataclasses import replace
 from pathlib import Path
 
+from inputs import EVERYTHING, Inputs, built_from, only, project_files
 from repository import OUTPUT, files, has_commit, read, test_projects
 from runner import Suite
 
@@ -25,14 +29,28 @@ MIXED_VERSIONS = {
     "upgrade": ["0.1.0", "0.2.0", "0.3.0"],
 }
 
+MUTANTS = "tests/Release/mutants"
+SOLUTION = "PeerPigeon.Actors.sln"
 PIGEON = "src/PeerPigeon.Cli/bin/Release/net10.0"
-MUTANTS_PER_SUITE = 10
+TOOL = built_from("src/PeerPigeon.Cli")
 BUILT = frozenset({"tools", "build"})
 PROJECT_NEEDS = {"interop": {"npm"}, "dashboard": {"npm"}, "packages": {"feed"}}
 PREPARED = {
     "PIGEON_REQUIRE_INTEROP": "1",
     "PIGEON_FEED": str(OUTPUT / "feed"),
     "PIGEON_OFFLINE_PACKAGES": os.environ.get("NUGET_PACKAGES", str(Path.home() / ".nuget/packages")),
+}
+
+# What a project's tests read from the checkout, besides the files that it is built from. test_inputs.py finds omissions.
+PROJECT_READS = {
+    "actors": only("docs/internals/protocol.md"),
+    "aspnetcore": only("docs/prometheus"),
+    "cli": only("hocon"),
+    "docs": EVERYTHING,  # a page can link to any file
+    "packages": only("src/*", "docs/samples", "docs/operate/deployment.md", "docs/start/getting-started.md"),
+    "processes": only("hocon"),
+    "protocol": only("docs/internals/protocol.md"),
+    "transport": only("docs/internals/protocol.md"),
 }
 
 # By short name, such as "hub.cluster". The system tests take longest, so they start first.
@@ -58,30 +76,33 @@ def quick(area: str) -> list[Suite]:
 
 def commit() -> list[Suite]:
     return [
-        *(tests(name, name, "Tier=Commit", DRILL_EVENTS="6") for name in projects_with('"Tier", "Commit"')),
+        analyzers(),
+        *commit_tests(),
         mixed_versions("transport", PREVIOUS),
         mixed_versions("capabilities", PREVIOUS),
         *repository_checks(),
-        readme_tests("analyzers"),
+        readme_tests(),
     ]
 
 
 def full() -> list[Suite]:
+    """Includes the suites of the commit tier, and shares their results."""
+    lobby = "docs/samples/Lobby"
     suites = [
+        analyzers(),
         *repository_checks(),
+        *commit_tests(),
         *(mixed_versions(script, version) for script, versions in MIXED_VERSIONS.items() for version in versions),
         *long_tests(),
         *portable_tests(),
-        Suite("serializers-instrumented", ["tests/Release/instrumented.sh"], BUILT),
-        Suite("crashes", ["tests/Release/mixed-versions/crashes.py", PIGEON], BUILT),
-        Suite("soak-seeds", pigeon("sim", "soak", "--seeds", "100"), BUILT),
-        # A suite of its own, so that a resumed run does not repeat it.
-        Suite("analyzers", ["dotnet", "build", "PeerPigeon.Actors.sln", "-c", "Release", "-p:RunAnalyzers=true"], BUILT, runs_alone=True),
+        script_suite("serializers-instrumented", ["tests/Release/instrumented.sh"], project_inputs("actors")),
+        script_suite("crashes", ["tests/Release/mixed-versions/crashes.py", PIGEON]),
+        Suite("soak-seeds", pigeon("sim", "soak", "--seeds", "100"), BUILT, inputs=TOOL),
         readme_tests(),
         *(lab(file) for file in files("hocon/lab/*.conf")),
-        Suite("lab-lobby", pigeon("lab", "docs/samples/Lobby/lab.conf"), BUILT),
+        Suite("lab-lobby", pigeon("lab", f"{lobby}/lab.conf"), BUILT, inputs=TOOL | built_from(lobby)),
         soak_lab(),
-        *mutants(),
+        *(mutant(patch) for patch in files("tests/Release/mutants/*.patch")),
         platforms(),
     ]
     return [replace(suite, hang_guard=8 * 3600) for suite in suites]
@@ -129,19 +150,72 @@ def dotnet_test(projects: list[Path], selection: str) -> list[str]:
     ]
 
 
+def runs_project(suite: Suite, project: Path) -> bool:
+    return any(argument.startswith(f"{project}/bin/") for argument in suite.command)
+
+
 def tests(name: str, project: str, selection: str, *needs: str, **environment: str) -> Suite:
     all_needs = BUILT.union(needs, PROJECT_NEEDS.get(project, []))
-    return Suite(name, dotnet_test([PROJECTS[project]], selection), all_needs, PREPARED | environment)
+    return Suite(name, dotnet_test([PROJECTS[project]], selection), all_needs, PREPARED | environment, project_inputs(project))
 
 
-def readme_tests(*needs: str) -> Suite:
+def project_inputs(project: str) -> Inputs:
+    return built_from(PROJECTS[project]) | PROJECT_READS.get(project, only())
+
+
+def commit_tests() -> list[Suite]:
+    """A system project's suite also runs its short tests, so that the README's command can leave the project out."""
+    selections = dict.fromkeys(projects_with('"Tier", "Commit"'), "Tier=Commit")
+    for name, project in PROJECTS.items():
+        if "System" in project.parts and not is_all_long(project):
+            selections[name] = "Tier=Commit|Category!=Long"
+    return [tests(f"{name}-commit", name, selections[name], DRILL_EVENTS="6") for name in PROJECTS if name in selections]
+
+
+def is_all_long(project: Path) -> bool:
+    """Whether the trait is on the whole assembly."""
+    return ">Long<" in read(project_files()[str(project)])
+
+
+def analyzers() -> Suite:
+    """Records that .ci/prepare, which stops at a warning, has built with the analyzers. A second build would compile most projects again."""
+    return Suite("analyzers", ["true"], frozenset({"analyzers"}), inputs=built_from(*projects_of(SOLUTION)))
+
+
+def readme_tests() -> Suite:
     """Its build removes the precompiled assemblies from the test projects, so it follows their other suites."""
-    [command] = re.findall(r"^dotnet test \S+\.sln .*", read("README.md"), re.MULTILINE)
-    return Suite("readme", command.split(), BUILT.union(needs), PREPARED, runs_alone=True)
+    command = readme_command()
+    projects = projects_of(command[2])
+    inputs = built_from(*projects)
+    for name, project in PROJECTS.items():
+        if project not in projects or is_all_long(project):
+            continue
+        if name == "docs":
+            # docs-commit runs these tests. Here, they would let an edit to any page void the short tests of the whole product.
+            command = [*command, "--filter", f"({default_selection()})&FullyQualifiedName!~{project.name}."]
+        else:
+            inputs |= project_inputs(name)
+    return Suite("readme", command, BUILT, PREPARED, inputs, runs_alone=True)
+
+
+def readme_command() -> list[str]:
+    [command] = re.findall(r"^dotnet test \S+\.sln[fx]? .*", read("README.md"), re.MULTILINE)
+    return shlex.split(command, comments=True)
+
+
+def default_selection() -> str:
+    """The filter of a dotnet test command that has none, such as the README's."""
+    [selection] = re.findall(r"<VSTestTestCaseFilter>(.+)</", read("Directory.Build.targets"))
+    return html.unescape(selection)
+
+
+def projects_of(solution: str) -> list[Path]:
+    """The project folders of a solution or of a solution filter."""
+    names = re.findall(r'"([^"]+\.csproj)"', read(solution))
+    return [Path(posixpath.normpath(posixpath.join(posixpath.dirname(solution), name.replace("\\", "/")))).parent for name in names]
 
 
 def long_tests() -> list[Suite]:
-    """All that the README's command leaves out."""
     ordinary = "Category=Long&Size!=Huge&Size!=Month"
     months = {"leaves": "1", "mixed": "2", "members": "3"}
     return [
@@ -162,20 +236,28 @@ def portable_tests() -> list[Suite]:
 
 
 def repository_checks() -> list[Suite]:
+    released_api = "tests/Release/released-api.sh"
+    api_inputs = only(released_api, "src/*/PublicAPI.*.txt")
     return [
         Suite("tiers", ["python3", "-B", "-m", "unittest", "discover", "--start-directory", ".ci"]),
-        Suite("released-api", ["tests/Release/released-api.sh", RELEASES[PREVIOUS]], skip_reason=missing_history(PREVIOUS)),
-        Suite("mutants-apply", ["tests/Release/mutants/run.sh", "--check"], frozenset({"tools"})),
+        Suite("released-api", [released_api, RELEASES[PREVIOUS]], inputs=api_inputs, skip_reason=missing_history(PREVIOUS)),
+        Suite("mutants-apply", [f"{MUTANTS}/run.sh", "--check"], frozenset({"tools"}), inputs=Inputs(frozenset({MUTANTS, "src"}))),
     ]
+
+
+def script_suite(name: str, command: list[str], tested: Inputs = TOOL) -> Suite:
+    """The scripts in a folder of tests/Release share code, so the whole folder is an input."""
+    script_or_folder = Path(*Path(command[0]).parts[:3])
+    return Suite(name, command, BUILT, inputs=tested | only(script_or_folder))
 
 
 def mixed_versions(script: str, version: str) -> Suite:
     command = [f"tests/Release/mixed-versions/{script}.py", build_of(version), PIGEON]
-    return with_releases(Suite(f"{script}-{version}", command, BUILT), version)
+    return with_releases(script_suite(f"{script}-{version}", command), version)
 
 
 def lab(file: Path) -> Suite:
-    suite = Suite(f"lab-{file.stem}", pigeon("lab", str(file)), BUILT, runs_alone=True)
+    suite = Suite(f"lab-{file.stem}", pigeon("lab", str(file)), BUILT, inputs=TOOL | only(file), runs_alone=True)
     if "PIGEON_0_1_0" not in read(file):
         return suite
     return with_releases(replace(suite, environment={"PIGEON_0_1_0": f"{build_of('0.1.0')}/pigeon.dll"}), "0.1.0")
@@ -183,21 +265,22 @@ def lab(file: Path) -> Suite:
 
 def soak_lab() -> Suite:
     command = ["tests/Release/soak/run.py", build_of("0.3.0"), build_of("0.4.0"), PIGEON, "--seed", "1"]
-    return with_releases(Suite("soak-lab", command, BUILT, runs_alone=True), "0.3.0", "0.4.0")
+    return with_releases(replace(script_suite("soak-lab", command), runs_alone=True), "0.3.0", "0.4.0")
 
 
-def mutants() -> list[Suite]:
-    names = [patch.stem for patch in files("tests/Release/mutants/*.patch")]
-    batches = [names[start:start + MUTANTS_PER_SUITE] for start in range(0, len(names), MUTANTS_PER_SUITE)]
-    return [
-        Suite(f"mutants-{number}", ["tests/Release/mutants/run.sh", *batch], frozenset({"tools"}), downloads=True)
-        for number, batch in enumerate(batches, start=1)
-    ]
+def mutant(patch: Path) -> Suite:
+    """Its inputs leave out the rest of the product, because almost every commit would otherwise run all mutants again."""
+    text = read(patch)
+    patched = re.findall(r"^\+\+\+ b/(\S+)", text, re.MULTILINE)
+    checker = f"{PROJECTS['actors']}/Isolation" if text.startswith("rule: ") else "src/PeerPigeon.Simulation"
+    inputs = only(patch, *patched, checker, f"{MUTANTS}/run.sh", f"{MUTANTS}/compile.py")
+    return Suite(f"mutant-{patch.stem}", [f"{MUTANTS}/run.sh", "--no-build", patch.stem], BUILT, inputs=inputs)
 
 
 def platforms() -> Suite:
     command = ["sh", "-c", "dotnet msbuild build/Publish.proj && tests/Release/platforms/run.sh"]
-    return Suite("platforms", command, frozenset({"tools", "all-tools"}), runs_alone=True, downloads=True)
+    inputs = TOOL | only("tests/Release/platforms", "docs/start/getting-started.md", "hocon/bridge.conf")
+    return Suite("platforms", command, frozenset({"tools", "all-tools"}), inputs=inputs, runs_alone=True, downloads=True)
 
 
 def pigeon(*arguments: str) -> list[str]:
