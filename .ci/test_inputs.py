@@ -7,10 +7,11 @@ from pathlib import Path
 
 import suites
 from inputs import EVERYTHING, built_from, is_page
-from repository import files, read
+from repository import files, read, test_projects
 from runner import Suite
 
 FILES = [str(file) for file in files()]
+TEST_PROJECTS = test_projects()
 SUITES = {suite.name: suite for suite in suites.full()}
 
 # Paths that these sources mention without reading them from the checkout.
@@ -27,6 +28,10 @@ class InputTests(unittest.TestCase):
                 undeclared = [file for file in files_named_by(source) if file not in suite.inputs]
                 with self.subTest(suite=suite.name, source=source):
                     self.assertEqual([], undeclared, "add these to the suite's inputs, or to PROJECT_READS, in .ci/suites.py")
+
+    def test_search_covers_every_test_project(self) -> None:
+        searched = {project for suite in SUITES.values() for project in projects_run_by(suite)}
+        self.assertEqual(set(TEST_PROJECTS), searched)
 
     def test_search_finds_each_way_to_read_the_checkout(self) -> None:
         examples = {
@@ -87,13 +92,21 @@ def voided_by(file: str) -> set[str]:
 def sources_of(suite: Suite) -> list[str]:
     """The code of the test projects and scripts in a suite's command."""
     paths = set()
-    for project in suites.PROJECTS.values():
-        if suites.runs_project(suite, project):
-            paths |= {path for path in built_from(project).paths if path.startswith("tests/")}
+    for project in projects_run_by(suite):
+        paths.add(str(project))
+        paths |= {path for path in built_from(project).paths if path.startswith("tests/")}
     for word in " ".join(suite.command).split():
         if word.startswith("tests/Release/"):
             paths.add(str(Path(*Path(word).parts[:3])))
     return [file for path in paths for file in files_at(path) if file.endswith((".cs", ".py", ".sh"))]
+
+
+def projects_run_by(suite: Suite) -> list[Path]:
+    if suite.name != "readme":
+        return [project for project in TEST_PROJECTS if suites.runs_project(suite, project)]
+    in_solution = suites.projects_of(suite.command[2])
+    with_short_tests = [project for project in TEST_PROJECTS if project in in_solution and not suites.is_all_long(project)]
+    return [project for project in with_short_tests if f"FullyQualifiedName!~{project.name}." not in " ".join(suite.command)]
 
 
 @functools.cache
