@@ -26,6 +26,9 @@ internal sealed record CliEnvironment
 
     public bool ErrorIsTerminal { get; init; }
 
+    /// <summary>Whether a script or another program has started the command. It may share its terminal, but nobody expects a question.</summary>
+    public bool IsScripted { get; init; }
+
     /// <summary>Reads an environment variable; null where it is not set.</summary>
     public Func<string, string?> Variable { get; init; } = static _ => null;
 
@@ -76,6 +79,7 @@ internal sealed record CliEnvironment
         InIsTerminal = !Console.IsInputRedirected,
         OutIsTerminal = !Console.IsOutputRedirected,
         ErrorIsTerminal = !Console.IsErrorRedirected,
+        IsScripted = Console.IsInputRedirected || !StandardStreams.LeadsForegroundJob(),
         Variable = Environment.GetEnvironmentVariable,
         OwnsStreams = true,
     };

@@ -4,7 +4,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Cli.Shell;
 
 /// <summary>
-/// Checks, on Unix, whether a standard stream was open when the process started, and whether a write to it would block.
+/// Checks, on Unix, whether a standard stream was open when the process started, whether a write to it would block, and who has its terminal.
 /// </summary>
 internal static class StandardStreams
 {
@@ -30,6 +30,14 @@ internal static class StandardStreams
         var pollFd = new PollFd { File = stream, Events = Writable };
         return Platform.UsesLinuxFeatures && Poll(ref pollFd, 1, 0) == 1 && pollFd.ReturnedEvents == Writable;
     }
+
+    /// <summary>Whether this process leads the foreground job of the terminal on standard input. Always true on Windows, which has no jobs.</summary>
+    /// <remarks>An interactive shell makes each typed command such a job. The commands of a script stay in the script's job.</remarks>
+    public static bool LeadsForegroundJob() => OperatingSystem.IsWindows() || GetForegroundGroup(Input) == Environment.ProcessId;
+
+    [DllImport("libc", EntryPoint = "tcgetpgrp")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int GetForegroundGroup(int terminal);
 
     [DllImport("libc", EntryPoint = "poll")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

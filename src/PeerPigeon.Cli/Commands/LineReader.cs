@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Text;
 
 namespace PeerPigeon.Cli.Commands;
 
@@ -15,6 +16,7 @@ internal enum LineKind
 internal readonly record struct InputLine(LineKind Kind, byte[] Utf8);
 
 /// <summary>Reads lines of bounded length from a stream. A longer line is discarded, and reading continues with the next.</summary>
+/// <remarks>It skips a leading byte-order mark, which .NET's <see cref="Encoding.UTF8"/> writes into a child process's input.</remarks>
 internal sealed class LineReader
 {
     /// <summary>The default maximum line length, 1 MiB. It bounds the memory of one command.</summary>
@@ -22,6 +24,7 @@ internal sealed class LineReader
 
     private readonly PipeReader _input;
     private bool _skipping;
+    private bool _isAtStart = true;
 
     public LineReader(Stream input, int maxLineBytes = MaxLineBytes)
     {
@@ -66,6 +69,7 @@ internal sealed class LineReader
             {
                 // Reported before its end, which may never come.
                 _skipping = true;
+                _isAtStart = false;
                 _input.AdvanceTo(bytes.End);
                 return new(LineKind.TooLong, []);
             }
@@ -82,6 +86,9 @@ internal sealed class LineReader
         _input.AdvanceTo(next);
         if (utf8 is [.., (byte)'\r'])
             utf8 = utf8[..^1];
+        if (_isAtStart && utf8.AsSpan().StartsWith(Encoding.UTF8.Preamble))
+            utf8 = utf8[Encoding.UTF8.Preamble.Length..];
+        _isAtStart = false;
         return tooLong || utf8.Length > MaxBytes ? new(LineKind.TooLong, []) : new(LineKind.Line, utf8);
     }
 }

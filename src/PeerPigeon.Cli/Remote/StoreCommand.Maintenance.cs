@@ -60,7 +60,7 @@ internal static partial class StoreCommand
                 "Existing data",
                 [
                     "Documents and fields of the same name are replaced, and counters are set to the file's values; nothing is deleted.",
-                    "On a terminal, the command asks first if shared data has other values than the file, except with --force or --json.",
+                    "If you type it, the command asks first when shared data has other values than the file, except with --force or --json.",
                     "Items that were deleted since the export return. Edits that this peer has not received yet still apply when they arrive.",
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),

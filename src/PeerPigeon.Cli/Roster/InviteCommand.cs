@@ -58,7 +58,7 @@ internal static class InviteCommand
                 "The first peer to use the invitation becomes that member, so send it as you would a password.",
                 "The node must be running when it is used. It needs the role admin, and --http-token-file.",
             ]),
-            ("On a terminal", ["--replace asks before it removes a member that is online, except with --force or --json."]),
+            ("If you type the command", ["--replace asks before it removes a member that is online, except with --force or --json."]),
             ("With --json", ["One invited line: invitation, notice. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));
         verb.SetAction((parsed, _) =>
         {

@@ -23,6 +23,10 @@ public class LineReaderTests
     public async Task A_longer_line_is_dropped_and_the_next_one_read(string input) =>
         Assert.Equal(["(too long)", "x", "(end)"], await ReadAsync(input));
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Byte_order_mark_is_skipped_only_at_the_start(bool pieces) =>
+        Assert.Equal(["a", "\uFEFFb", "(end)"], await ReadAsync("\uFEFFa\r\n\uFEFFb", pieces), StringComparer.Ordinal);
+
     [Fact]
     public async Task Line_split_across_reads_is_reassembled() =>
         Assert.Equal(["12345678", "x", "(end)"], await ReadAsync("12345678\nx\n", pieces: true));
