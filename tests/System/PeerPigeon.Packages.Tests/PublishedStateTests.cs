@@ -7,6 +7,7 @@ public sealed class PublishedStateTests(Feed feed)
     private const string Web = "Microsoft.NET.Sdk.Web";
     private const string StartWarning = "is inside the project";
     private const string PublishWarning = "PIGEON001";
+    private const string FixtureWarning = "PIGEON002";
 
     private static readonly (string, string) Program = ("Program.cs", PackageTests.Source("Stateful.cs"));
 
@@ -22,7 +23,7 @@ public sealed class PublishedStateTests(Feed feed)
         Directory.CreateDirectory(Path.Combine(project, "state", "before-restore-1"));
         await File.WriteAllTextAsync(Path.Combine(project, "state", "before-restore-1", "peer.json"), "{}");
 
-        Assert.DoesNotContain(PublishWarning, await PublishAsync(project), StringComparison.Ordinal);
+        Assert.DoesNotContain("warning PIGEON", await PublishAsync(project), StringComparison.Ordinal);
 
         Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/Release/net10.0/state"));
         Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/published/state"));
@@ -31,6 +32,25 @@ public sealed class PublishedStateTests(Feed feed)
         Assert.Equal(
             "state/.gitignore\nstate/Ann's prices (1).json\n",
             await Feed.RunAsync(project, "git", "ls-files", "--others", "--exclude-standard", "state"));
+    }
+
+    [Theory]
+    [InlineData("test-fixture", "<IsTestProject>true</IsTestProject>", true)]
+    [InlineData("kept-fixture", "<PeerPigeonExcludeState>false</PeerPigeonExcludeState>", true)]
+    [InlineData("dropped-fixture", "", false)]
+    public async Task Requested_state_directory_is_copied_or_reported(string name, string property, bool isCopied)
+    {
+        string items = $"""
+            <PropertyGroup>{property}</PropertyGroup>
+            <ItemGroup><None Update="till/**" CopyToOutputDirectory="PreserveNewest" /></ItemGroup>
+            """;
+        (string, string)[] files = [("Program.cs", "return 0;"), ("till/peer.json", "{}"), ("till/preferences.json", "{}"), ("till/records.db", "")];
+        string project = feed.WriteProject(name, "Microsoft.NET.Sdk", items, files, ("PeerPigeon.Actors", null));
+
+        string output = await Feed.DotnetAsync(project, "build", "-c", "Release");
+
+        Assert.Equal(isCopied, FilesIn(project, "bin").Contains("peer.json", StringComparer.Ordinal));
+        Assert.Equal(!isCopied, output.Contains(FixtureWarning, StringComparison.Ordinal));
     }
 
     [Fact]
