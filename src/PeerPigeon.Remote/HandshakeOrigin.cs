@@ -35,10 +35,15 @@ internal static class HandshakeOrigin
         }
     }
 
-    // An address is often handled as text, where a system name with '@' could stand in for the host.
+    // An address is often handled as text, where a protocol or a system name with '@' could stand in for the host.
     private static bool IsAddressOf(ByteString origin, PeerId sender) =>
-        Text(origin, Host) == sender.ToString() && Text(origin, Protocol) == MeshTransport.Scheme
-        && Text(origin, SystemName)?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') == true;
+        Text(origin, Host) == sender.ToString() && IsMeshProtocol(Text(origin, Protocol)) && IsPlainName(Text(origin, SystemName));
+
+    // Each transport adapter adds a prefix, as in "trttl.pigeon".
+    private static bool IsMeshProtocol(string? protocol) =>
+        protocol?.Split('.') is [.. var adapters, MeshTransport.Scheme] && adapters.All(IsPlainName);
+
+    private static bool IsPlainName(string? name) => name?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') == true;
 
     private static string? Text(ByteString message, uint tag) => Read(message, tag).ToArray() is [var only] ? only.ToStringUtf8() : null;
 

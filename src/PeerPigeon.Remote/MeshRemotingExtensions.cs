@@ -46,6 +46,7 @@ public static class MeshRemotingExtensions
     }
 
     /// <summary>Gets the Akka.NET address of a member's actor system: <c>akka.pigeon://system@id:1</c>.</summary>
+    /// <remarks>The protocol includes this system's transport adapters, as in <c>akka.trttl.pigeon</c>. The member must use the same ones.</remarks>
     /// <param name="mesh">The mesh that remoting uses.</param>
     /// <param name="member">The member's id. <see cref="IPeerPigeonMesh.ResolveAsync"/> finds it by name.</param>
     /// <param name="systemName">The name of the member's actor system.</param>
@@ -53,7 +54,7 @@ public static class MeshRemotingExtensions
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentException.ThrowIfNullOrEmpty(systemName);
-        return MeshTransport.AddressOf(member, systemName).WithProtocol($"akka.{MeshTransport.Scheme}");
+        return MeshTransport.AddressOf(member, systemName).WithProtocol(MeshTransport.ProtocolOf(mesh));
     }
 
     /// <summary>

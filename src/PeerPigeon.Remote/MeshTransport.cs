@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.Remote;
 using Akka.Remote.Transport;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Transport.ByteStreams;
@@ -18,6 +20,8 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     public const int Port = 1;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly ConditionalWeakTable<IPeerPigeonMesh, ExtendedActorSystem> Systems = [];
 
     private readonly MeshTransportSetup _setup;
     private readonly MemberAccess _access;
@@ -36,6 +40,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
         _access = _setup.Access;
         _access.Log = Logging.GetLogger(system, typeof(MeshTransport));
         _address = AddressOf(_setup.Mesh.PeerId, system.Name);
+        Systems.AddOrUpdate(_setup.Mesh, (ExtendedActorSystem)system);
     }
 
     public override string SchemeIdentifier => Scheme;
@@ -43,6 +48,15 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     public override long MaximumPayloadBytes => TopicPayload.MaxBytes;
 
     public static Address AddressOf(PeerId member, string systemName) => new(Scheme, systemName, member.ToString().ToLowerInvariant(), Port);
+
+    /// <summary>The protocol of a mesh's actor addresses. It names the transport adapters once the actor system has started.</summary>
+    public static string ProtocolOf(IPeerPigeonMesh mesh)
+    {
+        Systems.TryGetValue(mesh, out ExtendedActorSystem? system);
+        IEnumerable<Address> own = (system?.Provider as IRemoteActorRefProvider)?.Transport?.Addresses ?? Enumerable.Empty<Address>();
+        Address? onMesh = own.FirstOrDefault(address => address.Protocol.EndsWith($".{Scheme}", StringComparison.Ordinal));
+        return onMesh?.Protocol ?? $"akka.{Scheme}";
+    }
 
     // This runs while the actor system starts, before the mesh has any actors.
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()

@@ -124,9 +124,21 @@ public sealed class ClusterTests : RemotingFixture
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
     ];
 
-    private Task<Node> StartNodeAsync(string name, string seed) => StartAsync(
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Cluster_forms_through_a_transport_adapter()
+    {
+        const string Throttled = "akka.remote.pigeon.applied-adapters = [trttl]";
+        Node[] nodes = [await StartNodeAsync("a", "a", Throttled), await StartNodeAsync("b", "a", Throttled)];
+
+        await UntilUpAsync(nodes);
+
+        Assert.Equal("a", await AskAsync<Singleton>(nodes[1], "where"));
+    }
+
+    private Task<Node> StartNodeAsync(string name, string seed, string settings = "") => StartAsync(
         mesh => (mesh.Name, mesh.StatePath) = (name, Path.Combine(_directory, name)),
-        before: "akka.cluster.sharding.rebalance-interval = 1 s",
+        before: $"akka.cluster.sharding.rebalance-interval = 1 s\n{settings}",
         after: akka => akka
             .WithPeerPigeonClustering([To.Name(seed)])
             .WithDistributedPubSub(role: "")

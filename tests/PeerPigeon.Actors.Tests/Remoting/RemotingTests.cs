@@ -31,6 +31,29 @@ public sealed class RemotingTests : RemotingFixture
         Assert.Equal(MeshPubSub.Get(one.System).Mediator, ActorRegistry.For(one.System).Get<MeshPubSub>());
     }
 
+    [Theory, InlineData("trttl"), InlineData("gremlin, trttl")]
+    public async Task Transport_adapters_work_and_are_part_of_the_address(string adapters)
+    {
+        string settings = $"akka.remote.pigeon.applied-adapters = [{adapters}]";
+        Node one = await StartAsync(before: settings), two = await StartAsync(before: settings);
+        await one.WaitForAsync(two);
+
+        Assert.Equal("there", await one.Select(two).Ask<string>("there", HangGuard));
+        Assert.Equal(((ExtendedActorSystem)two.System).Provider.DefaultAddress, one.Mesh.AddressOf(two.Mesh.PeerId, "app"));
+    }
+
+    [Fact]
+    public void Adapters_prefix_does_not_relax_the_check_of_the_origin()
+    {
+        PeerId third = PeerId.Parse(new string('b', 40));
+
+        Assert.True(HandshakeOrigin.IsTruthful(Associate("app", Other, "trttl.gremlin.pigeon"), Other));
+        Assert.False(HandshakeOrigin.IsTruthful(Associate("app", third, "trttl.pigeon"), Other));
+        Assert.All(
+            ["tcp", "pigeon.tcp", "xpigeon", $"pigeon://app@{third}:1/.pigeon"],
+            protocol => Assert.False(HandshakeOrigin.IsTruthful(Associate("app", Other, protocol), Other)));
+    }
+
     [Fact]
     public async Task Member_that_is_not_allowed_is_refused_in_both_directions()
     {
@@ -134,10 +157,10 @@ public sealed class RemotingTests : RemotingFixture
         Assert.Contains("AllowAllMembers", undecided.Message, StringComparison.Ordinal);
     }
 
-    private static byte[] Associate(string system, PeerId host)
+    private static byte[] Associate(string system, PeerId host, string protocol = "pigeon")
     {
         static byte[] Field(int number, params byte[] bytes) => [(byte)((number << 3) | 2), (byte)bytes.Length, .. bytes];
         static byte[] Text(int number, string text) => Field(number, ByteString.CopyFromUtf8(text).ToByteArray());
-        return Field(2, [0x08, 1, .. Field(2, Field(1, [.. Text(1, system), .. Text(2, host.ToString()), 0x18, 1, .. Text(4, "pigeon")]))]);
+        return Field(2, [0x08, 1, .. Field(2, Field(1, [.. Text(1, system), .. Text(2, host.ToString()), 0x18, 1, .. Text(4, protocol)]))]);
     }
 }
