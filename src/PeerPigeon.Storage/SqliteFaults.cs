@@ -31,9 +31,14 @@ internal static class SqliteFaults
 
     public static string Refused(string file, Exception error) => $"'{file}' cannot be written: {Reason(error)}";
 
+    // SQLite falls back to read-only mode when it cannot open a file for writing.
+    private static bool LacksDescriptors(Exception error) =>
+        error is SqliteException { SqliteErrorCode: ReadOnly or CannotOpen } ? FileDescriptors.AreExhausted() : FileDescriptors.IsShortage(error);
+
     private static string Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
     {
         Full => $"there is no room ({error.Message}); free some disk space, or raise dht.store.file-bytes",
+        _ when LacksDescriptors(error) => $"{FileDescriptors.Shortage} ({error.Message}); {FileDescriptors.Remedy}",
         ReadOnly or CannotOpen => $"the current user cannot write the file or its directory ({error.Message}); change the permissions, or choose another directory",
         _ when IsInUse(error) => $"another process has it open, such as a backup or a virus scanner ({error.Message}); wait for it, or stop it",
         Corrupt or NotADatabase => $"it is damaged ({error.Message}); restart the peer, which salvages the valid rows",

@@ -299,6 +299,8 @@ internal static class SqliteFileOpener
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
+            if (FileDescriptors.IsShortage(error))
+                throw SqliteFaults.Unusable(file, error);
             throw new RecordStorageException(
                 $"'{file}' cannot be created ({error.Message}); check the permissions, or choose another directory", error);
         }

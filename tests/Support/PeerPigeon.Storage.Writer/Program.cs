@@ -9,6 +9,12 @@ if (args is ["documents", var documents])
     return;
 }
 
+if (args is ["descriptors", var directory])
+{
+    PeerPigeon.Storage.Writer.DescriptorShortage.Run(directory);
+    return;
+}
+
 // Writes records until it is killed, and prints the number of each once it is durable. Arguments: file, full or normal, the first number, records per
 // commit, and the fixed clock time in Unix milliseconds.
 string file = args[0];

@@ -1,0 +1,40 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace PeerPigeon.Storage;
+
+/// <summary>Recognizes that the process has reached its limit of open files. Windows has none.</summary>
+internal static class FileDescriptors
+{
+    public const string Shortage = "the process has reached its limit of open files";
+    public const string Remedy = "raise it with ulimit -n, or LimitNOFILE= in the service, or run fewer meshes in the process";
+
+    private const int TooManyInSystem = 23, TooManyInProcess = 24;      // ENFILE and EMFILE, on Linux and macOS alike
+
+    // A database that fails to open has already closed its file, its log and its directory.
+    private const int Probes = 4;
+
+    public static bool IsShortage(Exception error) =>
+        !OperatingSystem.IsWindows() && error is IOException { HResult: TooManyInSystem or TooManyInProcess };
+
+    /// <summary>Tests whether files can be opened now, because SQLite does not say why it could not open one.</summary>
+    public static bool AreExhausted()
+    {
+        if (OperatingSystem.IsWindows())
+            return false;
+        List<SafeFileHandle> opened = [];
+        try
+        {
+            while (opened.Count < Probes)
+                opened.Add(File.OpenHandle("/dev/null", share: FileShare.ReadWrite));
+            return false;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return IsShortage(error);
+        }
+        finally
+        {
+            opened.ForEach(handle => handle.Dispose());
+        }
+    }
+}
