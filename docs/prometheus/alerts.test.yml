@@ -42,6 +42,38 @@ tests:
               summary: "office-b in chain is offline"
               remedy: "See where `pigeon ping office-b` fails, and check its power and its line. If it is gone for good, remove it."
 
+  - name: A service that stops and does not return has vanished, unlike a restarted, a temporary or a forgotten one
+    interval: 1m
+    input_series:
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="office"}'
+        values: 1x40
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="billing"}'
+        values: 1x4 stale _x23 1x10
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="restarted"}'
+        values: 1x4 stale _ 1x33
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="replica-7f3a"}'
+        values: 1x4 stale
+      - series: 'peerpigeon_member_temporary{network="chain", instance="a", member="replica-7f3a"}'
+        values: 1x4 stale
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="forgotten"}'
+        values: 1 0x3 stale
+      - series: 'peerpigeon_member_online{network="unscraped", instance="b", member="billing"}'
+        values: 1x4 stale
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: PeerPigeonMemberVanished
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: PeerPigeonMemberVanished
+        exp_alerts:
+          - exp_labels: { network: chain, member: "billing", severity: critical }
+            exp_annotations:
+              summary: "billing in chain has stopped, and has not returned"
+              remedy: "Check its last deployment. If it is retired, silence this alert for a day. If it is a replica whose name changes, set IsTemporary."
+      - eval_time: 30m
+        alertname: PeerPigeonMemberVanished
+        exp_alerts: []
+
   - name: A problem that the shop and both servers report is one alert
     interval: 1m
     input_series:

@@ -21,6 +21,22 @@ groups:
           summary: "{{ $labels.member }} in {{ $labels.network }} is offline"
           remedy: "See where `pigeon ping {{ $labels.member }}` fails, and check its power and its line. If it is gone for good, remove it."
 
+      # A member without a state directory leaves the table when it stops cleanly, so its series ends at 1 and never becomes 0. The last
+      # term keeps an outage of all servers from raising this alert for every member.
+      - alert: PeerPigeonMemberVanished
+        expr: |
+          (
+            min by (network, member) (last_over_time(peerpigeon_member_online[1d])) == 1
+            unless on (network, member) peerpigeon_member_online
+            unless on (network, member) last_over_time(peerpigeon_member_temporary[1d])
+          )
+          and on (network) peerpigeon_member_online
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.member }} in {{ $labels.network }} has stopped, and has not returned"
+          remedy: "Check its last deployment. If it is retired, silence this alert for a day. If it is a replica whose name changes, set IsTemporary."
+
       - alert: PeerPigeonNoHub
         expr: member:peerpigeon_member_problems:max{code="no_hub"}
         for: 5m

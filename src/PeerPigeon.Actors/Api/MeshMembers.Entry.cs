@@ -44,6 +44,9 @@ public sealed partial record MeshMembers
 
         /// <inheritdoc cref="Internal.Base.Members.MemberRecord.IsV040" />
         internal bool? IsV040 { get; init; }
+
+        /// <summary>Whether it has set <see cref="MeshOptions.IsTemporary"/>.</summary>
+        internal bool IsTemporary { get; init; }
     }
 
     /// <summary>The result of <see cref="IPeerPigeonMesh.PingAsync"/>.</summary>

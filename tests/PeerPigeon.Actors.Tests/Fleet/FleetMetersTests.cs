@@ -62,7 +62,7 @@ public sealed class FleetMetersTests : IDisposable
             old, old with { Name = null }, new(old.PeerId) { Name = "unseen" },
             old with
             {
-                Agent = "new", IsOnline = true, LastSeen = DateTimeOffset.FromUnixTimeSeconds(60),
+                Agent = "new", IsOnline = true, IsTemporary = true, LastSeen = DateTimeOffset.FromUnixTimeSeconds(60),
                 Problems = [ProblemCodes.Describe("disk"), ProblemCodes.Describe("one"), ProblemCodes.Describe("two")],
             },
         ];
@@ -72,7 +72,7 @@ public sealed class FleetMetersTests : IDisposable
         Assert.Equal(
             [
                 "info chain shop new 1", "last_seen.timestamp chain shop 60", "online chain shop 1", "online chain unseen 0",
-                "problems chain shop (other) 1", "problems chain shop disk 1",
+                "problems chain shop (other) 1", "problems chain shop disk 1", "temporary chain shop 1",
             ],
             _measured.Order(StringComparer.Ordinal));
     }

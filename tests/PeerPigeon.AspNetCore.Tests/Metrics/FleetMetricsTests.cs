@@ -34,6 +34,21 @@ public sealed class FleetMetricsTests : IDisposable
         await Promtool.CheckMetricsAsync(text);
     }
 
+    // The alert PeerPigeonMemberVanished leaves such members out.
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Server_marks_a_temporary_member(bool isTemporary)
+    {
+        const string Labels = "{network=\"gaming\",member=\"billing\"}";
+        await using TwoPeers peers = await TwoPeers.StartAsync(
+            second: mesh => (mesh.Name, mesh.NodeType) = ("office", NodeType.Server),
+            first: mesh => (mesh.Name, mesh.IsTemporary) = ("billing", isTemporary));
+        await peers.LinkedAsync();
+
+        string text = await ScrapeUntilAsync(peers, $"peerpigeon_member_online{Labels} 1\n");
+
+        Assert.Equal(isTemporary, text.Contains($"peerpigeon_member_temporary{Labels} 1\n", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Every_problem_of_500_members_keeps_its_series()
     {

@@ -59,6 +59,7 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshCloc
                 Path = record?.IsOnline == true ? paths.GetValueOrDefault(id, MeshMembers.Entry.ForwardedPath) : null,
                 Problems = [.. codes.Select(ProblemCodes.Describe)],
                 IsV040 = record?.IsV040,
+                IsTemporary = record?.Profile?.IsTemporary == true,
             };
         }
     }

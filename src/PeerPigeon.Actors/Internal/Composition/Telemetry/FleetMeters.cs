@@ -38,6 +38,8 @@ internal static class FleetMeters
             (tags, member) => member.LastSeen is { } seen ? [new(seen.ToUnixTimeSeconds(), tags)] : []);
         Gauge("info", "{member}", "At servers and admins: always 1, with the member's last known product and version",
             (tags, member) => member.Agent is { } agent ? [new(1, [.. tags, new("version", agent)])] : []);
+        Gauge("temporary", "{member}", "At servers and admins: 1 for a temporary member, which is not expected back once it has left",
+            (tags, member) => member.IsTemporary ? [new(1, tags)] : []);
 
         // Zeros for all members would multiply the series by eight. Those of this peer keep the metric present while all is well.
         Gauge("problems", "{problem}", "At servers and admins: 1 for each kind of problem in the member's last report",
