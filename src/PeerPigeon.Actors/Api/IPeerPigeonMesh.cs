@@ -74,6 +74,7 @@ public partial interface IPeerPigeonMesh
     void SetNetworkName(string name);
 
     /// <summary>Sets whether this peer may fall back to the global network when its home network has too few peers.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadNetworkName"/>: a room that is in "global" by its name cannot be isolated.</exception>
     void SetAllowGlobalFallback(bool allow);
 
     /// <summary>Gets the latest status snapshot of this mesh.</summary>

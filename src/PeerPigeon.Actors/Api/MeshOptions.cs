@@ -23,7 +23,11 @@ public sealed class MeshOptions
     public string NetworkName
     {
         get => GivenNetworkName ?? DefaultNetworkName;
-        set => GivenNetworkName = ReferenceEquals(value, DefaultNetworkName) ? null : value;
+        set
+        {
+            WasNetworkNameNull |= value is null;
+            GivenNetworkName = ReferenceEquals(value, DefaultNetworkName) ? null : value;
+        }
     }
 
     /// <summary>
@@ -143,6 +147,12 @@ public sealed class MeshOptions
     public PayloadSerializer? Serializer { get; set; }
 
     /// <summary>
+    /// Whether the mesh reads back the first value of each type that it sends, and warns if the copy differs. That runs the type's constructors and
+    /// setters. If null (the default), it does so only in a host whose environment is Development.
+    /// </summary>
+    public bool? CheckSerialization { get; set; }
+
+    /// <summary>
     /// Whether this peer is a server, a leaf or an ordinary member. If null (the default), the HOCON setting <c>peerpigeon.node-type</c> applies,
     /// whose default is an ordinary member.
     /// </summary>
@@ -219,6 +229,12 @@ public sealed class MeshOptions
 
     /// <summary>The network of a room whose options choose none, so that rooms do not meet in "global" by mistake.</summary>
     internal string? RoomNetworkName { get; set; }
+
+    /// <summary>Whether the network is "global" only because the room has that name.</summary>
+    internal bool IsGlobalByRoomName { get; set; }
+
+    /// <summary>Whether null was assigned to <see cref="NetworkName"/>, which usually means that a configuration value is missing.</summary>
+    internal bool WasNetworkNameNull { get; set; }
 
     /// <summary>Whether the home network is managed, by an invitation or by the state directory.</summary>
     internal bool IsManaged => !string.IsNullOrWhiteSpace(Invitation) || RosterFiles.ExistIn(StatePath);

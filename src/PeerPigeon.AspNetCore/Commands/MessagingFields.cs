@@ -11,7 +11,7 @@ internal static class MessagingFields
     // The host may have chosen a default serializer that cannot handle a JToken.
     private static readonly CallOptions Calling = new() { Serializer = RawTokens.Serializer };
 
-    public static ReceiveOptions Receiving { get; } = new() { Serializer = RawTokens.Serializer, MaxConcurrency = MaxUnansweredPerTopic };
+    public static ReceiveOptions Serving { get; } = new() { Serializer = RawTokens.Serializer, MaxConcurrency = MaxUnansweredPerTopic };
 
     /// <summary><c>headers</c>.</summary>
     public static CallOptions SendOptions(CommandFields fields) => fields.OptionalTextMap("headers") is { } headers ? WithHeaders(headers) : Calling;
@@ -33,7 +33,7 @@ internal static class MessagingFields
     /// <exception cref="MeshException">The group's name is invalid, or a group is to be a monitor.</exception>
     public static ReceiveOptions SubscribeOptions(string? group, bool? isMonitor) => group is not null && isMonitor == true
         ? throw new MeshException(MeshErrors.BadCommand, "a monitor skips messages, which a member of a group must not; omit group or monitor")
-        : Checked(MeshErrors.BadName, () => Receiving with { Group = group, IsMonitor = isMonitor });
+        : Checked(MeshErrors.BadName, () => new ReceiveOptions { Serializer = RawTokens.Serializer, Group = group, IsMonitor = isMonitor });
 
     /// <exception cref="MeshException">A header is invalid, or they exceed a limit.</exception>
     public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>

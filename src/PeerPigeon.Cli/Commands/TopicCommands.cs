@@ -29,7 +29,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     {
         "subscribe" => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields)),
         "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.Receiving, fields), Serve),
+        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.Serving, fields), Serve),
         "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
         "answer" => Answer(fields),
         "ask" => await messaging.AskAsync(fields, stop),

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
-using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using ActorLevel = Akka.Event.LogLevel;
@@ -44,9 +43,8 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
 
     // Standard output reports it too, and on a terminal both lines would appear together.
     private static bool IsShownAlready(LogEvent logged) => !Console.IsErrorRedirected && !Console.IsOutputRedirected
-        && logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.PeerUnreachable.Id;
+        && ActorLogRecord.IdOf(logged) == MeshLog.PeerUnreachable.Id;
 
     // This warning suggests an option in code. A CLI user has a flag instead, and already sees the current network.
-    private static bool IsLibraryOnlyAdvice(LogEvent logged) =>
-        logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
+    private static bool IsLibraryOnlyAdvice(LogEvent logged) => ActorLogRecord.IdOf(logged) == MeshLog.FellBackUnasked.Id;
 }

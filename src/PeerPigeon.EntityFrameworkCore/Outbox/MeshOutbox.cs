@@ -19,11 +19,14 @@ public sealed class MeshOutbox<TContext>
     // Room for the deduplication key and the creation time. The mesh would silently leave them out of full headers.
     private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
 
-    private readonly MeshSerializer _serializer;
+    private readonly MeshView _view;
 
     internal MeshOutbox(IPeerPigeonMesh mesh, PeerPigeonMesh undecorated, MeshOutboxOptions options, TimeProvider time, IServiceScopeFactory scopes)
     {
-        (Mesh, _serializer, Options, Time) = (mesh, undecorated.View.Serializer, options, time);
+        Mesh = mesh;
+        _view = undecorated.View;
+        Options = options;
+        Time = time;
         Networks = new(undecorated, scopes);
         Databases = new(scopes);
         Monitor = new(undecorated, Networks);
@@ -111,7 +114,7 @@ public sealed class MeshOutbox<TContext>
     {
         IQueryable<OutboxMessage> message = RowsOf(db).Where(row => row.Id == id);
         return await message.Select(row => row.Topic).SingleOrDefaultAsync(cancellationToken) is { } topic && await RetryAsync(
-            message, renew: false, Payloads.Create(topic, value, _serializer.Or(serializer)).Bytes.ToArray(), cancellationToken) > 0;
+            message, renew: false, Payloads.Create(topic, value, _view.Serializer.Or(serializer)).Bytes.ToArray(), cancellationToken) > 0;
     }
 
     /// <summary>Gives up a message: the outbox cancels it, and deletes its row. One that is already on its way may still be handled.</summary>
@@ -140,13 +143,14 @@ public sealed class MeshOutbox<TContext>
         ArgumentNullException.ThrowIfNull(db);
         ArgumentNullException.ThrowIfNull(topic);
         options ??= CallOptions.Default;
+        _view.IgnoredOptions.CheckDurableMessage(options);
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
 
         NetworkName home = Mesh.OriginalNetworkName;
         Networks.Require(home);
 
-        TopicPayload payload = Payloads.Create(topic, value, _serializer.Or(options.Serializer));
+        TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer));
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),

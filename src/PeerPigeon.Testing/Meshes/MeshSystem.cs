@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -62,13 +65,14 @@ internal sealed class MeshSystem(ActorSystem system)
             Handlers = handlers ?? InlineHandlers.Instance,
             Networks = ports.Networks,
             Managed = ports.Managed,
-            Serializer = MeshSerializer.Of(options.Serializer),
+            Serializer = MeshSerializer.For(options),
         };
         var context = new MeshContext(self, ports, settings, new())
         {
             FormerIds = formerIds, NetworkSecret = options.NetworkSecret, Hubs = options.Hubs, Room = room,
         };
-        var mesh = new PeerPigeonMesh(view);
+        var mesh = new PeerPigeonMesh(view) { IsGlobalByRoomName = options.IsGlobalByRoomName };
+        EffectiveMeshOptions.WarnOfImplicitNetwork(options, network, RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), room));
         watch?.Invoke(mesh);
         if (Runtime.Thread.IsDriving)
             _ = AttachLaterAsync();

@@ -19,7 +19,7 @@ public sealed class RoomOptionsTests
             NetworkName = "n", AllowGlobalFallback = false, NetworkSecret = "s", NetworkKey = "k", Invitation = "i", Unlisted = true,
             SignalingUrl = Hub, SignalingUrls = [OtherHub], HubToken = "t", HubTokenProvider = _ => default, LanDiscovery = true, IsTemporary = true,
             AutoConnect = false, PeerId = "p", StatePath = "d", Name = "a", Tags = { ["x"] = "y" }, Serializer = PayloadSerializer.NewtonsoftJson,
-            NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8, RequireManagedNetwork = true,
+            NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8, RequireManagedNetwork = true, CheckSerialization = true,
         };
         MeshOptions copy = new();
 
@@ -63,6 +63,29 @@ public sealed class RoomOptionsTests
         Assert.Equal(("server", 5, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
         Assert.Equal(("server", 9, "b", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
         Assert.True(File.Exists(Path.Combine(service.Directory, "rooms", "room-a", "peer.json")));
+    }
+
+    [Fact]
+    public async Task Room_named_global_is_refused_if_its_defaults_or_its_state_forbid_the_fallback()
+    {
+        IConfiguration section = Section(("AllowGlobalFallback", "false"));
+        await using RoomService strict = await RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(section));
+        await Assert.ThrowsAsync<ValidationException>(() => strict.Registry.OpenAsync("global", new MeshOptions()));
+
+        await using RoomService service = await RoomService.StartAsync();
+        MeshOptions withState = new() { StatePath = service.Directory };
+        await using (MeshHandle earlier = await service.Registry.OpenAsync("team", withState))
+            earlier.Mesh.SetAllowGlobalFallback(false);
+        await Assert.ThrowsAsync<ValidationException>(() => service.Registry.OpenAsync("global", withState));
+    }
+
+    [Fact]
+    public async Task Database_that_cannot_be_opened_is_an_IOException()
+    {
+        await using RoomService service = await RoomService.StartAsync();
+        Directory.CreateDirectory(Path.Combine(service.Directory, "state", "records.db"));
+
+        await Assert.ThrowsAsync<IOException>(() => service.OpenAsync("team", "state"));
     }
 
     [Theory, InlineData("NetworkKy", "x"), InlineData("Invitation", "x"), InlineData("MaxPeers", "0")]

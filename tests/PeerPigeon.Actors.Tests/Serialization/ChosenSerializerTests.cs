@@ -99,7 +99,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("plain")]
     public void Type_that_changes_or_cannot_be_read_is_sent_and_reported_once(string serializer)
     {
-        Start(serializer);
+        Start(serializer, checksValues: true);
         List<string> warnings = [];
         World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
 
@@ -112,6 +112,16 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
             warnings.Where(one => one.Contains("does not arrive", StringComparison.Ordinal)),
             changed => Assert.Contains("$.Total has another value", changed, StringComparison.OrdinalIgnoreCase),
             unreadable => Assert.Contains("cannot be read", unreadable, StringComparison.Ordinal));
+    }
+
+    [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("plain")]
+    public void Endless_sequence_is_refused_as_too_large(string serializer)
+    {
+        Start(serializer);
+        IEnumerable<string> endless = Enumerable.Repeat(new string('x', 1000), int.MaxValue);
+        Func<Task>[] calls = [() => Sender.Mesh.PublishAsync("lines", endless), () => Sender.Mesh.Storage.StoreAsync("lines", endless)];
+
+        Assert.All(calls, call => Assert.Equal(MeshErrors.TooLarge, Assert.Throws<MeshException>(() => World.Run(call)).Code));
     }
 
     [Theory, InlineData("newtonsoft"), InlineData("web")]

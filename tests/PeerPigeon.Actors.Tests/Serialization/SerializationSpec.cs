@@ -26,9 +26,14 @@ public abstract class SerializationSpec(string settings = "") : MessagingSpec(se
         _ => new CustomSerializer(prefix: name == "binary" ? "\u0001" : ""),
     };
 
-    protected void Start(string serializer)
+    protected void Start(string serializer, bool? checksValues = null)
     {
-        Sender = Add("sender", mesh => (mesh.StatePath, mesh.Serializer) = ("disk", Named(serializer)));
+        Sender = Add("sender", mesh =>
+        {
+            mesh.StatePath = "disk";
+            mesh.Serializer = Named(serializer);
+            mesh.CheckSerialization = checksValues;
+        });
         Receiver = Add("receiver", mesh => (mesh.StatePath, mesh.Serializer) = ("disk", Named(serializer)));
         Pass(5);
     }

@@ -89,6 +89,20 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
     }
 
     [Fact]
+    public void Full_heap_refuses_another_room_by_name()
+    {
+        long live = 20 * MiB;
+        HeapGuard heap = new(96 * MiB, collects => collects ? live : 90 * MiB, World.Time);
+        heap.RequireSpaceForRoom("acme");
+
+        live = 80 * MiB;
+        MeshException refusal = Assert.Throws<MeshException>(() => heap.RequireSpaceForRoom("acme"));
+
+        Assert.Equal(MeshErrors.Busy, refusal.Code);
+        Assert.StartsWith("the room 'acme' cannot open, because the process is using 80 of its 96 MiB", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Application_is_paused_for_a_collection_only_by_a_value_of_megabytes()
     {
         var forced = 0;

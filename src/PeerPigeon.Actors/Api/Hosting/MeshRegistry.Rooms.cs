@@ -49,13 +49,17 @@ public sealed partial class MeshRegistry
     ///     room => room.AddHandler("greet", (TopicMessage&lt;string&gt; name) => $"Welcome to {room.Name}, {name.Value}"));
     /// </code>
     /// </example>
-    /// <param name="name">The name of the room in this process, and the default of <see cref="MeshOptions.NetworkName"/>.</param>
+    /// <param name="name">
+    /// The name of the room in this process. It is also the default of <see cref="MeshOptions.NetworkName"/>, and must then follow that option's
+    /// rules. As a default, <c>global</c> is refused if the fallback is forbidden, and otherwise causes a warning.
+    /// </param>
     /// <param name="options">The options, which are copied.</param>
     /// <param name="cancellationToken">Cancels the opening. It has no effect afterwards.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     /// <exception cref="InvalidOperationException">The name or the peer id is in use, or the host is stopping.</exception>
     /// <exception cref="ValidationException">An option is invalid.</exception>
-    /// <exception cref="IOException">The state directory is in use or cannot be written, or an address cannot be bound.</exception>
+    /// <exception cref="IOException">The state directory is in use or cannot be written, or an address or a file cannot be opened.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: the process has no memory for another room.</exception>
     public Task<MeshHandle> OpenAsync(string name, MeshOptions options, CancellationToken cancellationToken = default) =>
         OpenAsync(name, options, static _ => Task.CompletedTask, cancellationToken);
 

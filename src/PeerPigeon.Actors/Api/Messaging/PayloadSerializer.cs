@@ -33,6 +33,10 @@ public abstract class PayloadSerializer
     /// <summary>Serializes a value. The mesh keeps the returned memory, so it must not be reused.</summary>
     public abstract ReadOnlyMemory<byte> Serialize(object? value);
 
+    /// <summary>Serializes a value. A built-in serializer gives up soon after the limit, so the caller must still check the size.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>.</exception>
+    internal virtual ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes) => Serialize(value);
+
     /// <summary>Deserializes untrusted bytes. Any exception rejects the message.</summary>
     public abstract T Deserialize<T>(ReadOnlyMemory<byte> payload);
 }

@@ -10,21 +10,31 @@ namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 /// </summary>
 internal static class ActorLogRecord
 {
-    /// <summary>
-    /// Writes one event. Its category is the class that logged it, its id an <see cref="EventId"/> among the arguments (<see cref="LogLine"/>).
-    /// </summary>
+    /// <summary>Writes one event. Its category is the class that logged it.</summary>
     public static void Write(ILoggerFactory loggers, LogEvent logged)
     {
         List<KeyValuePair<string, object?>> state = [new("LogSource", logged.LogSource)];
         if (logged.TryGetProperties(out IReadOnlyDictionary<string, object>? properties))
-            state.AddRange(
-                properties!.Where(static property => property.Value is not EventId).Select(
-                    static property => new KeyValuePair<string, object?>(property.Key, Plain(property.Value))));
+        {
+            state.AddRange(properties!
+                .Where(static property => property.Key is not (LogLine.IdProperty or LogLine.NameProperty))
+                .Select(static property => KeyValuePair.Create(property.Key, Plain(property.Value))));
+        }
+
         if (logged.Message is LogMessage { Format: var template })
             state.Add(new("{OriginalFormat}", template));
         loggers.CreateLogger(logged.LogClass?.FullName ?? "Akka").Log(
-            LevelOf(logged.LogLevel()), logged.GetParameters().OfType<EventId>().FirstOrDefault(), state, logged.Cause,
-            (_, _) => $"{logged.Message}");
+            LevelOf(logged.LogLevel()), IdOf(logged), state, logged.Cause, (_, _) => $"{logged.Message}");
+    }
+
+    /// <summary>The id of a mesh's or a hub's event; 0 for other events.</summary>
+    public static EventId IdOf(LogEvent logged)
+    {
+        if (!logged.TryGetProperties(out IReadOnlyDictionary<string, object>? properties))
+            return default;
+        return properties!.GetValueOrDefault(LogLine.IdProperty) is int id
+            ? new EventId(id, properties!.GetValueOrDefault(LogLine.NameProperty) as string)
+            : default;
     }
 
     public static RecordLevel LevelOf(LogLevel level) => level switch

@@ -12,7 +12,10 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogLine(EventId Id, LogLevel Level, string Template)
 {
-    /// <summary>Logs the event if its level is enabled. The id is appended to the arguments and has no placeholder.</summary>
+    /// <summary>The context properties that carry <see cref="Id"/>. Akka.NET passes them to every logger, and they need no placeholder.</summary>
+    internal const string IdProperty = "EventId", NameProperty = "EventName";
+
+    /// <summary>Logs the event if its level is enabled.</summary>
     /// <param name="log">The log.</param>
     /// <param name="cause">The exception, if any.</param>
     /// <param name="arguments">One for each placeholder, in order.</param>
@@ -20,12 +23,14 @@ public sealed record LogLine(EventId Id, LogLevel Level, string Template)
     {
         if (!log.IsEnabled(Level))
             return;
-        if (log is RoomLog { Room: var room })
-            log.Log(Level, cause, "[{Room}] " + Template, [room, .. arguments, Id]);
+        if (log is RoomLog roomLog)
+            WithId(roomLog.Inner).Log(Level, cause, "[{Room}] " + Template, [roomLog.Room, .. arguments]);
         else
-            log.Log(Level, cause, Template, [.. arguments, Id]);
+            WithId(log).Log(Level, cause, Template, arguments);
     }
 
     /// <inheritdoc cref="To(ILoggingAdapter, Exception?, object?[])" />
     internal void To(ILoggingAdapter log, params object?[] arguments) => To(log, cause: null, arguments);
+
+    private ILoggingAdapter WithId(ILoggingAdapter log) => log.WithContext(IdProperty, Id.Id).WithContext(NameProperty, Id.Name);
 }

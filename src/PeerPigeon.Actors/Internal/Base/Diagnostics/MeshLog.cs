@@ -44,6 +44,19 @@ public static class MeshLog
         "The state directory '{Directory}' is in the web root, so static files can serve this peer's private key to anyone; "
         + "move it and update StatePath (docs/operate/state.md)");
 
+    /// <summary>A room without a network name is called "global", and is therefore in the public network.</summary>
+    /// <remarks>Set `MeshOptions.NetworkName`. If users choose the names of rooms, add a prefix.</remarks>
+    public static readonly LogLine RoomInGlobal = new(
+        new(1028, nameof(RoomInGlobal)), LogLevel.WarningLevel,
+        "This room's name selects the public network 'global', where anyone at the hub can read its messages and shared data; "
+        + "set MeshOptions.NetworkName to a name of its own, or to 'global' to confirm it");
+
+    /// <summary>The configuration or the program set the network's name to null, so the default applies.</summary>
+    /// <remarks>Supply the missing value, or remove the entry.</remarks>
+    public static readonly LogLine NetworkNameNull = new(
+        new(1029, nameof(NetworkNameNull)), LogLevel.WarningLevel,
+        "NetworkName is set to null, so this peer uses the network '{Network}'; give it a name, or remove the entry");
+
     /// <summary>A room has closed.</summary>
     /// <remarks>None.</remarks>
     public static readonly LogLine RoomClosed = new(new(1026, nameof(RoomClosed)), LogLevel.InfoLevel, "Closed");
@@ -418,7 +431,9 @@ public static class MeshLog
         new(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
-    /// <summary>The first value of a type changed or failed when its sender read it back; logged once for each type.</summary>
+    /// <summary>
+    /// The first value of a type changed or failed when its sender read it back; logged once for each type, and by default only in Development.
+    /// </summary>
     /// <remarks>The value is sent all the same. If the receiver does not need the member, mark it with JsonIgnore.</remarks>
     public static readonly LogLine FieldNotSent = new(
         new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
@@ -429,6 +444,11 @@ public static class MeshLog
     public static readonly LogLine MemberOmitted = new(
         new(1743, nameof(MemberOmitted)), LogLevel.WarningLevel,
         "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent, and is stored only in documents and records that already have it; confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
+
+    /// <summary>A call was given an option that only another kind of call uses; logged once for each option and kind of call.</summary>
+    /// <remarks>Remove the option, or use a call to which it applies.</remarks>
+    public static readonly LogLine OptionIgnored = new(
+        new(1744, nameof(OptionIgnored)), LogLevel.WarningLevel, "{Option} has no effect on {Call}; it applies only to {Uses}");
 
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
@@ -489,6 +509,7 @@ public static class MeshLog
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
+        RoomInGlobal, NetworkNameNull,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
@@ -500,7 +521,7 @@ public static class MeshLog
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
-        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
+        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted, OptionIgnored,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
         ConnectionFailed, ExposedWithoutState,
     ];

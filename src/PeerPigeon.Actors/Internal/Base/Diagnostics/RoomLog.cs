@@ -7,6 +7,9 @@ internal sealed class RoomLog(ILoggingAdapter log, string room) : ILoggingAdapte
 {
     public string Room => room;
 
+    /// <summary>Akka.NET adds context properties only to its own adapters.</summary>
+    public ILoggingAdapter Inner => log;
+
     public ILogMessageFormatter Formatter => log.Formatter;
 
     public bool IsDebugEnabled => log.IsDebugEnabled;

@@ -23,6 +23,9 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     // While an index is loaded, each entry also has its stored row in memory.
     private const int LoadingEntryBytes = 1100;
 
+    // An empty room takes less, but its start allocates more than it keeps.
+    private const int RoomBytes = 1 << 20;
+
     // A value is encoded, encrypted or printed on its way, and text takes two bytes a character.
     private const int Copies = 6;
 
@@ -73,6 +76,22 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     {
         if (!Admits(bytes))
             throw new MeshException(MeshErrors.Busy, Shortage!);
+    }
+
+    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: another room would exhaust the heap.</exception>
+    public void RequireSpaceForRoom(string room)
+    {
+        long maxUsed = _usable - RoomBytes;
+        if (measure(false) <= maxUsed)
+            return;
+        long used = MeasureLive(RoomBytes);
+        if (used > maxUsed)
+        {
+            throw new MeshException(
+                MeshErrors.Busy,
+                $"the room '{room}' cannot open, because the process is using {used >> 20} of its {limit >> 20} MiB of memory; close other rooms, "
+                + $"or {Remedy}");
+        }
     }
 
     /// <summary>Returns why a document index with this many entries does not fit into the heap, or null if it does.</summary>

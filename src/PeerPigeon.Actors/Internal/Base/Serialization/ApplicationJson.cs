@@ -29,7 +29,7 @@ internal static class ApplicationJson
         try
         {
             MeshSerializer mesh = MeshSerializer.Of(serializer ?? MeshSerializer.Detached);
-            RawJson json = WriteChosen(value, mesh) ?? PayloadReader.Parse(mesh.Or(PayloadSerializer.NewtonsoftJson).Serialize(value));
+            RawJson json = WriteChosen(value, mesh) ?? WriteJson(value, mesh.Or(PayloadSerializer.NewtonsoftJson));
 
             // A custom serializer may reuse its buffer.
             return RawTokens.Of(mesh.Chosen.Library is null ? new(json.Utf8.ToArray()) : json);
@@ -89,13 +89,17 @@ internal static class ApplicationJson
         if (chosen == PayloadSerializer.Raw)
             return null;
         if (IsJson(chosen))
-            return PayloadReader.Parse(serializer.Serialize(value));
+            return WriteJson(value, serializer);
         if (TryWrite(chosen, value) is { Kind: RawJsonKind.Object or RawJsonKind.Array } json)
             return json;
         if (Type.GetTypeCode(value.GetType()) == TypeCode.Object)
             serializer.WarnNotJson(value.GetType());
         return null;
     }
+
+    // No setting allows a larger direct message, record or document.
+    private static RawJson WriteJson(object value, MeshSerializer serializer) =>
+        PayloadReader.Parse(serializer.SerializeWithin(value, DocumentEntry.MaxDocumentBytes));
 
     private static bool IsJson(PayloadSerializer serializer) => serializer.Library is not null || (bool)WritesJson.GetValue(
         serializer, static custom => TryWrite(custom, new Dictionary<string, int> { ["probe"] = 1 })?.Kind == RawJsonKind.Object);

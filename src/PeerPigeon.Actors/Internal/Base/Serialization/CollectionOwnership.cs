@@ -50,11 +50,19 @@ internal sealed class CollectionOwnership
         }
     }
 
-    /// <summary>The collection that a getter returns; null if it is read-only, shared, or created for each call.</summary>
-    public object? FindOwn(object target, Func<object, object?> get)
+    /// <summary>The collection that a getter returns; null if it is read-only, shared, a copy, or a view of what another member restores.</summary>
+    public object? FindOwn(object target, Func<object, object?> get, CarryingMembers carriers)
     {
         object? collection = get(target);
-        return CollectionTypes.IsMutable(collection) && ReferenceEquals(collection, get(target)) && IsOwn(collection!) ? collection : null;
+        if (!CollectionTypes.IsMutable(collection))
+            return null;
+        object? again = get(target);
+        if (ReferenceEquals(collection, again))
+            return IsOwn(collection!) ? collection : null;
+
+        List<object> storage = CollectionViews.StorageOf(collection!, again);
+        bool mayFill = IsOwnStorage(storage) && !storage.Exists(part => carriers.Restore(target, part));
+        return mayFill ? collection : null;
     }
 
     /// <summary>Whether the collection in a field may be filled. The usual <c>Items { get; } = []</c> is examined only once.</summary>
@@ -70,6 +78,13 @@ internal sealed class CollectionOwnership
 
     /// <summary>Whether a payload is being read, and must not fill the initial collection of a member that has a setter.</summary>
     public bool MustReplace(object? collection) => _isReading && CollectionTypes.IsMutable(collection) && !IsOwnField(collection!);
+
+    // A view may also refer to harmless shared objects, such as a comparer. Every part is examined, so that the next pass knows it.
+    private bool IsOwnStorage(List<object> storage)
+    {
+        List<object> shared = storage.FindAll(part => !IsOwn(part));
+        return shared.Count < storage.Count && !shared.Exists(CollectionTypes.IsMutable);
+    }
 
     private bool IsOwn(object collection)
     {

@@ -16,8 +16,9 @@ internal static class MemberSetters
     /// <param name="member">A property or a field.</param>
     /// <param name="get">The library's getter.</param>
     /// <param name="set">The library's setter, if it has one.</param>
+    /// <param name="carriers">The members of the same type that are restored in any case.</param>
     /// <returns>Null for a property that is computed from other members.</returns>
-    public static Action<object, object?>? For(MemberInfo member, Func<object, object?> get, Action<object, object?>? set)
+    public static Action<object, object?>? For(MemberInfo member, Func<object, object?> get, Action<object, object?>? set, CarryingMembers carriers)
     {
         bool isCollection = CollectionTypes.IsCollection(TypeOf(member));
         // Only the declaring type sees a private setter.
@@ -31,7 +32,9 @@ internal static class MemberSetters
             return field?.FieldType == TypeOf(member) ? field.SetValue : null;
         if (field is null && IsFramework(member.DeclaringType!) && CollectionTypes.ArgumentOf(TypeOf(member), typeof(ICollection<>)) is null)
             return null;
-        return field is null ? ThroughGetter(get) : ThroughField(field);
+        if (field is null)
+            return ThroughGetter(get, carriers);
+        return IsWholeField(member) ? ThroughField(field) : ThroughView(field, carriers);
     }
 
     /// <summary>The field of an auto-property; null for any other property.</summary>
@@ -42,16 +45,30 @@ internal static class MemberSetters
     /// <summary>Whether a member is backed by a field, and is not computed.</summary>
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
 
+    /// <summary>Whether a member is a field, or returns one unchanged.</summary>
+    public static bool IsWholeField(MemberInfo member) => FieldOf(member, isCollection: false) is not null;
+
     /// <summary>Whether a type belongs to .NET, whose private members are not set.</summary>
     public static bool IsFramework(Type type) =>
         type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
 
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
 
-    private static Action<object, object?> ThroughGetter(Func<object, object?> get)
+    private static Action<object, object?> ThroughGetter(Func<object, object?> get, CarryingMembers carriers)
     {
         CollectionOwnership ownership = new();
-        return (target, items) => CollectionTypes.TryRefill(ownership.FindOwn(target, get), items);
+        return (target, items) => CollectionTypes.TryRefill(ownership.FindOwn(target, get, carriers), items);
+    }
+
+    // A view may filter its field, so it must not replace what another member restores.
+    private static Action<object, object?> ThroughView(FieldInfo field, CarryingMembers carriers)
+    {
+        Action<object, object?> set = ThroughField(field);
+        return (target, items) =>
+        {
+            if (!carriers.Restore(target, field.GetValue(target)))
+                set(target, items);
+        };
     }
 
     // Filling a collection in place keeps the views and event handlers that the constructor has attached to it.

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
@@ -28,6 +28,12 @@ internal sealed class MeshSerializer : PayloadSerializer
 
     public PayloadSerializer Chosen { get; }
 
+    public DeferredLog Log => _warnings.Log;
+
+    /// <summary>Creates the serializer of a mesh.</summary>
+    public static MeshSerializer For(MeshOptions options) =>
+        new(options.Serializer ?? NewtonsoftJson, new Warnings { ReadsBack = options.CheckSerialization == true });
+
     /// <summary>Wraps a serializer, or the default one for null.</summary>
     public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new());
 
@@ -41,10 +47,9 @@ internal sealed class MeshSerializer : PayloadSerializer
         return _lastOther = new(chosen, _warnings);
     }
 
-    /// <summary>Sets the log, which exists only once the mesh runs, and writes the earlier warnings to it.</summary>
-    public void LogTo(ILoggingAdapter log) => _warnings.LogTo(log);
+    public override ReadOnlyMemory<byte> Serialize(object? value) => SerializeWithin(value, int.MaxValue);
 
-    public override ReadOnlyMemory<byte> Serialize(object? value)
+    internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
     {
         if (value is not null)
             Inspect(value.GetType());
@@ -52,8 +57,8 @@ internal sealed class MeshSerializer : PayloadSerializer
         _current = this;
         try
         {
-            ReadOnlyMemory<byte> payload = Chosen.Serialize(value);
-            if (value is not null)
+            ReadOnlyMemory<byte> payload = Chosen.SerializeWithin(value, maxBytes);
+            if (value is not null && _warnings.ReadsBack)
                 ReadBackOnce(value.GetType(), payload);
             return payload;
         }
@@ -80,9 +85,9 @@ internal sealed class MeshSerializer : PayloadSerializer
             if (!_checked.Inspected.TryAdd(type, true))
                 continue;
             if (ForeignAttributes.FindOmitted(type, library) is [_, ..] omitted)
-                _warnings.Add(MeshLog.MemberOmitted, type.ToString(), string.Join(", ", omitted), library.Other.Name, library.Name);
+                Log.Add(MeshLog.MemberOmitted, type.ToString(), string.Join(", ", omitted), library.Other.Name, library.Name);
             if (ForeignAttributes.Find(type, library) is { } attribute)
-                _warnings.Add(MeshLog.AttributeIgnored, type.ToString(), attribute, library.Other.Name, library.Name);
+                Log.Add(MeshLog.AttributeIgnored, type.ToString(), attribute, library.Other.Name, library.Name);
         }
     }
 
@@ -90,7 +95,7 @@ internal sealed class MeshSerializer : PayloadSerializer
     public void WarnNotJson(Type type)
     {
         if (_warnings.NotJson.TryAdd(type, true))
-            _warnings.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
+            Log.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
     }
 
     private void ReadBackOnce(Type type, ReadOnlyMemory<byte> payload)
@@ -99,7 +104,7 @@ internal sealed class MeshSerializer : PayloadSerializer
             return;
         bool isFirst = _checked.Sent.TryAdd(type, true);
         if (isFirst && ReadBack.FindProblem(type, payload, Chosen) is { } problem)
-            _warnings.Add(MeshLog.FieldNotSent, type.ToString(), problem);
+            Log.Add(MeshLog.FieldNotSent, type.ToString(), problem);
     }
 
     /// <summary>The types that have been checked for one library.</summary>
@@ -113,25 +118,13 @@ internal sealed class MeshSerializer : PayloadSerializer
     /// <summary>The warnings that one mesh has already logged.</summary>
     private sealed class Warnings
     {
-        private readonly ConcurrentQueue<(LogLine Line, object[] Arguments)> _unwritten = [];
-        private volatile ILoggingAdapter? _log;
+        public DeferredLog Log { get; } = new();
+
+        /// <inheritdoc cref="MeshOptions.CheckSerialization" />
+        public bool ReadsBack { get; init; }
 
         public ConcurrentDictionary<Type, bool> NotJson { get; } = [];
 
         public ConcurrentDictionary<JsonLibrary, CheckedTypes> Checked { get; } = new(ReferenceEqualityComparer.Instance);
-
-        public void Add(LogLine line, params object[] arguments)
-        {
-            _unwritten.Enqueue((line, arguments));
-            if (_log is { } log)
-                LogTo(log);
-        }
-
-        public void LogTo(ILoggingAdapter log)
-        {
-            _log = log;
-            while (_unwritten.TryDequeue(out (LogLine Line, object[] Arguments) warning))
-                warning.Line.To(log, warning.Arguments);
-        }
     }
 }

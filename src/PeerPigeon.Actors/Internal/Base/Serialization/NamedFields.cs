@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -71,14 +70,6 @@ internal sealed class NamedFields(Type owner)
         }
     }
 
-    [SuppressMessage("Usage", "CA1816", Justification = "A finalizer must not see an object whose constructor has not run.")]
-    private static object CreateBlank(Type type)
-    {
-        object blank = RuntimeHelpers.GetUninitializedObject(type);
-        GC.SuppressFinalize(blank);
-        return blank;
-    }
-
     private static bool HasCustomConverter(MemberInfo member)
     {
         Type?[] converters =
@@ -109,10 +100,10 @@ internal sealed class NamedFields(Type owner)
             return false;
         if (type.IsValueType)
             return IsReadableStruct(Nullable.GetUnderlyingType(type) ?? type);
-        object blank = CreateBlank(owner);
+        object blank = BlankInstances.Create(owner);
         if (Get(property, blank) is not null)
             return false;
-        object sample = type == typeof(string) ? property.Name : CreateBlank(type);
+        object sample = type == typeof(string) ? property.Name : BlankInstances.Create(type);
         field.SetValue(blank, sample);
         return ReferenceEquals(Get(property, blank), sample);
     }

@@ -15,7 +15,9 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
 
     internal override JsonLibrary Library => JsonLibrary.Newtonsoft;
 
-    public override ReadOnlyMemory<byte> Serialize(object? value)
+    public override ReadOnlyMemory<byte> Serialize(object? value) => SerializeWithin(value, int.MaxValue);
+
+    internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
     {
         switch (value)
         {
@@ -24,9 +26,10 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
             case System.Collections.ICollection: contracts.Lossy.CheckFor(value.GetType())?.Invoke(value); break;
         }
 
-        using var writer = new PayloadWriter();
+        using var buffer = new PayloadBuffer(maxBytes);
+        using var writer = new PayloadWriter(buffer);
         _json.Serialize(writer, value);
-        return writer.ToArray();
+        return buffer.ToArray();
     }
 
     public override T Deserialize<T>(ReadOnlyMemory<byte> payload)

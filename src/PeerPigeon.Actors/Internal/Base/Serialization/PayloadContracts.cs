@@ -82,6 +82,7 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
     private void Adjust(JsonObjectContract contract, Type type)
     {
         NamedFields named = new(type);
+        CarryingMembers carriers = new(type);
         bool setsRequired = type.GetConstructors().Any(constructor => constructor.IsDefined(typeof(SetsRequiredMembersAttribute)));
         foreach (JsonProperty property in contract.Properties.Where(property => property is { Ignored: false, Readable: true }))
         {
@@ -93,8 +94,9 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
                 || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
             if (isRequired && !mayBeOmitted && !property.IsRequiredSpecified)
                 property.Required = Required.AllowNull;
-            Restore(property, accessor, named, isPlain: property is { Converter: null, ItemConverter: null } && contract.ItemConverter is null
-                && (property.TypeNameHandling ?? property.ItemTypeNameHandling ?? contract.ItemTypeNameHandling) is null or TypeNameHandling.None);
+            if (!ForeignAttributes.IsOmitted(accessor.Member, JsonLibrary.Newtonsoft))
+                carriers.Add(accessor.Member, isParameter: contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!) is not null);
+            Restore(property, named, carriers, IsPlain(property, contract));
             if (contract.CreatorParameters.Count == 0 && ParameterDefaults.InitializerOf(accessor.Member) is { } initialize
                 && !ParameterDefaults.OmitsEmptyValue(contract, property))
                 contract.OnDeserializingCallbacks.Insert(0, (value, _) => initialize(value));
@@ -122,22 +124,32 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
         if (LossyValues.IsTrimmedTuple(type, contract.Properties.Count)
             || (contract is { Properties.Count: 0, CreatorParameters.Count: > 0, ExtensionDataGetter: null } && LossyValues.HasState(type)))
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
+        if (ProtobufMessages.CheckFor(type) is { } requireIntact)
+            contract.OnSerializingCallbacks.Add((message, _) => requireIntact(message, PayloadSerializer.NewtonsoftJson));
         if (ForeignAttributes.HasAny(type, JsonLibrary.Newtonsoft))
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
     }
 
-    private void Restore(JsonProperty property, Accessor accessor, NamedFields named, bool isPlain)
+    private static bool IsPlain(JsonProperty property, JsonObjectContract contract)
     {
+        bool hasConverter = (property.Converter ?? property.ItemConverter ?? contract.ItemConverter) is not null;
+        TypeNameHandling? typeNames = property.TypeNameHandling ?? property.ItemTypeNameHandling ?? contract.ItemTypeNameHandling;
+        return !hasConverter && typeNames is null or TypeNameHandling.None;
+    }
+
+    private void Restore(JsonProperty property, NamedFields named, CarryingMembers carriers, bool isPlain)
+    {
+        var accessor = (Accessor)property.ValueProvider!;
         Type type = property.PropertyType!;
         bool isCollection = CollectionTypes.IsCollection(type), hadSetter = property.Writable;
         accessor.Check = isPlain ? Lossy.CheckFor(type) : null;
-        accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null);
+        accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null, carriers);
         accessor.Set ??= named.AddSetter(accessor.Member);
         property.Writable = accessor.Set is not null;
         bool onlyOwnerCreatesIt = isCollection && type is { IsClass: true, IsArray: false } && !MemberSetters.IsFramework(type)
             && type.GetConstructor([]) is null;
         if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false })
-            property.ShouldDeserialize ??= ReadCondition(accessor, onlyOwnerCreatesIt);
+            property.ShouldDeserialize ??= ReadCondition(accessor, carriers, onlyOwnerCreatesIt);
         if (onlyOwnerCreatesIt && accessor.Member is FieldInfo or PropertyInfo { CanWrite: true })
             accessor.Ownership = new();
         if (onlyOwnerCreatesIt || property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
@@ -151,7 +163,7 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
     }
 
     // When a collection without a setter is read. If only its owner can create it, Newtonsoft.Json fills it without our setter.
-    private static Predicate<object>? ReadCondition(Accessor accessor, bool onlyOwnerCreatesIt)
+    private static Predicate<object>? ReadCondition(Accessor accessor, CarryingMembers carriers, bool onlyOwnerCreatesIt)
     {
         Func<object, object?> get = accessor.Inner.GetValue;
         bool hasField = MemberSetters.HasField(accessor.Member);
@@ -160,7 +172,7 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
         CollectionOwnership ownership = new();
         return hasField
             ? target => get(target) is var initial && (!CollectionTypes.IsMutable(initial) || ownership.IsOwnField(initial!))
-            : target => ownership.FindOwn(target, get) is not null;
+            : target => ownership.FindOwn(target, get, carriers) is not null;
     }
 
     /// <summary>Gets and sets one member.</summary>

@@ -19,12 +19,13 @@ internal sealed class PayloadWriter : JsonWriter
 
     private static readonly SearchValues<char> Escapes = SearchValues.Create([.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(1024);
-    private int _length;
+    private readonly PayloadBuffer _buffer;
 
-    public PayloadWriter() => AutoCompleteOnClose = false;
-
-    public byte[] ToArray() => _buffer.AsSpan(0, _length).ToArray();
+    public PayloadWriter(PayloadBuffer buffer)
+    {
+        _buffer = buffer;
+        AutoCompleteOnClose = false;
+    }
 
     public void WriteJson(RawJson json)
     {
@@ -140,9 +141,9 @@ internal sealed class PayloadWriter : JsonWriter
         base.WriteValue(value);
         if (value == 0 && double.IsNegative(value))
             Append("-"u8);
-        Span<byte> room = Reserve(JsonNumber.MaxLength);
+        Span<byte> room = _buffer.GetSpan(JsonNumber.MaxLength);
         int length = JsonNumber.Format(value, room);
-        _length += length;
+        _buffer.Advance(length);
         if (!room[..length].ContainsAny(".e"u8))
             Append(".0"u8);      // a member of type object would otherwise receive an integer
     }
@@ -150,10 +151,10 @@ internal sealed class PayloadWriter : JsonWriter
     public override void WriteValue(decimal value)
     {
         base.WriteValue(value);
-        int start = _length;
+        int start = _buffer.Length;
         if (Format(value).Length > NumberLiteral.SafeDigits)
         {
-            _length = start;
+            _buffer.Length = start;
             Append(NumberTokens.Write(value));
         }
     }
@@ -178,20 +179,14 @@ internal sealed class PayloadWriter : JsonWriter
     {
         base.WriteValue("");
         Append("\""u8);
-        Base64.EncodeToUtf8(bytes, Reserve(Base64.GetMaxEncodedToUtf8Length(bytes.Length)), out _, out int written);
-        _length += written;
+        Base64.EncodeToUtf8(bytes, _buffer.GetSpan(Base64.GetMaxEncodedToUtf8Length(bytes.Length)), out _, out int written);
+        _buffer.Advance(written);
         Append("\""u8);
     }
 
     public override void Flush()
     {
         // There is no stream behind the buffer.
-    }
-
-    public override void Close()
-    {
-        ArrayPool<byte>.Shared.Return(_buffer);
-        (_buffer, _length) = ([], 0);
     }
 
     protected override void WriteEnd(JsonToken token) => Append(token == JsonToken.EndObject ? "}"u8 : "]"u8);
@@ -228,15 +223,15 @@ internal sealed class PayloadWriter : JsonWriter
 
     private Span<byte> Format<T>(T value) where T : IUtf8SpanFormattable
     {
-        Span<byte> room = Reserve(MaxScalarBytes);
+        Span<byte> room = _buffer.GetSpan(MaxScalarBytes);
         value.TryFormat(room, out int written, default, CultureInfo.InvariantCulture);
-        _length += written;
+        _buffer.Advance(written);
         return room[..written];
     }
 
     private void AppendText(string text)
     {
-        Span<byte> room = Reserve((text.Length * 3) + 2);
+        Span<byte> room = _buffer.GetSpan((text.Length * 3) + 2);
         if (text.AsSpan().ContainsAny(Escapes)
             || Utf8.FromUtf16(text, room[1..], out _, out int written, replaceInvalidSequences: false) != OperationStatus.Done)
         {
@@ -245,25 +240,12 @@ internal sealed class PayloadWriter : JsonWriter
         }
 
         room[0] = room[written + 1] = (byte)'"';
-        _length += written + 2;
+        _buffer.Advance(written + 2);
     }
 
     private void Append(ReadOnlySpan<byte> utf8)
     {
-        utf8.CopyTo(Reserve(utf8.Length));
-        _length += utf8.Length;
-    }
-
-    private Span<byte> Reserve(int count)
-    {
-        if (_buffer.Length - _length < count)
-        {
-            byte[] smaller = _buffer;
-            _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(smaller.Length * 2, _length + count));
-            smaller.AsSpan(0, _length).CopyTo(_buffer);
-            ArrayPool<byte>.Shared.Return(smaller);
-        }
-
-        return _buffer.AsSpan(_length);
+        utf8.CopyTo(_buffer.GetSpan(utf8.Length));
+        _buffer.Advance(utf8.Length);
     }
 }

@@ -23,7 +23,7 @@ internal static class Payloads
         ReadOnlyMemory<byte> bytes;
         try
         {
-            bytes = serializer.Serialize(value);
+            bytes = serializer.SerializeWithin(value, TopicPayload.MaxBytes);
         }
         catch (Exception error)
         {
@@ -46,8 +46,9 @@ internal static class Payloads
         }
     }
 
-    public static MeshException Unserializable(object? value, Exception error) =>
-        new(MeshErrors.BadContent, $"the {value?.GetType().Name} cannot be serialized: {error.Message}");
+    public static MeshException Unserializable(object? value, Exception error) => error is MeshException { Code: MeshErrors.TooLarge } tooLarge
+        ? tooLarge
+        : new MeshException(MeshErrors.BadContent, $"the {value?.GetType().Name} cannot be serialized: {error.Message}");
 
     public static string DescribeUnreadable(Type type, Exception error) =>
         $"the payload cannot be read as {type.Name}: {Labels.Escape(error.Message, 300)}";

@@ -8,8 +8,10 @@ internal sealed class PlainSystemTextPayloadSerializer(JsonSerializerOptions opt
 {
     internal override JsonLibrary Library => JsonLibrary.PlainSystemText;
 
-    public override ReadOnlyMemory<byte> Serialize(object? value) =>
-        value is JToken ? NewtonsoftJson.Serialize(value) : JsonSerializer.SerializeToUtf8Bytes(value, options);
+    public override ReadOnlyMemory<byte> Serialize(object? value) => SerializeWithin(value, int.MaxValue);
+
+    internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes) =>
+        value is JToken ? NewtonsoftJson.Serialize(value) : PayloadBuffer.Serialize(value, options, maxBytes);
 
     public override T Deserialize<T>(ReadOnlyMemory<byte> payload) =>
         typeof(T).IsAssignableTo(typeof(JToken)) ? NewtonsoftJson.Deserialize<T>(payload) : JsonSerializer.Deserialize<T>(payload.Span, options)!;

@@ -11,7 +11,7 @@ internal static class ReadBack
 
     private const int MaxTextLength = 300;
 
-    private static readonly MethodInfo RewriteMethod = new Func<PayloadSerializer, ReadOnlyMemory<byte>, RawJson>(Rewrite<object>)
+    private static readonly MethodInfo ReadMethod = new Func<ReadOnlyMemory<byte>, PayloadSerializer, object?>(Read<object>)
         .Method.GetGenericMethodDefinition();
 
     /// <summary>Describes the failure or the first difference; null if there is none.</summary>
@@ -22,17 +22,20 @@ internal static class ReadBack
         try
         {
             RawJson sent = PayloadReader.Parse(json);
-            var copy = (RawJson)RewriteMethod.MakeGenericMethod(ReceivedAs(type, sent)).Invoke(null, [serializer, json])!;
+            RawJson copy = PayloadReader.Parse(serializer.Serialize(Read(ReceivedAs(type, sent), json, serializer)));
             return FindDifference(sent, copy) is { } path ? $"${Labels.Escape(path, MaxTextLength)} has another value after reading" : null;
         }
         catch (Exception error)
         {
-            return $"it cannot be read ({Labels.Escape((error.InnerException ?? error).Message, MaxTextLength)})";
+            return $"it cannot be read ({Labels.Escape(error.Message, MaxTextLength)})";
         }
     }
 
-    private static RawJson Rewrite<T>(PayloadSerializer serializer, ReadOnlyMemory<byte> json) =>
-        PayloadReader.Parse(serializer.Serialize(serializer.Deserialize<T>(json)));
+    /// <summary>Deserializes a type that is known only at run time.</summary>
+    public static object? Read(Type type, ReadOnlyMemory<byte> json, PayloadSerializer serializer) =>
+        ReadMethod.MakeGenericMethod(type).Invoke(null, BindingFlags.DoNotWrapExceptions, binder: null, [json, serializer], culture: null);
+
+    private static object? Read<T>(ReadOnlyMemory<byte> json, PayloadSerializer serializer) => serializer.Deserialize<T>(json);
 
     // No receiver declares the run-time type of a proxy, a query or a collection expression.
     private static Type ReceivedAs(Type type, RawJson sent)

@@ -34,11 +34,13 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
 
     public static SystemTextPayloadSerializer Of(JsonSerializerOptions options) => Known.GetValue(options, static options => new(options));
 
-    public override ReadOnlyMemory<byte> Serialize(object? value)
+    public override ReadOnlyMemory<byte> Serialize(object? value) => SerializeWithin(value, int.MaxValue);
+
+    internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
     {
         if (value is System.Collections.ICollection)
             _lossy.CheckFor(value.GetType())?.Invoke(value);
-        return JsonSerializer.SerializeToUtf8Bytes(value, Options);
+        return PayloadBuffer.Serialize(value, Options, maxBytes);
     }
 
     public override T Deserialize<T>(ReadOnlyMemory<byte> payload) =>
@@ -57,6 +59,7 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
         if (contract.Kind != JsonTypeInfoKind.Object)
             return;
         NamedFields named = new(type);
+        CarryingMembers carriers = new(type);
         foreach (JsonPropertyInfo property in contract.Properties)
         {
             if (property is not { Get: { } get, AttributeProvider: MemberInfo member, IsExtensionData: false })
@@ -70,9 +73,13 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
                 property.ShouldSerialize = (_, _) => OmittedMembers.ShouldWrite(omitted, this);
                 property.IsRequired = false;
             }
+            else
+            {
+                carriers.Add(member, isParameter: property.AssociatedParameter is not null);
+            }
 
             if (property.AssociatedParameter is null && MayRestore(contract, property, member))
-                property.Set = MemberSetters.For(member, get, property.Set) ?? named.AddSetter(member);
+                property.Set = MemberSetters.For(member, get, property.Set, carriers) ?? named.AddSetter(member);
             if (property.CustomConverter is null && _lossy.CheckFor(property.PropertyType) is { } check)
             {
                 property.Get = target =>
@@ -103,6 +110,8 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
             contract.OnSerializing += isOpaque || contract.Properties.Count == 0 || MemberSetters.IsFramework(type) ? refuse : null;
         }
 
+        if (ProtobufMessages.CheckFor(type) is { } requireIntact)
+            contract.OnSerializing += message => requireIntact(message, this);
         if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
     }

@@ -41,6 +41,7 @@ internal sealed class MessagingCalls
 
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
+        _view.IgnoredOptions.CheckPublication(options);
         var operation = SendOperation.Publish(topic, _view);
         Publication? unsent = null;
         try
@@ -67,6 +68,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireRule(Permission.Subscribe, Payloads.CheckTopic(topic, allowsWildcards: true), options);
+        _view.IgnoredOptions.CheckSubscription(options);
         return new SubscriptionReader<T>(_view.Messaging, topic, options, cancellationToken);
     }
 
@@ -74,6 +76,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireRule(Permission.Serve, handler.Pattern, handler.Options);
+        _view.IgnoredOptions.CheckHandler(handler);
         _view.Endpoints.Add(handler);
         return handler;
     }
@@ -111,6 +114,7 @@ internal sealed class MessagingCalls
 
     public async Task<MemberReply<T>> AskAsync<T>(To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken)
     {
+        _view.IgnoredOptions.CheckRequest(options);
         var operation = SendOperation.Ask(topic, _view);
         try
         {
@@ -133,6 +137,7 @@ internal sealed class MessagingCalls
     public async IAsyncEnumerable<MemberReply<T>> AskAllAsync<T>(
         To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        _view.IgnoredOptions.CheckRequestToAll(options);
         var operation = SendOperation.AskAll(topic, _view);
         try
         {

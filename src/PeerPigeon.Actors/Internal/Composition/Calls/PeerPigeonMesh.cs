@@ -8,6 +8,7 @@ using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
@@ -153,6 +154,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Whether the options or a managed network's profile name the home network.</summary>
     internal bool IsNetworkConfigured { get; init; } = true;
 
+    /// <inheritdoc cref="MeshOptions.IsGlobalByRoomName" />
+    internal bool IsGlobalByRoomName { get; init; }
+
     internal Task<IActorRef> Actor => _calls.WhenStarted();
 
     /// <summary>The error of the last record or document write; null if both succeeded, or without a state directory.</summary>
@@ -236,6 +240,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <inheritdoc />
     public void SetAllowGlobalFallback(bool allow)
     {
+        if (!allow && IsGlobalByRoomName && OriginalNetworkName.IsGlobal)
+            throw new MeshException(MeshErrors.BadNetworkName, EffectiveMeshOptions.IsolatedRoomInGlobal);
+
         IsFallbackChosen = true;
         _preferenceWriter?.OnFallbackChosen(allow);
         lock (_gate)
@@ -303,6 +310,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         if (options is { RequireEncryption: true, Group: null })
             throw new MeshException(
                 MeshErrors.NotEncrypted, "every member can read a broadcast; send the message to each reader separately or to a Group, or omit RequireEncryption");
+        _view.IgnoredOptions.CheckBroadcast(options);
         var sent = await CallSpans.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
             new MeshProtocol.SendBroadcast(content, EffectiveOptions(options)), cancellationToken), static _ => "taken");
         return new(sent.Id.ToString(), sent.Network) { Confirmations = sent.Confirmations };
@@ -320,6 +328,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         PeerId to, JToken content, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(content);
+        _view.IgnoredOptions.CheckDirectMessage(options);
         RawJson json = ApplicationJson.Write(content);
         var sent = await CallSpans.TraceAsync("peerpigeon.direct", _view, () => _calls.PublishAsync<NetworkRouterProtocol.DirectPublished>(
             new MeshProtocol.SendJson(to, json, EffectiveOptions(options)), cancellationToken),

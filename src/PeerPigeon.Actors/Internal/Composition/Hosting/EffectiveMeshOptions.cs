@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Akka.Event;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -9,6 +10,9 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 /// </summary>
 internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGlobalFallback, Uri? Hub)
 {
+    public const string IsolatedRoomInGlobal = "the room 'global' has no NetworkName, so its name selects the public network 'global', where "
+        + "forbidding the fallback isolates nothing; set MeshOptions.NetworkName to a name of its own, or to 'global' if the public network is meant";
+
     /// <exception cref="ValidationException">An option is invalid.</exception>
     public static EffectiveMeshOptions Of(MeshOptions options, PeerPreferences saved)
     {
@@ -24,9 +28,22 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
             network = last.Name;
 
         Uri? hub = options.Hubs.FirstOrDefault() ?? saved.Hubs.FirstOrDefault();
-        if (options.NetworkKey is null)
-            return new(network, options.GivenAllowGlobalFallback ?? saved.AllowGlobalFallback ?? true, hub);
-        return new(KeyOf(options).NameOf(network), options.GivenAllowGlobalFallback ?? false, hub);
+        bool allowsByDefault = options.NetworkKey is null && saved.AllowGlobalFallback != false;
+        bool allowsFallback = options.GivenAllowGlobalFallback ?? allowsByDefault;
+        if (options.IsGlobalByRoomName && !allowsFallback)
+            throw new ValidationException(IsolatedRoomInGlobal);
+        if (options.NetworkKey is not null)
+            network = KeyOf(options).NameOf(network);
+        return new EffectiveMeshOptions(network, allowsFallback, hub);
+    }
+
+    /// <summary>Warns if the application has probably not meant the network that the mesh starts in.</summary>
+    public static void WarnOfImplicitNetwork(MeshOptions options, NetworkName network, ILoggingAdapter log)
+    {
+        if (options.IsGlobalByRoomName)
+            MeshLog.RoomInGlobal.To(log);
+        else if (options is { WasNetworkNameNull: true, GivenNetworkName: null })
+            MeshLog.NetworkNameNull.To(log, network);
     }
 
     /// <summary>Keeps a peer that has lost its saved network from making the public network "global" its home.</summary>

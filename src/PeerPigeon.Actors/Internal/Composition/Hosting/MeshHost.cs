@@ -3,6 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
@@ -75,7 +77,7 @@ internal sealed partial class MeshHost
         {
             Handlers = _handlers,
             HubTokens = tokens,
-            Serializer = MeshSerializer.Of(options.Serializer),
+            Serializer = MeshSerializer.For(options),
             Networks = options.NetworkKey is null
                 ? null
                 : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), new WallClockProvider(GetUtcNow)) { Ring = managed },
@@ -92,6 +94,7 @@ internal sealed partial class MeshHost
         {
             IsFallbackChosen = options.GivenAllowGlobalFallback is not null || state?.Preferences.AllowGlobalFallback is not null,
             IsNetworkConfigured = options.GivenNetworkName is not null,
+            IsGlobalByRoomName = options.IsGlobalByRoomName,
         };
     }
 
@@ -117,6 +120,7 @@ internal sealed partial class MeshHost
     {
         Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
         RoomOptions.ChooseNetwork(options);
+        options.CheckSerialization ??= services?.GetService<IHostEnvironment>()?.IsDevelopment();
         options.Validate();
 
         // Before the directory is opened, which would create a key where a volume has failed to mount. An interrupted restore may bring the roster.
@@ -198,6 +202,8 @@ internal sealed partial class MeshHost
             long memory = network is null ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : MemoryBudget.AmpleBytes;
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options, memory);
             (_view.Budget, _view.Heap) = (settings.Memory, HeapGuard.Of(memory));
+            if (Room is not null)
+                _view.Heap?.RequireSpaceForRoom(Room);
             _view.Overlay.Publish(settings.Describe(_view.Status));
 
             // Such a mesh connects without being asked to, which must not include a hub that an earlier run has saved.
@@ -211,6 +217,7 @@ internal sealed partial class MeshHost
                 MeshLog.ExposedWithoutState.To(log, exposed.Service);
             if (NamesUnmanagedNetwork)
                 MeshLog.ManagedNetworkNamed.To(log, _options.NetworkName);
+            EffectiveMeshOptions.WarnOfImplicitNetwork(_options, _view.Status.OriginalNetworkName, log);
             WarnOfFallback(log);
             MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
             _connectors = connectors;

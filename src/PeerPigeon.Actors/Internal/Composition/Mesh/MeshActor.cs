@@ -79,7 +79,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         (_view, _unlisted, _subscriptions, _hubs) = (view, unlisted, retained.Subscriptions, mesh.Hubs);
         view.SetCounters(mesh.Counters);
         view.Documents.Settings = mesh.Settings.Documents;
-        view.Serializer.LogTo(_log);
+        view.Serializer.Log.WriteTo(_log);
+        view.IgnoredOptions.Log.WriteTo(_log);
         view.Streams.TrySetResult(new(mesh, _clock, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);

@@ -6,6 +6,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Monitoring;
 using PeerPigeon.Actors.Internal.Composition.Ports;
@@ -101,6 +102,8 @@ public sealed class MeshView
 
     /// <inheritdoc cref="MessagingView.Serializer" />
     internal MeshSerializer Serializer { get => Messaging.Serializer; init => Messaging.Serializer = value; }
+
+    internal IgnoredOptions IgnoredOptions { get; } = new();
 
     /// <inheritdoc cref="MessagingView.Endpoints" />
     internal EndpointRegistry Endpoints => Messaging.Endpoints;

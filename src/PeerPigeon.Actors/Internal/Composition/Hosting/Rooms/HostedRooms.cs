@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -33,7 +34,16 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         ActorSystem system = getSystem();
 
         var host = MeshHost.Create(options, services, room: name);
-        await SystemMeshes.Of(system).StartAsync(name, host, services);
+        try
+        {
+            await SystemMeshes.Of(system).StartAsync(name, host, services);
+        }
+        catch (RecordStorageException error)
+        {
+            // OpenAsync has one exception type for all faults of the state directory.
+            throw new IOException(error.Message, error);
+        }
+
         return new HostedRoom(name, host, system, limits.ShutdownTimeout);
     }
 

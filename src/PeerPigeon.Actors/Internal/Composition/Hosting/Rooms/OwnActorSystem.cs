@@ -13,8 +13,6 @@ internal static class OwnActorSystem
 {
     private const string Name = "peerpigeon";
 
-    private static readonly object ServiceKey = new();
-
     private static readonly Config Common = HoconConfig.Parse($$"""
         akka {
           loglevel = WARNING
@@ -24,14 +22,14 @@ internal static class OwnActorSystem
         """);
 
     /// <summary>Registers a system that starts on first use, and is disposed with the container.</summary>
-    public static void Register(IServiceCollection services) => services.AddKeyedSingleton(ServiceKey, (provider, _) =>
+    public static void Register(IServiceCollection services) => services.AddSingleton(provider =>
     {
         ActorSystem system = Create(provider.GetService<ILoggerFactory>());
         SystemMeshes.Of(system).Registry = provider.GetRequiredService<MeshRegistry>();
-        return system;
+        return new Holder(system);
     });
 
-    public static ActorSystem Of(IServiceProvider services) => services.GetRequiredKeyedService<ActorSystem>(ServiceKey);
+    public static ActorSystem Of(IServiceProvider services) => services.GetRequiredService<Holder>().System;
 
     /// <param name="loggers">The host's logging; null for standard output.</param>
     public static ActorSystem Create(ILoggerFactory? loggers)
@@ -42,5 +40,13 @@ internal static class OwnActorSystem
         Config logging = HoconConfig.Parse($$"""akka { loglevel = INFO, loggers = ["{{typeof(HostLogger).AssemblyQualifiedName}}"] }""");
         BootstrapSetup bootstrap = BootstrapSetup.Create().WithConfig(logging.WithFallback(Common));
         return ActorSystem.Create(Name, ActorSystemSetup.Create(bootstrap, new LoggerFactorySetup(loggers)));
+    }
+
+    /// <summary>Keeps the system out of the registrations of <see cref="ActorSystem"/>, of which applications expect one.</summary>
+    private sealed class Holder(ActorSystem system) : IDisposable
+    {
+        public ActorSystem System => system;
+
+        public void Dispose() => system.Dispose();
     }
 }

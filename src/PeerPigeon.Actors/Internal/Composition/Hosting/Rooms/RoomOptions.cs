@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Security.Cryptography;
 using System.Text;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -17,6 +18,7 @@ internal static class RoomOptions
         ApplyHubs(given, target);
         if (given.GivenNetworkName is { } network)
             target.NetworkName = network;
+        target.WasNetworkNameNull |= given.WasNetworkNameNull;
         target.GivenAllowGlobalFallback = given.GivenAllowGlobalFallback ?? target.GivenAllowGlobalFallback;
         target.NetworkSecret = given.NetworkSecret ?? target.NetworkSecret;
         target.NetworkKey = given.NetworkKey ?? target.NetworkKey;
@@ -29,6 +31,7 @@ internal static class RoomOptions
         target.StatePath = given.StatePath ?? target.StatePath;
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
+        target.CheckSerialization = given.CheckSerialization ?? target.CheckSerialization;
         target.NodeType = given.NodeType ?? target.NodeType;
         target.IsTemporary |= given.IsTemporary;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
@@ -43,10 +46,18 @@ internal static class RoomOptions
     }
 
     /// <summary>Uses the room's name, unless the options, an invitation or a roster in the state directory choose the network.</summary>
+    /// <exception cref="ValidationException">The room's name is needed, and no network can have it.</exception>
     public static void ChooseNetwork(MeshOptions options)
     {
-        if (options is { RoomNetworkName: { } name, GivenNetworkName: null } && !options.IsManaged)
-            options.NetworkName = name;
+        if (options is not { RoomNetworkName: { } name, GivenNetworkName: null } || options.IsManaged)
+            return;
+        if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
+            throw CannotNameNetwork(name, error);
+        if (network == NetworkName.HubMesh)
+            throw CannotNameNetwork(name, "it is reserved for hubs");
+
+        options.NetworkName = name;
+        options.IsGlobalByRoomName = network.IsGlobal;
     }
 
     /// <summary>Reads the defaults of a room from a section that all rooms share.</summary>
@@ -76,6 +87,9 @@ internal static class RoomOptions
         string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(room)));
         return $"room-{letters}.{hash[..HashDigits]}";
     }
+
+    private static ValidationException CannotNameNetwork(string room, string reason) => new(
+        $"the room '{room}' has no NetworkName, and its own name cannot be a network's: {reason}; set MeshOptions.NetworkName, or rename the room");
 
     private static void ApplyHubs(MeshOptions given, MeshOptions target)
     {

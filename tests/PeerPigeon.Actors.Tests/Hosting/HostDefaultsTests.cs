@@ -1,0 +1,61 @@
+using System.Text;
+using Akka.Actor;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>What a host does without being asked.</summary>
+public sealed class HostDefaultsTests
+{
+    private static int _invoices;
+
+    [Theory]
+    [InlineData("""{ "NetworkName": null, "AllowGlobalFallback": false }""", 1)]
+    [InlineData("""{ "AllowGlobalFallback": false }""", 0)]
+    [InlineData("""{ "NetworkName": "global" }""", 0)]
+    public async Task Null_network_name_in_the_configuration_is_reported(string section, int warnings)
+    {
+        using MemoryStream json = new(Encoding.UTF8.GetBytes($$"""{ "PeerPigeon": {{section}} }"""));
+        IConfiguration configuration = new ConfigurationBuilder().AddJsonStream(json).Build();
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka => akka.WithPeerPigeon(configuration));
+
+        Assert.Equal(warnings, host.Warnings.Count(line => line.StartsWith($"{MeshLog.NetworkNameNull.Id.Id}:", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("Production", null, false)]
+    [InlineData("Production", true, true)]
+    [InlineData("Development", null, true)]
+    [InlineData("Development", false, false)]
+    public async Task Sent_value_is_read_back_only_in_Development_or_on_request(string environment, bool? option, bool isReadBack)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
+        builder.Services.AddPeerPigeon(mesh => mesh.CheckSerialization = option);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        Invoice first = new();
+
+        await host.Services.GetRequiredService<IPeerPigeonMesh>().Storage.StoreAsync("invoice", first);
+        await host.StopAsync();
+
+        Assert.Equal(isReadBack, _invoices > first.Number);
+    }
+
+    [Fact]
+    public void Container_has_one_registration_of_the_actor_system()
+    {
+        ServiceCollection services = [];
+
+        services.AddPeerPigeon(mesh => mesh.NetworkName = "chain");
+
+        Assert.Single(services, service => service.ServiceType == typeof(ActorSystem));
+    }
+
+    private sealed class Invoice
+    {
+        public int Number { get; set; } = Interlocked.Increment(ref _invoices);
+    }
+}
