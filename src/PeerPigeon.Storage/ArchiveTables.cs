@@ -79,6 +79,17 @@ internal sealed class ArchiveTables(SqliteConnection connection) : IDisposable
         return [.. Query(select).Select(values => new ArchiveBlock((long)values[0], (long)values[1], []))];
     }
 
+    /// <inheritdoc cref="IQueueArchive.ReadBlocks" />
+    public IReadOnlyList<ArchiveBlock> ReadAfter(NetworkName network, long after, int limit)
+    {
+        if (!Exist)
+            return [];
+        using SqliteCommand select =
+            Command($"SELECT {Columns} FROM {Blocks} WHERE network = $network AND number > $number ORDER BY number LIMIT $limit", network, after);
+        select.Parameters.AddWithValue("$limit", limit);
+        return [.. Query(select).Select(values => BlockOf(values) ?? new ArchiveBlock(values[1] as long? ?? long.MaxValue, EraseAt: 0, []))];
+    }
+
     /// <summary>The blocks with a tag.</summary>
     /// <param name="network">The network.</param>
     /// <param name="tag">The tag.</param>

@@ -125,6 +125,9 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     IReadOnlyList<ArchiveBlock> IQueueArchive.ListOldestBlocks(NetworkName network, int limit) =>
         ReadNow(file => file.Queue.Archive.ListOldest(network, limit));
 
+    IReadOnlyList<ArchiveBlock> IQueueArchive.ReadBlocks(NetworkName network, long after, int limit) =>
+        ReadNow(file => file.Queue.Archive.ReadAfter(network, after, limit));
+
     IReadOnlyList<ArchiveBlock> IQueueArchive.FindBlocks(NetworkName network, long tag) => ReadNow(file =>
     {
         IReadOnlyList<ArchiveBlock> found = file.Queue.Archive.Find(network, tag, out long? damaged);

@@ -27,6 +27,8 @@ public sealed class ArchiveTests : IAsyncLifetime, IDisposable
         Assert.Equal([1, 2, 3, 4], FindAll(archive));
         Assert.Equal([4L, 2L], archive.ListOldestBlocks(Work, limit: 5).Select(block => block.Number));
         Assert.Empty(archive.FindBlocks(NetworkName.Parse("other"), tag: 100));
+        Assert.Equal([1L, 2L], Assert.Single(archive.ReadBlocks(Work, after: 0, limit: 1)).Rows.Select(row => row.Number));
+        Assert.Equal([3L, 4L], Assert.Single(archive.ReadBlocks(Work, after: 2, limit: 5)).Rows.Select(row => row.Number));
 
         await WriteAsync(storage, Block(2, eraseAt: 9, 2), Block(4, eraseAt: 7));
 

@@ -17,6 +17,9 @@ internal interface IQueueArchive
 
     /// <summary>The blocks that end first, in that order and without their rows.</summary>
     IReadOnlyList<ArchiveBlock> ListOldestBlocks(NetworkName network, int limit);
+
+    /// <summary>The blocks above a number, in the order of their numbers. A damaged one has no rows.</summary>
+    IReadOnlyList<ArchiveBlock> ReadBlocks(NetworkName network, long after, int limit);
 }
 
 /// <summary>Rows that are stored and erased together. Writing a block replaces the one with its number.</summary>

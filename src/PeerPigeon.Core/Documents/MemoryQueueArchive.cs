@@ -22,6 +22,9 @@ internal sealed class MemoryQueueArchive : IQueueArchive
     public IReadOnlyList<ArchiveBlock> ListOldestBlocks(NetworkName network, int limit) =>
         [.. BlocksOf(network).OrderBy(block => (block.EraseAt, block.Number)).Take(limit).Select(block => block with { Rows = [] })];
 
+    public IReadOnlyList<ArchiveBlock> ReadBlocks(NetworkName network, long after, int limit) =>
+        [.. BlocksOf(network).Where(block => block.Number > after).OrderBy(block => block.Number).Take(limit)];
+
     /// <returns>The rows of the block that it replaces.</returns>
     public IReadOnlyList<ArchivedRow> Write(NetworkName network, ArchiveBlock block)
     {

@@ -69,6 +69,24 @@ public sealed class KeyArchiveTests() : DurableSpec("peerpigeon.storage.queue-by
     }
 
     [Fact]
+    public void Count_of_handled_messages_includes_the_archive_after_a_restart()
+    {
+        const int Calls = 5;      // more blocks than one step reads
+        Edge.Mesh.HandleBatch<int>("work", (_, _) => Task.CompletedTask);
+        for (var call = 0; call < Calls; call++)
+        {
+            EnqueueMany(To.Name("edge"), seconds: 3600, firstKey: call * Count);
+            Pass(60);
+        }
+
+        Restart(Office);
+        Pass(10);
+
+        QueueUsage usage = World.Run(() => Office.Mesh.Queue.GetUsageAsync());
+        Assert.Equal(Calls * Count, Assert.Single(usage.Outgoing).Handled);
+    }
+
+    [Fact]
     public void Evicted_message_is_revived_from_the_archive_and_a_purge_frees_its_key()
     {
         EnqueuedMessage[] sent = EnqueueMany(To.Any, seconds: 10);
@@ -123,6 +141,6 @@ public sealed class KeyArchiveTests() : DurableSpec("peerpigeon.storage.queue-by
 
     private static CallOptions KeyOf(int number) => new() { DeduplicationKey = $"sale/{number}" };
 
-    private EnqueuedMessage[] EnqueueMany(To to, int seconds) => World.Run(() => Task.WhenAll(
-        Enumerable.Range(0, Count).Select(number => Office.Mesh.EnqueueAsync(to, "work", number, TimeSpan.FromSeconds(seconds), KeyOf(number)))));
+    private EnqueuedMessage[] EnqueueMany(To to, int seconds, int firstKey = 0) => World.Run(() => Task.WhenAll(
+        Enumerable.Range(firstKey, Count).Select(key => Office.Mesh.EnqueueAsync(to, "work", key, TimeSpan.FromSeconds(seconds), KeyOf(key)))));
 }

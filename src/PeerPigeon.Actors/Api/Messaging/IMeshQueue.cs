@@ -202,7 +202,7 @@ public sealed record QueueUsage(
 }
 
 /// <summary>The durable messages of one addressee or sender.</summary>
-/// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, including those that it listed then.</remarks>
+/// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, including those that it remembered then.</remarks>
 /// <param name="Member">As <see cref="QueuedMessage.Addressee"/>.</param>
 /// <param name="Id">The member's id; null for a work queue.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

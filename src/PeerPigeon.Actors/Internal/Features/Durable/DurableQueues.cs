@@ -99,6 +99,7 @@ internal sealed class DurableQueues
             _context.Journal.Delete(row.Number, hasBody: true);
         }
 
+        new ArchivedOutcomes(_context, _outbox.Table, _monitor.PublishSoon).Start();
         _loader.Start();
         _inbox.Start();
         V030Store.Start(v030Messages);

@@ -33,6 +33,13 @@ internal sealed class AddresseeQueue
             Bytes += sign * message.Size;
     }
 
+    public void CountArchived(OutgoingMessage message)
+    {
+        KeepOutcome(message.State);
+        if (Name.Length == 0)
+            Name = message.Name;
+    }
+
     /// <summary>Goes on counting the outcome of a message that no longer has it.</summary>
     public void KeepOutcome(QueueState state) => _counts[(int)state] += state is QueueState.Waiting or QueueState.Dead ? 0 : 1;
 }

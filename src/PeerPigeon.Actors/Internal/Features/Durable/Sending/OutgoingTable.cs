@@ -85,6 +85,9 @@ internal sealed class OutgoingTable
             Unload(message);
     }
 
+    /// <summary>Counts the outcome of a message that stays in the archive.</summary>
+    public void CountArchived(OutgoingMessage message) => QueueOf(message.To).CountArchived(message);
+
     /// <summary>Forgets the object of a message that has failed or is spilled, but goes on counting it.</summary>
     public void Unload(OutgoingMessage message)
     {
