@@ -34,7 +34,12 @@ internal static class MetricsPage
 
         // Tags appear only in measurements, which need a running mesh. Only observable instruments are read, because the others
         // would report whatever concurrent tests do.
-        await using TwoPeers peers = await TwoPeers.StartAsync(second: mesh => (mesh.Name, mesh.NodeType) = ("office", NodeType.Server));
+        await using TwoPeers peers = await TwoPeers.StartAsync(second: mesh =>
+        {
+            mesh.Name = "office";
+            mesh.NodeType = NodeType.Server;
+            mesh.IsTemporary = true;
+        });
         await Polling.UntilAsync(
             () => Task.FromResult(peers.Second.GetMemberTable() is [var self, ..] ? self : null), TimeSpan.FromMinutes(1), "member table");
         await Polling.UntilAsync(() => MeshProbe.QueueOf(peers.Second)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues");
