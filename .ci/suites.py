@@ -1,7 +1,5 @@
 """The suites of each tier (tests/README.md)."""
-import html
 import os
-import posixpath
 import re
 import shlex
 from collections import defaultdict
@@ -164,12 +162,17 @@ def project_inputs(project: str) -> Inputs:
 
 
 def commit_tests() -> list[Suite]:
-    """A system project's suite also runs its short tests, so that the README's command can leave the project out."""
+    """A system project's suite also runs its short tests, because the README's command leaves the project out."""
     selections = dict.fromkeys(projects_with('"Tier", "Commit"'), "Tier=Commit")
     for name, project in PROJECTS.items():
         if "System" in project.parts and not is_all_long(project):
             selections[name] = "Tier=Commit|Category!=Long"
-    return [tests(f"{name}-commit", name, selections[name], DRILL_EVENTS="6") for name in PROJECTS if name in selections]
+    return [*(tests(f"{name}-commit", name, selections[name], DRILL_EVENTS="6") for name in PROJECTS if name in selections), sample_tests()]
+
+
+def sample_tests() -> Suite:
+    samples = [project for project in test_projects() if project not in PROJECTS.values()]
+    return Suite("samples", dotnet_test(samples, "Category!=Long"), BUILT, PREPARED, built_from(*samples))
 
 
 def is_all_long(project: Path) -> bool:
@@ -188,12 +191,7 @@ def readme_tests() -> Suite:
     projects = projects_of(command[2])
     inputs = built_from(*projects)
     for name, project in PROJECTS.items():
-        if project not in projects or is_all_long(project):
-            continue
-        if name == "docs":
-            # docs-commit runs these tests. Here, they would let an edit to any page void the short tests of the whole product.
-            command = [*command, "--filter", f"({default_selection()})&FullyQualifiedName!~{project.name}."]
-        else:
+        if project in projects:
             inputs |= project_inputs(name)
     return Suite("readme", command, BUILT, PREPARED, inputs, runs_alone=True)
 
@@ -203,16 +201,10 @@ def readme_command() -> list[str]:
     return shlex.split(command, comments=True)
 
 
-def default_selection() -> str:
-    """The filter of a dotnet test command that has none, such as the README's."""
-    [selection] = re.findall(r"<VSTestTestCaseFilter>(.+)</", read("Directory.Build.targets"))
-    return html.unescape(selection)
-
-
 def projects_of(solution: str) -> list[Path]:
-    """The project folders of a solution or of a solution filter."""
+    """The project folders of the solution or of a filter, whose paths also start at the solution."""
     names = re.findall(r'"([^"]+\.csproj)"', read(solution))
-    return [Path(posixpath.normpath(posixpath.join(posixpath.dirname(solution), name.replace("\\", "/")))).parent for name in names]
+    return [Path(re.sub(r"\\+", "/", name)).parent for name in names]
 
 
 def long_tests() -> list[Suite]:

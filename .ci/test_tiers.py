@@ -1,5 +1,6 @@
 """Every test belongs to a tier."""
 import functools
+import html
 import itertools
 import os
 import re
@@ -11,6 +12,9 @@ import suites
 from repository import ROOT, files, read, test_projects
 from runner import Suite
 
+# Test folders that are not features: they run the others in long scenarios or in a browser.
+SCENARIO_FOLDERS = {"Adversaries", "Backend", "Samples"}
+
 
 class TierTests(unittest.TestCase):
     full = suites.full()
@@ -21,6 +25,15 @@ class TierTests(unittest.TestCase):
 
     def test_solution_includes_every_test_project(self) -> None:
         self.assertEqual(set(), set(self.projects) - set(suites.projects_of(suites.SOLUTION)))
+
+    def test_readme_command_includes_the_tests_of_every_library(self) -> None:
+        self.assertCountEqual([project for project in self.projects if project.parent == Path("tests")], readme_projects())
+
+    def test_readme_command_runs_a_test_of_every_feature(self) -> None:
+        sources = [file for file in self.sources if self.project_of(file) in readme_projects()]
+        features = {folder for file in sources for folder in file.parent.parts[1:3]}
+        with_short_test = {folder for file in sources if has_short_test(file) for folder in file.parent.parts[1:3]}
+        self.assertEqual(SCENARIO_FOLDERS, features - with_short_test)
 
     def test_readme_command_uses_the_default_filter(self) -> None:
         self.assertNotIn("--filter", suites.readme_command(), "set VSTestTestCaseFilter in Directory.Build.targets instead")
@@ -87,12 +100,26 @@ def traits_in(file: Path) -> set[str]:
     return {f"{name}={value}" for name, value in re.findall(r'Trait\("(\w+)", *"(\w+)"\)', read(file))}
 
 
+def has_short_test(file: Path) -> bool:
+    source = read(file)
+    slow = r'Trait\("(Category", "Long|Tier", "Commit)"\)'
+    if re.search(rf"^\[{slow}", source, re.MULTILINE):
+        return False
+    return any(suites.has_tests(member) and not re.search(slow, member) for member in source.split("\n\n"))
+
+
 def selections(tier: list[Suite], project: Path) -> list[str]:
-    """The filters with which a tier runs a project. The README's command need not run the system projects, so it does not count for them."""
+    """The filters with which a tier runs a project."""
     found = [selection_of(suite.command) for suite in tier if suites.runs_project(suite, project)]
-    if "System" not in project.parts and project in readme_projects():
-        found += [suites.default_selection() for suite in tier if suite.name == "readme"]
+    if project in readme_projects():
+        found += [default_selection() for suite in tier if suite.name == "readme"]
     return [selection for selection in found if "FullyQualifiedName" not in selection]
+
+
+def default_selection() -> str:
+    """The filter of a dotnet test command that has none, such as the README's."""
+    [selection] = re.findall(r"<VSTestTestCaseFilter>(.+)</", read("Directory.Build.targets"))
+    return html.unescape(selection)
 
 
 @functools.cache

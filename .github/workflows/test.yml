@@ -62,7 +62,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: dotnet test PeerPigeon.Actors.sln -c Release
+      - run: dotnet test PeerPigeon.Actors.sln -c Release --filter "Category!=Long"
 
   publish:
     name: pigeon for ${{ matrix.runtime }}

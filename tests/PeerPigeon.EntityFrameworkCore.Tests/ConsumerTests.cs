@@ -4,6 +4,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>Named and unnamed consumers on one database.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
 {
     private static readonly Guid ReleasedKeyOfFirstSale = Guid.Parse("3840dc11-b60b-5c06-14f6-5b72e32f03e9");

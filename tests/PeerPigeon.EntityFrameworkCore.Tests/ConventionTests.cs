@@ -5,6 +5,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>The conventions of an application also apply to the tables of the outbox and the inbox.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ConventionTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     [Fact]

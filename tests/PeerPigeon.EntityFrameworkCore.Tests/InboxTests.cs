@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class InboxTests(Postgres postgres) : InboxSpec(postgres)
 {
     private static readonly PeerId OtherShop = PeerId.Parse(new string('b', 40));

@@ -10,6 +10,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgres)
 {
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Effect_that_hides_an_aborted_transaction_is_not_confirmed(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);
@@ -27,6 +28,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Effect_that_returns_to_a_savepoint_after_an_error_is_committed(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);
@@ -66,6 +68,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
         await IncrementAsync(await NewDatabaseAsync(provider) with { Retries = false }, IsolationLevel.RepeatableRead);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Effects_wait_for_the_writer_of_SQLite_without_a_thread()
     {
         Database database = await NewDatabaseAsync();
@@ -100,6 +103,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Outbox_is_woken_after_the_commit_of_an_effect_that_has_added_a_message(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);

@@ -2,6 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class LeaseTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     private readonly SteppedClock _clock = new();

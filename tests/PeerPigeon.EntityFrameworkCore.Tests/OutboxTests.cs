@@ -11,6 +11,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Saved_messages_arrive_in_order_and_their_rows_are_deleted(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office", provider), await StartSiteAsync("shop", provider));
@@ -27,6 +28,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Rows_that_are_enqueued_together_get_the_ids_of_their_own_messages(Provider provider)
     {
         Site shop = await StartSiteAsync("shop", provider);
@@ -59,6 +61,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Row_that_accepts_a_changed_id_frees_the_rows_before_it()
     {
         (Site old, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop"));
@@ -79,6 +82,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Transaction_that_commits_after_a_later_one_is_not_missed(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop", provider));
@@ -104,6 +108,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Failed_messages_keep_their_rows_until_they_are_retried_or_discarded(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office", provider), await StartSiteAsync("shop", provider));
@@ -130,6 +135,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Failed_message_is_sent_with_a_corrected_value_under_its_key(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop", provider));
@@ -170,6 +176,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Commit")]
     public async Task Message_to_all_keeps_its_row_until_each_has_handled_it_once(bool isByTag)
     {
         Site office = await StartSiteAsync("office");
@@ -226,6 +233,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Message_to_all_keeps_its_row_if_the_sender_cannot_know_every_member()
     {
         Site office = AddSite("office", await NewDatabaseAsync()), shop = AddSite("shop", await NewDatabaseAsync());
@@ -244,6 +252,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     [Theory]
     [InlineData(null)]
     [InlineData("global")]
+    [Trait("Tier", "Commit")]
     public async Task Row_for_the_global_network_is_saved_only_if_an_option_names_it(string? network)
     {
         Site office = AddSite("office", await NewDatabaseAsync());
@@ -276,6 +285,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
     public async Task Unknown_addressee_and_invalid_rows_hold_back_no_other_message(Provider provider)
     {
         (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop", provider));
@@ -299,6 +309,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Small_message_does_not_overtake_one_that_the_quota_has_no_room_for()
     {
         Site office = await StartSiteAsync("office"), shop = AddSite("shop", await NewDatabaseAsync());
@@ -322,6 +333,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Forbidden_topic_waits_for_the_policy_and_holds_back_only_strict_messages()
     {
         Site office = AddSite("office", await NewDatabaseAsync()), shop = AddSite("shop", await NewDatabaseAsync());
@@ -347,6 +359,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Handler_continues_the_trace_in_which_the_message_was_added()
     {
         using ActivityListener listener = new()

@@ -6,6 +6,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>Messages in aborted and retried transactions, and the keys of callers.</summary>
+[Trait("Tier", "Commit")]
 public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     private static readonly CallOptions Keyed = new() { DeduplicationKey = "receipt 1" };

@@ -5,6 +5,7 @@ using static PeerPigeon.EntityFrameworkCore.OutboxState;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>The outbox with lost and restored disks, several instances, wrong clocks and other networks.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     [Theory]

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>A context may save messages only where a relay reads them.</summary>
+[Trait("Tier", "Commit")]
 public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     [Theory, OnSqlite, OnPostgres]

@@ -4,6 +4,7 @@ using static PeerPigeon.Hocon.Tests.Reading;
 namespace PeerPigeon.Hocon.Tests;
 
 /// <summary>Random text built from HOCON tokens either parses and round trips, or fails with the parser's own exception.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HoconFuzzTests
 {
     private static readonly string[] Pieces =

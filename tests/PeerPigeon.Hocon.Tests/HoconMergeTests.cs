@@ -2,6 +2,7 @@ using static PeerPigeon.Hocon.Tests.Reading;
 
 namespace PeerPigeon.Hocon.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class HoconMergeTests
 {
     [Theory]

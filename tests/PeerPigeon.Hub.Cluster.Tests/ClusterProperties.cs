@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>After any client actions and process failures, all processes converge on the same, correct state.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ClusterProperties
 {
     private const int Processes = 3, Ids = 8, Steps = 60;

@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>A peer id belongs to one session in the whole cluster.</summary>
+[Trait("Tier", "Commit")]
 public sealed class IdSpecs
 {
     private static readonly TimeSpan TakeOver = TimeSpan.FromSeconds(4);

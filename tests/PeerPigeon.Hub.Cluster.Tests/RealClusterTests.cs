@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>Services in an existing Akka.Cluster share one hub.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RealClusterTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using System.Text.Unicode;
 namespace PeerPigeon.Protocol.Tests;
 
 /// <summary>Decoders never throw on hostile bytes, and accept the same grammar as System.Text.Json in its strictest mode.</summary>
+[Trait("Tier", "Commit")]
 public class FuzzTests
 {
     private static readonly int Mutants = Fuzz.Rounds(40_000);

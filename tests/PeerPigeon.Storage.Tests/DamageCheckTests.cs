@@ -5,6 +5,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 namespace PeerPigeon.Storage.Tests;
 
 /// <summary>The check that <c>pigeon doctor</c> makes of a database.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DamageCheckTests : IDisposable
 {
     private readonly StorageDirectory _directory = new();

@@ -4,6 +4,7 @@ using static PeerPigeon.Storage.Tests.QueueStore;
 namespace PeerPigeon.Storage.Tests;
 
 /// <summary>The write-ahead log that a crash leaves behind, and checkpoints.</summary>
+[Trait("Tier", "Commit")]
 public sealed class LogTests : IDisposable
 {
     private const int Header = 32, Frame = 24 + SqliteFileOpener.PageBytes, Count = 12;

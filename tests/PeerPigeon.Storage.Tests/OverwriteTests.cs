@@ -5,6 +5,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 namespace PeerPigeon.Storage.Tests;
 
 /// <summary>What other programs do to a database while it is open.</summary>
+[Trait("Tier", "Commit")]
 public sealed class OverwriteTests : IDisposable
 {
     private readonly QueueStore _queue = new();

@@ -6,6 +6,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 
 namespace PeerPigeon.Storage.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class SegmentTests : IDisposable
 {
     private const int Page = SqliteFileOpener.PageBytes;

@@ -7,6 +7,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 namespace PeerPigeon.Storage.Tests;
 
 /// <summary>Failures of the machine, which must not be taken for damage to a file.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SystemFailureTests : IDisposable
 {
     private readonly StorageDirectory _directory = new();

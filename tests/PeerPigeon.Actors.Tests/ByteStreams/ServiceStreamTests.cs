@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class ServiceStreamTests : MessagingSpec
 {
     private readonly TestPeer _office, _shop;

@@ -4,6 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Extreme values in frames, concurrent writers, and many timers that are due at once.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DhtLimitTests : IDisposable
 {
     private readonly DhtBench _bench = new();

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A record with readers stays readable for as long as it is renewed, although every encryption key is erased after three weeks.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RecordReadersTests : MessagingSpec
 {
     [Theory]

@@ -3,6 +3,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Each member gets the current versions at its own pace, behind messages and requests.</summary>
+[Trait("Tier", "Commit")]
 public sealed class BackPressureTests : DocumentBench
 {
     private const long SlowLine = 32_000;

@@ -3,6 +3,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Quotas, the room for own writes, and the number of buckets.</summary>
+[Trait("Tier", "Commit")]
 public sealed class BucketLimitTests() : BucketBench("peerpigeon.storage { bytes = 1 MiB, max-buckets = 3, bucket-bytes { \"logs.eu\" = 128 KiB } }")
 {
     private static readonly string Photo = new('x', 50_000);

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Members that keep different buckets.</summary>
+[Trait("Tier", "Commit")]
 public sealed class BucketTests : BucketBench
 {
     [Theory]

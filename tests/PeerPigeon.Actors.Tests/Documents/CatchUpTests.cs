@@ -3,6 +3,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Callers can wait until their peer has caught up, and until other members have their writes.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CatchUpTests : DocumentBench
 {
     [Fact]

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>A counter has one sum for each writer, however often that restarts, and stays exact when disks are restored.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CounterTests : DocumentBench
 {
     [Fact]

@@ -4,6 +4,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Private documents go to their readers and a few custodians.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CustodianTests : DocumentBench
 {
     private const string Diary = "diary";

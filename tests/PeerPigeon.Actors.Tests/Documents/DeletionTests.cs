@@ -4,6 +4,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>How long members remember deletions: for a year, and then until their space is needed.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DeletionTests : DocumentBench
 {
     public DeletionTests() : base("peerpigeon.storage.bytes = 1 MiB")

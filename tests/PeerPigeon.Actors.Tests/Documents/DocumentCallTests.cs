@@ -7,6 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Every document call completes, and every acknowledged write is stored, whatever happens meanwhile.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DocumentCallTests : DocumentBench
 {
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(20);

@@ -6,6 +6,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Without a state directory, the documents of former networks stay in memory, and count against the limits.</summary>
+[Trait("Tier", "Commit")]
 public sealed class FormerNetworkTests() : DocumentBench("peerpigeon.storage { bytes = 1 MiB, documents = 100 }")
 {
     // Stored in Base64 parts, it takes nearly a tenth of the limit.

@@ -4,6 +4,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>The size of a store depends on its contents and its number of writers, not on its history.</summary>
+[Trait("Tier", "Commit")]
 public sealed class GarbageCollectionTests : DocumentBench
 {
     private static readonly StoreOptions Brief = new() { Space = DocumentSpace.Shared, TimeToLive = TimeSpan.FromMinutes(10) };

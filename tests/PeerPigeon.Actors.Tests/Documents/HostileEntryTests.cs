@@ -5,6 +5,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Entries that no honest member writes, and a disk that fails under load.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostileEntryTests : DocumentBench
 {
     [Fact]

@@ -61,6 +61,7 @@ public sealed class JoiningReadTests : BucketBench
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Long_download_fails_a_read_of_a_missing_document_but_not_a_watch_or_a_listing()
     {
         SimulatedPeer[] peers = Members(2);
@@ -133,6 +134,7 @@ public sealed class JoiningReadTests : BucketBench
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Tier", "Commit")]
     public void Late_answers_of_a_slow_source_cause_few_route_searches(ulong seed)
     {
         Seed = seed;

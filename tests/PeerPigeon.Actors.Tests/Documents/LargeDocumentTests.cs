@@ -3,6 +3,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Documents that travel in parts, while members come and go.</summary>
+[Trait("Tier", "Commit")]
 public sealed class LargeDocumentTests : DocumentBench
 {
     private const string Book = "book";

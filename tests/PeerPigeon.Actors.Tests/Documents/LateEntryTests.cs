@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Entries that arrive late: under a dropped key, as a copy for version 0.2.0, or from a machine that was reverted.</summary>
+[Trait("Tier", "Commit")]
 public sealed class LateEntryTests : DocumentBench
 {
     [Fact]

@@ -10,6 +10,7 @@ public sealed class ManyWritersTests : DocumentBench
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
+    [Trait("Tier", "Commit")]
     public void Seventy_concurrent_creations_are_bounded_and_resolved_by_one_edit_or_deletion(bool areDefaults, bool isEdited)
     {
         SimulatedPeer[] peers = Members(2);

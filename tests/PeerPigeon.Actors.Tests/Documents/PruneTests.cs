@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Removing what departed members left behind. The first member of each world is the operator.</summary>
+[Trait("Tier", "Commit")]
 public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = [\"{FirstId}\"]\npeerpigeon.storage.documents = 16")
 {
     private static readonly PeerId FirstId = Probe.FirstId();

@@ -8,6 +8,7 @@ public sealed class SlowLineTests : DocumentBench
     private const long BytesPerSecond = 8_000;
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void A_newcomer_behind_a_slow_line_gets_all_documents()
     {
         SimulatedPeer[] peers = Members(2);

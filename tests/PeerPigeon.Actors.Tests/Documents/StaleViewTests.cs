@@ -7,6 +7,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Pruning and importing at peers that have missed changes.</summary>
+[Trait("Tier", "Commit")]
 public sealed class StaleViewTests : BucketBench
 {
     [Theory]

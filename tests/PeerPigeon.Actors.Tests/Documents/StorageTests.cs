@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests.Documents;
 
 /// <summary>Documents as an application sees them: read and write permissions, and synchronization after a member was offline.</summary>
+[Trait("Tier", "Commit")]
 public sealed class StorageTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Week = TimeSpan.FromDays(7);

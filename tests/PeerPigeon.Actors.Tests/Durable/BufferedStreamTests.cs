@@ -5,6 +5,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A program of version 0.4.0, which receives durable messages through <c>SelectAsync(4)</c>.</summary>
+[Trait("Tier", "Commit")]
 public sealed class BufferedStreamTests : DurableSpec
 {
     [Theory]

@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Queues that are longer than the window in memory behave like short ones.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableBacklogTests() : DurableSpec("peerpigeon.storage.queue-window = 4")
 {
     // More than a transfer reads at once.

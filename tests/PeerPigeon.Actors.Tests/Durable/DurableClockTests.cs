@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Clocks that are wrong for a while. The small window leaves most messages on the disk.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableClockTests() : DurableSpec("peerpigeon.storage.queue-window = 2")
 {
     [Theory, InlineData(false), InlineData(true)]

@@ -2,6 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DurableCustodyTests : DurableSpec
 {
     private readonly TestPeer[] _others;

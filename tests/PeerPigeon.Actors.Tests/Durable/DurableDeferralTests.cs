@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The messages of a blocked topic wait at their sender once they have filled a quarter of the addressee's quota.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableDeferralTests : DurableSpec
 {
     private static readonly string Padding = new('x', 20_000);

@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DurableDeliveryTests : DurableSpec
 {
     [Fact]

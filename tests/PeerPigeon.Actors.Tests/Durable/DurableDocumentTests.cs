@@ -8,6 +8,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Durable messages in the format of version 0.3.0, which an addressee without <c>queue/1</c> gets.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableDocumentTests : DurableSpec
 {
     public DurableDocumentTests()

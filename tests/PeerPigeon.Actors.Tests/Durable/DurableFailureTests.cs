@@ -2,6 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DurableFailureTests : DurableSpec
 {
     private readonly List<int> _attempts = [];

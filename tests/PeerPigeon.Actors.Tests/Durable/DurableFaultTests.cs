@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-bytes = 256 KiB")
 {
     private static readonly string Large = new('x', 20_000);

@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Attempts, time limits, cancellation and order, for named messages and for work.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableLifecycleTests : DurableSpec
 {
     private static readonly CallOptions Strict = new() { StrictOrder = true };

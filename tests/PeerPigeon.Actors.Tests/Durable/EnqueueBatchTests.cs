@@ -2,6 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class EnqueueBatchTests() : DurableSpec("peerpigeon.storage.queue-addressee-bytes = 1 MiB")
 {
     private static readonly string Large = new('.', 200_000);

@@ -3,6 +3,7 @@ using PeerPigeon.Actors.Internal.Features.Durable;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Messages that were not handled keep their content.</summary>
+[Trait("Tier", "Commit")]
 public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue-bytes = 1 MiB")
 {
     private static readonly CallOptions Keyed = new() { DeduplicationKey = "sale-7", Headers = new Dictionary<string, string> { ["till"] = "3" } };

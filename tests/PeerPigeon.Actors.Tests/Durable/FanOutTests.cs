@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Durable messages to every member of a selection.</summary>
+[Trait("Tier", "Commit")]
 public sealed class FanOutTests : DurableSpec
 {
     private static readonly To AllShops = To.Tag("role", "shop");

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A mistake at the addressee does not destroy a message whose sender no longer has it.</summary>
+[Trait("Tier", "Commit")]
 public sealed class LostSenderTests : DurableSpec
 {
     [Theory]

@@ -2,6 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class WorkQueueTests : DurableSpec
 {
     private static readonly ReceiveOptions OneAtATime = new() { MaxConcurrency = 1 };

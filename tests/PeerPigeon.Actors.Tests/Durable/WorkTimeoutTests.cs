@@ -57,6 +57,7 @@ public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? to
         new() { WorkTimeout = TimeSpan.FromSeconds(seconds), CancelOnWorkTimeout = cancels };
 }
 
+[Trait("Tier", "Commit")]
 public sealed class DefaultWorkTimeoutTests() : WorkTimeoutTests("", toFinish: false, toCancel: null);
 
 public sealed class ReassigningWorkTimeoutTests()

@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Streams between native peers.</summary>
+[Trait("Tier", "Commit")]
 public sealed class TransferTests : IDisposable
 {
     private const int Rate = 500_000;

@@ -8,6 +8,7 @@ public sealed class RecoveryTests : ChainSpec
     private const int Hour = 3600;
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Rolling_restart_of_the_servers_fails_no_request()
     {
         Open(shops: 10);
@@ -35,6 +36,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void One_server_loses_power()
     {
         Open(shops: 20);
@@ -66,6 +68,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Line_of_the_office_returns_after_three_hours()
     {
         Open(shops: 20);
@@ -88,6 +91,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Second_uplink_returns_within_five_minutes()
     {
         Open(shops: 8);
@@ -136,6 +140,7 @@ public sealed class RecoveryTests : ChainSpec
     [InlineData("the shop loses its line")]
     [InlineData("the servers restart")]
     [InlineData("all restart")]
+    [Trait("Tier", "Commit")]
     public void Shop_returns_without_the_hub(string fault)
     {
         Open(shops: 5);
@@ -166,6 +171,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Hub_returns_after_a_power_cut()
     {
         Open(shops: 10);
@@ -182,6 +188,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Lone_leaf_falls_back_and_returns_after_eight_idle_hours()
     {
         TestPeer stranger = World.AddPeer("global");
@@ -213,6 +220,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Removed_shop_becomes_quiet()
     {
         Open(shops: 1);

@@ -6,6 +6,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Diagnosis and repair from the office.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RemoteAdministrationTests : ChainSpec
 {
     private static readonly To Shop = To.Name("shop-1");

@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The hubs and servers that an admin signs, and servers that stay at every hub.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SignedHubTests : ChainSpec
 {
     [Theory]

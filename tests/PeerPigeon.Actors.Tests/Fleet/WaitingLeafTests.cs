@@ -8,6 +8,7 @@ public sealed class WaitingLeafTests : ChainSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Commit")]
     public void Leaf_links_only_with_the_member_that_it_asks(bool hasRestarted)
     {
         Open(shops: 12);
@@ -73,6 +74,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Asking_all_without_a_server_has_an_outcome_for_every_shop()
     {
         Open(shops: 30);
@@ -86,6 +88,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Durable_message_reaches_a_leaf_that_starts_later()
     {
         Open(shops: 30);
@@ -117,6 +120,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Laptop_reaches_every_leaf_and_changes_its_policy()
     {
         Open(shops: 30);
@@ -166,6 +170,7 @@ public sealed class WaitingLeafTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Leaves_form_an_overlay_once_their_servers_are_removed()
     {
         Open(shops: 5);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>What a host does without being asked.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostDefaultsTests
 {
     private static int _invoices;

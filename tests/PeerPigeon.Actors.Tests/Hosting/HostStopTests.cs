@@ -46,6 +46,7 @@ public sealed class HostStopTests : IAsyncLifetime
     };
 
     [Theory, MemberData(nameof(Alone))]
+    [Trait("Tier", "Commit")]
     public Task Host_without_neighbours_stops_while_a_service_awaits_a_mesh_call(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
         StopsAsync(what, wait, isLinked: false);
 
@@ -63,6 +64,7 @@ public sealed class HostStopTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task A_host_stops_although_a_handler_never_returns()
     {
         IHost host = await _network.HostAsync();

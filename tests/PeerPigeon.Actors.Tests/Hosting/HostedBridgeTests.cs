@@ -9,6 +9,7 @@ using PeerPigeon.Hub;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Two networks and a bridge between them, over real sockets on loopback.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostedBridgeTests : IAsyncLifetime
 {
     private const string Secrets = "peerpigeon.bridge.secrets { alpha = \"a secret of sixteen or more\", beta = \"another secret altogether\" }";

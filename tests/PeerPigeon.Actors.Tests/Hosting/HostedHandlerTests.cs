@@ -5,6 +5,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>What an application may do inside its event handlers.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostedHandlerTests : IAsyncLifetime
 {
     private HostedNetwork _network = null!;

@@ -6,6 +6,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Peers that reuse an id, and the notice about the default fallback.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostedIdentityTests : IAsyncLifetime
 {
     private HostedNetwork _network = null!;

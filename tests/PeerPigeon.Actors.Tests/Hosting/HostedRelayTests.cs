@@ -3,6 +3,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Real links on loopback. With <c>relay = always</c> a peer has no direct path, as behind a firewall that blocks UDP.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HostedRelayTests
 {
     private const string Relaying = "nat-traversal = on";

@@ -32,6 +32,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task One_registration_gets_each_kind_of_message_once_in_a_new_scope()
     {
         var scopes = 0;
@@ -58,6 +59,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Batch_shares_one_scope_and_other_kinds_of_message_are_batches_of_one()
     {
         var scopes = 0;
@@ -83,6 +85,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Every_kind_of_result_is_awaited_and_becomes_the_reply()
     {
         await StartAsync(services => services
@@ -123,6 +126,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Durable_message_is_delivered_again_if_its_scope_fails_to_complete()
     {
         var scopes = 0;
@@ -157,6 +161,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Members_of_a_group_share_the_publications()
     {
         void AddWorker(IServiceCollection services) =>
@@ -195,6 +200,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Theory, InlineData("publication"), InlineData("request"), InlineData("durable")]
+    [Trait("Tier", "Commit")]
     public async Task Running_handler_finishes_before_the_services_stop(string kind)
     {
         await StartAsync(services => services
@@ -221,6 +227,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Queued_publications_are_handled_at_a_stop()
     {
         await StartAsync(services => services
@@ -243,6 +250,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Stop_waits_for_a_handler_whose_caller_has_given_up()
     {
         await StartAsync(services => services
@@ -293,6 +301,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Theory, InlineData("subscribe"), InlineData("serve")]
+    [Trait("Tier", "Commit")]
     public async Task Member_with_one_right_gets_what_that_right_allows(string right)
     {
         MeshRoster.CreateNetwork(new() { NetworkName = "team", Name = "shop", StatePath = StateOf("shop"), SignalingUrl = _network.Hub });
@@ -325,6 +334,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Peer_in_fallback_offers_only_the_handlers_that_opted_in()
     {
         _shop = Of(await StartHostAsync("shop", configure: options => options.NetworkName = "global"));

@@ -9,6 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class OptionsPatternTests
 {
     private static readonly string Key = NetworkKey.Create().ToText();

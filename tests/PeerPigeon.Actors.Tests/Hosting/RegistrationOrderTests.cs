@@ -37,6 +37,7 @@ public sealed class RegistrationOrderTests : IDisposable
     [InlineData("AddHostedService", "AddMeshHandler", "AddPeerPigeon(options)")]
     [InlineData("AddHostedService", "AddPeerPigeon()", "Akka.Hosting's AddAkka", "AddMeshHandler")]
     [InlineData("AddHostedService", "AddPeerPigeon()", "Akka.Hosting's AddAkka<T>", "AddMeshHandler")]
+    [Trait("Tier", "Commit")]
     public Task Service_that_is_registered_first_can_await_the_mesh(params string[] order) => RunInOrderAsync(order);
 
     [Fact]
@@ -55,6 +56,7 @@ public sealed class RegistrationOrderTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Calls_and_readers_that_begin_before_the_start_complete_after_it()
     {
         await using HostedNetwork network = await StartAsync();
@@ -73,6 +75,7 @@ public sealed class RegistrationOrderTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Handler_waits_for_the_host_when_a_call_has_started_the_mesh()
     {
         await using HostedNetwork network = await StartAsync();
@@ -98,6 +101,7 @@ public sealed class RegistrationOrderTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Host_that_never_runs_keeps_what_it_stored_and_releases_its_directory()
     {
         using (IHost host = BuildWithState())
@@ -115,6 +119,7 @@ public sealed class RegistrationOrderTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Failure_of_an_early_start_reaches_the_call_and_the_host()
     {
         _builder.Services.AddAkka("backend", akka => AddMesh(akka.AddHocon("peerpigeon.outbox.age = soon", HoconAddMode.Prepend)));

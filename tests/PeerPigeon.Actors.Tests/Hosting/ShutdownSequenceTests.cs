@@ -11,6 +11,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The mesh outlives everything else in a stopping host.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ShutdownSequenceTests : IAsyncLifetime
 {
     private readonly List<string> _steps = [];

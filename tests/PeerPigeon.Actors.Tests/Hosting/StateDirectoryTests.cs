@@ -21,6 +21,7 @@ public sealed class StateDirectoryTests : IDisposable
     [InlineData(null, false)]
     [InlineData(true, true)]
     [InlineData(false, false)]
+    [Trait("Tier", "Commit")]
     public async Task Last_fallback_choice_is_kept_until_an_option_overrides_it(bool? option, bool expected)
     {
         await RunAsync(_ => { }, mesh =>
@@ -168,6 +169,7 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Damaged_preferences_never_lead_to_the_global_network()
     {
         await File.WriteAllBytesAsync(Path.Combine(_directory, "preferences.json"), new byte[200]);
@@ -185,6 +187,7 @@ public sealed class StateDirectoryTests : IDisposable
     [Theory]
     [InlineData("preferences.json")]
     [InlineData("*.json")]
+    [Trait("Tier", "Commit")]
     public async Task Deleted_preferences_never_lead_to_the_global_network(string deleted)
     {
         await RunAsync(mesh => mesh.NetworkName = "gaming", _ => Task.CompletedTask);
@@ -215,6 +218,7 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Restore_of_an_earlier_backup_does_not_enable_fallback()
     {
         string backup = Path.Combine(_directory, "shop.backup");

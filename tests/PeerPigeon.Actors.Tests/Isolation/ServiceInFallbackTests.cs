@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests.Isolation;
 
+[Trait("Tier", "Commit")]
 public sealed class ServiceInFallbackTests() : MessagingSpec("akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }")
 {
     [Fact]

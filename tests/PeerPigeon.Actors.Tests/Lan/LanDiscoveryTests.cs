@@ -4,6 +4,7 @@ using static PeerPigeon.Actors.Tests.Lan.LanWorld;
 namespace PeerPigeon.Actors.Tests.Lan;
 
 /// <summary>Members of one LAN find each other while no hub can be reached.</summary>
+[Trait("Tier", "Commit")]
 public sealed class LanDiscoveryTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]

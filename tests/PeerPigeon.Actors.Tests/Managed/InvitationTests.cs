@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class InvitationTests : ManagedSpec
 {
     [Fact]

@@ -6,6 +6,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A wrong policy can be seen before, undone afterwards, and loses nothing silently.</summary>
+[Trait("Tier", "Commit")]
 public sealed class PolicyMistakeTests() : ManagedSpec("akka.loglevel = WARNING")
 {
     [Theory]

@@ -8,6 +8,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     [Theory]
     [InlineData("till", "office")]
     [InlineData("office", "till")]
+    [Trait("Tier", "Commit")]
     public void Copies_whose_two_ends_are_replaced_are_kept_and_reported(string first, string second)
     {
         TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
@@ -27,6 +28,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Commit")]
     public void Sales_of_a_dead_till_for_a_replaced_office_are_delivered_with_the_old_key(bool isTillFirst)
     {
         TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop");
@@ -61,6 +63,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Commit")]
     public void Custodians_keep_their_copies_until_a_successor_has_handled_them(bool decryptsFirst)
     {
         TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop");
@@ -105,6 +108,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Commit")]
     public void Copies_for_a_replaced_office_outlast_their_expiry_and_a_full_disk(bool isTillReplaced)
     {
         TestPeer deputy = Admit("deputy", "admin");
@@ -147,6 +151,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Copies_that_are_decrypted_during_a_fallback_are_delivered_once_and_stay_in_their_network()
     {
         TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop"), stranger = World.AddPeer(mesh => mesh.StatePath = "stranger");

@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A removed machine that keeps running is still counted by the hub, but no member waits for its documents.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RemovedMachineCatchUpTests : ChainSpec
 {
     private static readonly StoreOptions Shared = new() { Space = DocumentSpace.Shared };

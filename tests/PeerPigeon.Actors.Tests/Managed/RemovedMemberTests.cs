@@ -5,6 +5,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>How a removal reaches the removed member, and those that depend on it.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RemovedMemberTests : ManagedSpec
 {
     [Fact]

@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>What a removal or a replacement does to the durable messages from and for a machine.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ReplacementTests : ReplacementSpec
 {
     [Fact]

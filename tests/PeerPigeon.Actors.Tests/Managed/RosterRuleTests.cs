@@ -9,6 +9,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The rules by which rosters merge, with real signatures and without a network.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RosterRuleTests : IDisposable
 {
     private readonly List<EcdsaPeerKey> _keys = [];

@@ -23,6 +23,7 @@ public sealed class StaleAdminTests : ManagedSpec
     [InlineData("remove")]
     [InlineData("demote")]
     [InlineData("replace")]
+    [Trait("Tier", "Commit")]
     public void Revocation_fails_without_a_member_to_compare_with_and_voids_nothing_with_one(string kind)
     {
         _shop.Leave();
@@ -57,6 +58,7 @@ public sealed class StaleAdminTests : ManagedSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Forced_removal_is_reported_and_repaired_without_a_visit() => RepairForcedRemovalAfter(seconds: 60);
 
     [Fact]
@@ -64,6 +66,7 @@ public sealed class StaleAdminTests : ManagedSpec
     public void Forced_removal_can_still_be_repaired_a_day_later() => RepairForcedRemovalAfter(seconds: 24 * 3600);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Member_whose_admission_was_signed_again_no_longer_redeems_its_invitation()
     {
         using (World.Disconnect(_laptop))
@@ -82,6 +85,7 @@ public sealed class StaleAdminTests : ManagedSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Only_the_chosen_statements_are_signed_again_and_dismissed_ones_stay_void()
     {
         ForceRemoval();
@@ -96,6 +100,7 @@ public sealed class StaleAdminTests : ManagedSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Recovery_grants_admin_at_once_and_signs_its_removal_after_the_comparison()
     {
         _shop.Leave();

@@ -11,6 +11,7 @@ public sealed class NameTakeoverTests : MessagingSpec
     [Theory]
     [InlineData(1, false, 0), InlineData(1, true, 0), InlineData(1, false, 3), InlineData(1, false, 20)]
     [InlineData(10, false, 0), InlineData(10, true, 0), InlineData(10, false, 3)]
+    [Trait("Tier", "Commit")]
     public void Restarted_service_answers_every_caller_two_seconds_after_linking(int callers, bool linksClose, int pause)
     {
         // Otherwise the links only go silent, as with WebRTC.
@@ -66,6 +67,7 @@ public sealed class NameTakeoverTests : MessagingSpec
     }
 
     [Theory, InlineData(NodeType.Leaf), InlineData(NodeType.Member), InlineData(NodeType.Server)]
+    [Trait("Tier", "Commit")]
     public void Leaves_reach_the_successor_whether_or_not_they_knew_the_predecessor(NodeType type)
     {
         Add("office", mesh => mesh.NodeType = NodeType.Server);
@@ -78,6 +80,7 @@ public sealed class NameTakeoverTests : MessagingSpec
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Tier", "Commit")]
     public void Claimant_that_has_lost_its_hub_but_still_answers_keeps_the_name_ambiguous(bool losesOneLink)
     {
         TestPeer[] callers = AddCallers(8);

@@ -21,6 +21,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Member_that_loses_power_is_unlisted_within_a_minute_without_a_roll_call()
     {
         TestPeer[] shops = AddShops(12);
@@ -38,6 +39,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Tier", "Commit")]
     public void Restart_of_the_leader_makes_no_other_member_announce_itself(bool isClean)
     {
         TestPeer leader = AddShops(12).MinBy(shop => shop.Id)!;
@@ -56,6 +58,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Outage_of_one_line_makes_no_distant_member_announce_itself()
     {
         TestPeer cutOff = AddShops(12)[5];
@@ -72,6 +75,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Member_that_fails_with_all_its_neighbours_is_found_by_a_roll_call()
     {
         TestPeer[] shops = AddShops(16);

@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A newcomer whose line takes several probe timeouts to carry the member list.</summary>
+[Trait("Tier", "Commit")]
 public abstract class SlowNewcomerTests(ulong seed) : MessagingSpec(seed: seed)
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A neighbour sends malformed frames of every kind. No actor throws, and other neighbours are unaffected.</summary>
 [Trait("Category", Fuzz.Category)]
+[Trait("Tier", "Commit")]
 public sealed class MalformedFrameTests : IDisposable
 {
     private const string Id = "\"00112233445566778899aabbccddeeff\"";

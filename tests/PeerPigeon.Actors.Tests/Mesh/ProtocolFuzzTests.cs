@@ -13,6 +13,7 @@ namespace PeerPigeon.Actors.Tests;
 /// Every example of docs/internals/protocol.md reaches a mesh with one field at any depth damaged, and signed again so that it gets past the router.
 /// </summary>
 [Trait("Category", Fuzz.Category)]
+[Trait("Tier", "Commit")]
 public sealed class ProtocolFuzzTests
 {
     private const string Receiver = "dc0ce633dbcc913dafafa4b89ac44d8ce683fdfc";

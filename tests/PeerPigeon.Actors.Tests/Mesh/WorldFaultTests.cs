@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Actor faults and racing commands among complete meshes.</summary>
+[Trait("Tier", "Commit")]
 public sealed class WorldFaultTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A member restarts with an earlier clock, as after a power cut with a dead clock battery.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ClockSetBackTests : MessagingSpec
 {
     [Theory]

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring = 2, sample = 2, handed-on = 4 }")
 {
     [Fact]

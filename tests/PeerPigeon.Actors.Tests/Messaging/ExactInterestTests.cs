@@ -33,6 +33,7 @@ public sealed class ExactInterestTests : MessagingSpec
     [Theory]
     [InlineData(null)]
     [InlineData("group")]
+    [Trait("Tier", "Commit")]
     public void New_subscription_misses_nothing_while_the_publisher_learns_of_it(string? group)
     {
         World.Links.Options = World.Links.Options with { MinLatency = TimeSpan.FromMilliseconds(20), MaxLatency = TimeSpan.FromMilliseconds(200) };
@@ -60,6 +61,7 @@ public sealed class ExactInterestTests : MessagingSpec
     [Theory]
     [InlineData(10)]
     [InlineData(PatternLog.Capacity + 10)]
+    [Trait("Tier", "Commit")]
     public void Publisher_catches_up_with_the_changes_that_it_missed_while_idle(int changes)
     {
         SubscribeMany(_first, 0, 300);
@@ -151,6 +153,7 @@ public sealed class ExactInterestTests : MessagingSpec
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Loss_is_counted_for_more_subscriptions_than_one_list_can_name()
     {
         List<TopicMessage<string>>[] readers = SubscribeMany(_first, 0, 4000);

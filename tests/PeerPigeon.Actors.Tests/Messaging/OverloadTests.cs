@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Load shedding at a handler, and the caller's choice among instances.</summary>
+[Trait("Tier", "Commit")]
 public sealed class OverloadTests : MessagingSpec
 {
     private static readonly CallOptions Brief = new() { Timeout = TimeSpan.FromSeconds(3) };

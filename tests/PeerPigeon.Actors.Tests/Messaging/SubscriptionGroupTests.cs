@@ -6,6 +6,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class SubscriptionGroupTests : MessagingSpec
 {
     private static readonly ReceiveOptions Workers = new() { Group = "workers" };

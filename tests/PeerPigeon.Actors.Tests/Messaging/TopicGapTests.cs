@@ -3,6 +3,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Every message that a subscription does not get is counted, exactly and at the right place.</summary>
+[Trait("Tier", "Commit")]
 public sealed class TopicGapTests : MessagingSpec
 {
     private readonly TestPeer _publisher, _subscriber;

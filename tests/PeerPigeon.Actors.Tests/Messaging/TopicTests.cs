@@ -5,6 +5,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class TopicTests : MessagingSpec
 {
     private readonly TestPeer _office, _edge;

@@ -5,6 +5,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Broadcasts in a network in which one member's line cannot carry them.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SlowMemberTests : IDisposable
 {
     private const int Count = 1000, SlowRate = 60_000;      // a message is about 1.4 kB, and 100 are sent a second

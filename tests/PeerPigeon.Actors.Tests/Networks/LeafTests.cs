@@ -9,6 +9,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     private static readonly To Shops = To.Tag("role", "shop");
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Leaves_link_to_two_servers_and_know_only_the_servers()
     {
         TestPeer[] servers = AddServers(3);
@@ -25,6 +26,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Leaf_learns_a_member_when_it_needs_it_and_follows_it_from_then_on()
     {
         AddServers(2);
@@ -48,6 +50,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Ask_all_from_a_leaf_reaches_every_match_on_every_server()
     {
         AddServers(3);
@@ -73,6 +76,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void First_burst_of_a_leaf_reaches_the_subscribers_that_it_does_not_know_yet()
     {
         TestPeer server = AddServers(1)[0];
@@ -140,6 +144,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Theory, InlineData(18), InlineData(20), InlineData(24)]
+    [Trait("Tier", "Commit")]
     public void Leaf_lists_a_member_whose_links_failed_one_after_the_other(int seconds)
     {
         TestPeer[] servers = AddServers(2), leaves = AddLeaves(3);
@@ -161,6 +166,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Leaves_use_their_other_server_when_one_loses_power()
     {
         TestPeer[] servers = AddServers(2);
@@ -254,6 +260,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Tier", "Commit")]
     public void Leaves_are_served_again_soon_after_their_only_server_restarts(bool losesPower)
     {
         TestPeer server = AddServers(1)[0];
@@ -273,6 +280,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Network_of_leaves_works_and_moves_to_a_server_that_appears()
     {
         TestPeer[] leaves = AddLeaves(8);
@@ -296,6 +304,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Leaves_that_linked_with_each_other_become_idle_when_their_server_returns()
     {
         TestPeer server = AddServers(1)[0];
@@ -323,6 +332,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Ordinary_member_serves_a_limited_number_of_leaves_and_the_others_join_the_overlay()
     {
         TestPeer member = Add("till");

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Peers that join through the known address of a member while no hub is available.</summary>
+[Trait("Tier", "Commit")]
 public sealed class NewcomerTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);

@@ -9,6 +9,7 @@ using static PeerPigeon.Actors.MeshPubSub;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class MediatorTests : MessagingSpec
 {
     private readonly TestPeer _office, _edge;

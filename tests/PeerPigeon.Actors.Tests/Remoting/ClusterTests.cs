@@ -54,6 +54,7 @@ public sealed class ClusterTests : RemotingFixture
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Only_seed_forms_a_cluster_by_itself_with_timings_for_the_mesh()
     {
         Node node = await StartNodeAsync("a", "a");

@@ -32,6 +32,7 @@ public sealed class RemotingTests : RemotingFixture
     }
 
     [Theory, InlineData("trttl"), InlineData("gremlin, trttl")]
+    [Trait("Tier", "Commit")]
     public async Task Transport_adapters_work_and_are_part_of_the_address(string adapters)
     {
         string settings = $"akka.remote.pigeon.applied-adapters = [{adapters}]";

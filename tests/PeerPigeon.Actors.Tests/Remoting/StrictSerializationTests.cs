@@ -6,6 +6,7 @@ using Akka.Serialization;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A receiver with strict serialization constructs only the types that it has bound.</summary>
+[Trait("Tier", "Commit")]
 public sealed class StrictSerializationTests : RemotingFixture
 {
     private static readonly string Bindings = $"akka.actor.serialization-bindings {{ \"{NameOf<Order>()}\" = json }}";

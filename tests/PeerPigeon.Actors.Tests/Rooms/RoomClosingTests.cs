@@ -7,6 +7,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class RoomClosingTests
 {
     private static readonly CallOptions Patient = new() { Timeout = HangGuard * 5 };

@@ -9,6 +9,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class RoomOpeningTests
 {
     [Fact]

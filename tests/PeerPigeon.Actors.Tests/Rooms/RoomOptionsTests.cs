@@ -7,6 +7,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class RoomOptionsTests
 {
     private static readonly Uri Hub = new("ws://hub.test"), OtherHub = new("ws://other.test");

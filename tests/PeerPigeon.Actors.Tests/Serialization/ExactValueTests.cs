@@ -8,6 +8,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Numbers, times and strings arrive as they were sent.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ExactValueTests : IDisposable
 {
     private const long Odd = 9_007_199_254_740_993, Even = Odd - 1;      // the same double

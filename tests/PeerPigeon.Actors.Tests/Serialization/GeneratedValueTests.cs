@@ -4,6 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Serialization;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class GeneratedValueTests : SerializationSpec
 {
     [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("snake"), Trait("Category", Fuzz.Category)]

@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Version 0.4.0 stored a member with the other library's <c>[JsonIgnore]</c>. An anonymous value stands for what it wrote.</summary>
+[Trait("Tier", "Commit")]
 public sealed class StoredMemberTests : SerializationSpec
 {
     private static readonly object Released = new { Logins = 1, PinHash = "old", CardHash = "old" };

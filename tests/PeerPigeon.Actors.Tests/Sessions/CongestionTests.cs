@@ -4,6 +4,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The counts depend on the topology, so each test runs with several seeds.</summary>
+[Trait("Tier", "Commit")]
 public abstract class CongestionTests(ulong seed) : FleetSpec(shops: 15, "peerpigeon.messaging.links = 0", seed)
 {
     [Fact]

@@ -2,6 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class SessionLinkTests : FleetSpec
 {
     private static readonly string Text = Convert.ToHexString(new byte[2000]);

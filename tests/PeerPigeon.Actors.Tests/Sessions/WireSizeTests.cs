@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>What a metered line is charged for a value, as a multiple of its JSON: all frames in both directions.</summary>
+[Trait("Tier", "Commit")]
 public sealed class WireSizeTests
 {
     private static readonly Price[] Prices =

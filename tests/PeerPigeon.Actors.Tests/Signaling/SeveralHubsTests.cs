@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Peers that know several hubs, while those hubs stop and start.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SeveralHubsTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);

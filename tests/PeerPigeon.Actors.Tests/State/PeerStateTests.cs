@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class PeerStateTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("peerpigeon-").FullName;

@@ -4,6 +4,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
+[Trait("Tier", "Commit")]
 public sealed class AccessTests
 {
     private const string Token = "a token that nobody guesses";

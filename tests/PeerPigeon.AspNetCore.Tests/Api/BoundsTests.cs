@@ -70,6 +70,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Lengths_around_each_limit_get_a_response()
     {
         var to = $"{_peers.Second.PeerId}";
@@ -126,6 +127,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Any_path_suffix_gets_a_response()
     {
         await _peers.First.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(1));      // until then, readiness answers 503

@@ -4,6 +4,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 /// <summary>Maps, sets, counters and store maintenance over HTTP, and the preconditions of RFC 9110.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CollectionApiTests : IAsyncLifetime
 {
     private TwoPeers _peers = null!;

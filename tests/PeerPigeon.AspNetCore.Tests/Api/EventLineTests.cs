@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.AspNetCore.Tests;
 
 /// <summary>A line equals Json.NET's output, although simple values bypass Json.NET.</summary>
+[Trait("Tier", "Commit")]
 public sealed class EventLineTests
 {
     private static readonly DateTimeOffset At = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_123);

@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
+[Trait("Tier", "Commit")]
 public sealed class MessagingApiTests
 {
     [Fact]

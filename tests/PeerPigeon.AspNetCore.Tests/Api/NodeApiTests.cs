@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
+[Trait("Tier", "Commit")]
 public sealed class NodeApiTests : IAsyncLifetime
 {
     private static readonly PeerId Other = PeerId.Parse(new string('b', 40));

@@ -8,6 +8,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 /// <summary>Durable messages through the HTTP API, the health checks and the metrics of a real peer.</summary>
+[Trait("Tier", "Commit")]
 public sealed class QueueApiTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryDirectory _state = new();

@@ -12,6 +12,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 /// <summary>A client that is slow or idle holds up neither other clients nor the stop of the host.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SlowClientTests : IAsyncLifetime
 {
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(50), HostTimeout = TimeSpan.FromMinutes(2);

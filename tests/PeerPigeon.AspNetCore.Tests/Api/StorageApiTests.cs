@@ -5,6 +5,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 /// <summary>The document routes of the HTTP API, on a real peer.</summary>
+[Trait("Tier", "Commit")]
 public sealed class StorageApiTests : IAsyncLifetime
 {
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);

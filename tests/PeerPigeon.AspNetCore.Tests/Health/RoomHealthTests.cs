@@ -8,6 +8,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class RoomHealthTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using PeerPigeon.Hub;
 namespace PeerPigeon.AspNetCore.Tests.Services;
 
 /// <summary>In a generic host, the web server can start before the mesh, and stop after the actors.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ListenOrderTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(1);

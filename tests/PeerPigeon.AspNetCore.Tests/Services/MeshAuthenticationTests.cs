@@ -13,6 +13,7 @@ using PeerPigeon.Hub;
 namespace PeerPigeon.AspNetCore.Tests.Services;
 
 /// <summary>A member of an open network calls an application. Each route answers with the schemes that authenticated the request.</summary>
+[Trait("Tier", "Commit")]
 public sealed class MeshAuthenticationTests : IAsyncLifetime
 {
     private const string Mesh = PeerPigeonHttpExtensions.AuthenticationScheme;

@@ -6,6 +6,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore.Tests.Services;
 
+[Trait("Tier", "Commit")]
 public sealed class MeshDialerTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(1);

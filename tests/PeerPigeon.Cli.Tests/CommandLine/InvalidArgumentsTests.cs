@@ -8,6 +8,7 @@ using PeerPigeon.Cli.ShellCompletion;
 
 namespace PeerPigeon.Cli.Tests.CommandLine;
 
+[Trait("Tier", "Commit")]
 public sealed class InvalidArgumentsTests : IDisposable
 {
     private readonly Screen _out = new();

@@ -10,6 +10,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 namespace PeerPigeon.Cli.Tests.Commands;
 
 /// <summary>The JSON and interactive document commands of <c>pigeon join</c>, on a real peer.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DocumentCommandTests : IAsyncLifetime
 {
     private readonly Screen _screen = new();

@@ -6,6 +6,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 namespace PeerPigeon.Cli.Tests.Commands;
 
 /// <summary>The commands of <c>pigeon join --json</c> for durable messages, between two real peers.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DurableCommandTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-durable");

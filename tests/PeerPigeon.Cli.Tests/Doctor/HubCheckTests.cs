@@ -6,6 +6,7 @@ using PeerPigeon.Cli.Doctor;
 
 namespace PeerPigeon.Cli.Tests.Doctor;
 
+[Trait("Tier", "Commit")]
 public class HubCheckTests
 {
     [Fact]

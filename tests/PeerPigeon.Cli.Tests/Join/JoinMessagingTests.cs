@@ -7,6 +7,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 namespace PeerPigeon.Cli.Tests.Join;
 
 /// <summary>A script drives the first of two real peers. The session's clock stands still unless a test advances it.</summary>
+[Trait("Tier", "Commit")]
 public sealed class JoinMessagingTests : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);

@@ -8,6 +8,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Join;
 
+[Trait("Tier", "Commit")]
 public sealed class JoinStartTests : IDisposable
 {
     private readonly Screen _out = new();

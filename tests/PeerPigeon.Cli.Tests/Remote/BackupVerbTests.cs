@@ -28,6 +28,7 @@ public sealed class BackupVerbTests : IDisposable
     public void Dispose() => _root.Delete(recursive: true);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Backup_of_a_busy_peer_has_every_confirmed_write_and_the_restore_keeps_the_former_state()
     {
         string id;
@@ -66,6 +67,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Downgrade_needs_a_stopped_peer_includes_its_rooms_and_keeps_every_message()
     {
         const int LayoutNumberAt = 63;
@@ -130,6 +132,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Damaged_or_truncated_backup_changes_nothing()
     {
         byte[] sound = await BackUpAsync(State);
@@ -182,6 +185,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Backup_and_state_of_another_peer_are_kept()
     {
         byte[] original = await BackUpAsync(State);
@@ -206,6 +210,7 @@ public sealed class BackupVerbTests : IDisposable
     [Theory]
     [InlineData("restore.complete", "restore.former")]
     [InlineData("restore.moving", ".")]
+    [Trait("Tier", "Commit")]
     public async Task Start_completes_an_interrupted_restore(string staging, string movedTo)
     {
         await BackUpAsync(State);
@@ -257,6 +262,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Loss_is_reported_everywhere_until_it_is_cleared_and_spares_the_earlier_backup()
     {
         byte[] sound = await BackUpAsync(State);
@@ -302,6 +308,7 @@ public sealed class BackupVerbTests : IDisposable
     [InlineData("roster.log", "emptied")]
     [InlineData("roster.log", "deleted")]
     [InlineData("network.json", "deleted")]
+    [Trait("Tier", "Commit")]
     public async Task Backup_of_a_damaged_roster_reports_it_and_keeps_the_earlier_backup(string name, string damage)
     {
         await RunAsync(0, null, "init", "ws://127.0.0.1:1", "--network", "gaming", "--name", "office", "--state", State);
@@ -326,6 +333,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Preferences_that_are_damaged_while_the_peer_runs_are_backed_up_intact()
     {
         await using ApiHost host = await StartAsync(State);
@@ -339,6 +347,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Damage_to_each_page_in_turn_lets_every_message_arrive_or_is_reported()
     {
         const int Count = 12, Page = 4096;

@@ -11,6 +11,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 
+[Trait("Tier", "Commit")]
 public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
 {
     private static readonly PeerId Other = PeerId.Parse("bbbb" + new string('0', 36));

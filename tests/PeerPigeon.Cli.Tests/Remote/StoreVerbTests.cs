@@ -6,6 +6,7 @@ using PeerPigeon.Cli.Shell;
 namespace PeerPigeon.Cli.Tests.Remote;
 
 /// <summary><c>pigeon store</c>, through a real peer.</summary>
+[Trait("Tier", "Commit")]
 public sealed partial class StoreVerbTests : IAsyncLifetime
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);

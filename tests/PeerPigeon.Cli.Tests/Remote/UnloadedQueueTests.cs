@@ -7,6 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Tests.Remote;
 
 /// <summary>The number of durable messages is unknown while <c>documents.db</c> is not loaded.</summary>
+[Trait("Tier", "Commit")]
 public sealed class UnloadedQueueTests : IDisposable
 {
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-unloaded");

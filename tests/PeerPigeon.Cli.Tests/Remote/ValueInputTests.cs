@@ -7,6 +7,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 
+[Trait("Tier", "Commit")]
 public sealed class ValueInputTests : IDisposable
 {
     // Port 0 can have no listener, so a command that sends anything fails with another exit code.

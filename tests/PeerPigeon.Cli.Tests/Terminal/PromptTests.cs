@@ -4,6 +4,7 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Tests.Terminal;
 
+[Trait("Tier", "Commit")]
 public class PromptTests
 {
     private const string Erase = "\r\u001b[J";

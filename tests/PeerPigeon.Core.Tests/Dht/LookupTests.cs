@@ -4,6 +4,7 @@ using static PeerPigeon.Core.Tests.Given;
 
 namespace PeerPigeon.Core.Tests.Dht;
 
+[Trait("Tier", "Commit")]
 public class LookupTests
 {
     private static readonly LookupRules Bounds = new(Alpha: 3, Width: 5, MostAsked: 40);

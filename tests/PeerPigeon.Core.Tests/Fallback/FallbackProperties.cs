@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core.Tests.Fallback;
 
 /// <summary>Invariants of the fallback policy for any input, checked with a thousand random scenarios per seed.</summary>
+[Trait("Tier", "Commit")]
 public sealed class FallbackProperties
 {
     private const int Steps = 400;

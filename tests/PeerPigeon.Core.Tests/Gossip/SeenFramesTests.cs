@@ -1,5 +1,6 @@
 namespace PeerPigeon.Core.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class SeenFramesTests
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);

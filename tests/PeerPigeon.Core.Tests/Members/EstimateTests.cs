@@ -2,6 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class EstimateTests
 {
     [Theory]

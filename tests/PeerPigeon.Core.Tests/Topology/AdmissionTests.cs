@@ -2,6 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class AdmissionTests
 {
     private static readonly TopologyState Nobody = TopologyState.Start(Given.Peer(50), Given.Start);

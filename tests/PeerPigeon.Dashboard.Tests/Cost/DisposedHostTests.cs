@@ -23,6 +23,7 @@ public sealed class DisposedHostTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Commit")]
     public Task A_host_with_a_mesh_is_collected(bool isStoppedFirst) => AssertCollectedAsync(async () =>
     {
         using IHost host = Build("peerpigeon.links = [webrtc, direct]");
@@ -34,6 +35,7 @@ public sealed class DisposedHostTests : IDisposable
     });
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public Task A_host_that_never_started_is_collected() => AssertCollectedAsync(() =>
     {
         using IHost host = Build("");
@@ -41,6 +43,7 @@ public sealed class DisposedHostTests : IDisposable
     });
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public Task Host_whose_second_transport_failed_to_start_is_collected() => AssertCollectedAsync(async () =>
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);

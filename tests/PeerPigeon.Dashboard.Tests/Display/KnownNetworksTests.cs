@@ -11,6 +11,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Dashboard.Tests.Display;
 
 /// <summary>The networks that the Network tab offers.</summary>
+[Trait("Tier", "Commit")]
 public sealed class KnownNetworksTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using PeerPigeon.Hub;
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
 /// <summary>How a user's service gets a dashboard page for its hub.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HubPageTests
 {
     private const string HubTab = "id=\"tab-hub\"";

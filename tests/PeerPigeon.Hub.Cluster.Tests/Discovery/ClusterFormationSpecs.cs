@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>Processes that discover each other form exactly one cluster.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ClusterFormationSpecs
 {
     [Fact]

@@ -80,6 +80,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task A_running_process_changes_its_certificate_and_its_authority()
     {
         int[] ports = FreePorts(2);
@@ -100,6 +101,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task A_certificate_for_server_authentication_only_still_forms_a_hub()
     {
         int[] ports = FreePorts(2);

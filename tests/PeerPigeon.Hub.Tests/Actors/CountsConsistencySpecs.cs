@@ -3,6 +3,7 @@ using Newtonsoft.Json.Linq;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>After any peer actions, the hub's listings and pushed counts agree with a recount.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CountsConsistencySpecs
 {
     private static readonly string[] Networks = ["global", "gaming", "work"];

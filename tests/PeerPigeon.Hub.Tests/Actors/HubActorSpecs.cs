@@ -3,6 +3,7 @@ using Newtonsoft.Json.Linq;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>The hub's actors in virtual time.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HubActorSpecs
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

@@ -3,6 +3,7 @@ using Akka.Actor;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>The synchronization between a socket's reader and the session's actor.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HubSessionTests
 {
     [Fact]

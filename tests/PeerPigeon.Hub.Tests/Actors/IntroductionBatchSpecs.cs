@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>Many peers join one network, one per millisecond. Introductions reach members in few writes and in bounded time.</summary>
+[Trait("Tier", "Commit")]
 public sealed class IntroductionBatchSpecs
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>The memory that clients can make a hub hold. 1 MiB has room for two throttled clients, and one large buffer per address.</summary>
+[Trait("Tier", "Commit")]
 public sealed class MemoryTests
 {
     private const string Small = "limits.memory = 1MiB\n", Loopback = "127.0.0.1";

@@ -11,6 +11,7 @@ namespace PeerPigeon.Hub.Tests;
 /// A client that forges, floods and breaks the protocol, beside two pairs of peers in two networks that keep signaling. The pairs are unaffected, the
 /// hub keeps running, and every refusal is counted under its reason.
 /// </summary>
+[Trait("Tier", "Commit")]
 public sealed class HostileClientTests : IAsyncLifetime
 {
     private const string Limits = """

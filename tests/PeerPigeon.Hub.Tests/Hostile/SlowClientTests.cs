@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>Clients that leave a connection or a message unfinished, on an otherwise empty hub with short timeouts.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SlowClientTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>The hub's answers over HTTP (docs/internals/wire-protocol.md, "The hub over HTTP").</summary>
+[Trait("Tier", "Commit")]
 public sealed class HttpTests : IAsyncLifetime
 {
     private static readonly string A = new('a', 40);

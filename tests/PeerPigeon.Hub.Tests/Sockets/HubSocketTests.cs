@@ -70,6 +70,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Frames_sent_by_two_threads_at_once_are_all_written()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);

@@ -7,6 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>Two sockets with one id.</summary>
+[Trait("Tier", "Commit")]
 public sealed class SameIdTests
 {
     private static readonly string A = new('a', 40);

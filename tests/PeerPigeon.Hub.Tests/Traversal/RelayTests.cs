@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>The relay of a real hub, over WebSockets on loopback.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RelayTests
 {
     private const string On = "nat-traversal = on\n";

@@ -8,6 +8,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation.Tests;
 
 /// <summary>Attempts to read and to forge that docs/security.md rules out. Each has a control, in which the same attempt succeeds.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ThreatModelTests : IDisposable
 {
     private static readonly TimeSpan Deliver = TimeSpan.FromSeconds(5);

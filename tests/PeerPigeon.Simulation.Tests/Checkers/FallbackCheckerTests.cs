@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class FallbackCheckerTests : CheckerBench
 {
     private SimulatedPeer Alone()

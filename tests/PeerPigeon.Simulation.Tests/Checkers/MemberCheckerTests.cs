@@ -2,6 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class MemberCheckerTests : CheckerBench
 {
     [Fact]

@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class ServiceCheckerTests : CheckerBench
 {
     private readonly ServiceChecks _checks;

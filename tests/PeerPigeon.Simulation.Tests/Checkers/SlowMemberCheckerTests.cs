@@ -1,5 +1,6 @@
 namespace PeerPigeon.Simulation.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class SlowMemberCheckerTests : CheckerBench
 {
     [Theory, InlineData(0), InlineData(1)]

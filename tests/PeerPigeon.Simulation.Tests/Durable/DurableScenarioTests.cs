@@ -19,6 +19,7 @@ public sealed class DurableScenarioTests
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void New_message_does_not_overtake_those_that_a_wiped_addressee_has_lost() =>
         ScenarioAssert.NoViolations(Play(plan: null, seed: 96), "durable", nodes: 6, seed: 96);
 
@@ -28,6 +29,7 @@ public sealed class DurableScenarioTests
         ScenarioAssert.NoViolations(Play(plan: null, seed: 75), "durable", nodes: 6, seed: 75);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Same_seed_gives_the_same_trace() => Assert.Equal(Play("kills", 7).Digest, Play("kills", 7).Digest);
 
     private static ScenarioResult Play(string? plan, ulong seed)

@@ -33,6 +33,7 @@ public sealed class GossipScenarioTests
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Burst_that_fits_the_history_is_delivered_to_every_member_once() => Assert.Equal(0, SendBurst(seed: 1, historyFrames: 8192));
 
     // A member that falls further behind than the history reaches cannot request what it missed.
@@ -45,6 +46,7 @@ public sealed class GossipScenarioTests
         Assert.InRange(SendBurst(seed, historyFrames: 200), 0, 0.05);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Broadcast_during_a_partition_reaches_both_halves_after_healing_but_not_later_joiners()
     {
         using var trace = new SimulationTrace();

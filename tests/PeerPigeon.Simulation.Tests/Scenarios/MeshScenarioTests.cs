@@ -24,6 +24,7 @@ public sealed class MeshScenarioTests
         ScenarioAssert.NoViolations(Run(nodes, seed, maxPeers), "mesh", nodes, seed, maxPeers);
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void The_same_seed_gives_the_same_run_and_another_seed_another()
     {
         ScenarioResult first = Run(10, 7, 3), again = Run(10, 7, 3), other = Run(10, 8, 3);

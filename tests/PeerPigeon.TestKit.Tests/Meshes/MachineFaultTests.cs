@@ -2,6 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class MachineFaultTests : IDisposable
 {
     private readonly TestWorld _world = new(seed: 1, "akka.loglevel = ERROR");

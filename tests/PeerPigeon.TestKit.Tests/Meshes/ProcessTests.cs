@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.TestKit.Tests;
 
 /// <summary>The application's code ends with its peer, and the mesh's own code stays on the world's thread.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ProcessTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport.Tests;
 
 /// <summary>Invalid direct handshakes. Each is refused and counted by reason, and the legitimate peer still gets its link.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DirectHandshakeTests
 {
     // These links are never started, so nothing answers their close frames and disposal waits for the whole timeout.

@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class DirectLinkTests
 {
     // A close drops the frames that are still queued when its timeout expires.

@@ -10,6 +10,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport.Tests;
 
 /// <summary>Connecting to a hub and listing its networks report the same cause for a failure.</summary>
+[Trait("Tier", "Commit")]
 public sealed class HubFaultTests
 {
     private static readonly PeerId Self = PeerId.Parse(new string('a', PeerId.TextLength));

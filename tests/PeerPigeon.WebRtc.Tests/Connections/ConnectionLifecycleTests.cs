@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>Closing connections and endpoints in every phase, and observers that misbehave.</summary>
+[Trait("Tier", "Commit")]
 public sealed class ConnectionLifecycleTests : IAsyncLifetime
 {
     private static readonly RtcOptions Loopback = new() { Bind = IPAddress.Loopback };

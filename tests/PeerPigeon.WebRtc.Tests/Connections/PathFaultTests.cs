@@ -3,6 +3,7 @@ using static PeerPigeon.WebRtc.Tests.RoamingWire;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>Paths that answer connectivity checks but do not carry data.</summary>
+[Trait("Tier", "Commit")]
 public sealed class PathFaultTests
 {
     private const int Mtu = 1_150;

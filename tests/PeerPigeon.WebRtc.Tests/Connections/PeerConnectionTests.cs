@@ -5,6 +5,7 @@ using System.Text;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>Real sockets on loopback, real DTLS.</summary>
+[Trait("Tier", "Commit")]
 public sealed class PeerConnectionTests : IAsyncLifetime
 {
     private static readonly RtcOptions Loopback = new() { Bind = IPAddress.Loopback };

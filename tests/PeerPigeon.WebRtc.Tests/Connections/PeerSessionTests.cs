@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>ICE, SCTP and DCEP together, in virtual time and without DTLS: the same seed gives the same bytes.</summary>
+[Trait("Tier", "Commit")]
 public sealed class PeerSessionTests
 {
     private const long Second = 1_000_000;

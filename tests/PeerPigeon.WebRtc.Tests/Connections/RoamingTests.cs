@@ -3,6 +3,7 @@ using static PeerPigeon.WebRtc.Tests.RoamingWire;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>A connection moves between its direct path and the packet relay without closing.</summary>
+[Trait("Tier", "Commit")]
 public sealed class RoamingTests
 {
     public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, 20).Select(seed => (ulong)seed)];

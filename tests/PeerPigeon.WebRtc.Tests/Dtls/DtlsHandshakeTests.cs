@@ -150,9 +150,12 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
 
     public sealed class Default() : DtlsHandshakeTests(DtlsProvider.Auto, DtlsProvider.Auto);
 
+    [Trait("Tier", "Commit")]
     public sealed class Managed() : DtlsHandshakeTests(DtlsProvider.Managed, DtlsProvider.Managed);
 
+    [Trait("Tier", "Commit")]
     public sealed class ManagedClient() : DtlsHandshakeTests(DtlsProvider.Managed, DtlsProvider.Auto);
 
+    [Trait("Tier", "Commit")]
     public sealed class ManagedServer() : DtlsHandshakeTests(DtlsProvider.Auto, DtlsProvider.Managed);
 }

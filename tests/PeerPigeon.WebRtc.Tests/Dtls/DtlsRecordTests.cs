@@ -181,8 +181,10 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
 
     public sealed class Managed() : DtlsRecordTests(DtlsProvider.Managed, DtlsProvider.Managed);
 
+    [Trait("Tier", "Commit")]
     public sealed class ManagedClient() : DtlsRecordTests(DtlsProvider.Managed, DtlsProvider.Auto);
 
+    [Trait("Tier", "Commit")]
     public sealed class ManagedServer() : DtlsRecordTests(DtlsProvider.Auto, DtlsProvider.Managed);
 
     private sealed class NoSink : IRecordSink

@@ -2,6 +2,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc.Tests;
 
+[Trait("Tier", "Commit")]
 public sealed class ManagedDtlsTests
 {
     private readonly byte[] _buffer = new byte[2_048];

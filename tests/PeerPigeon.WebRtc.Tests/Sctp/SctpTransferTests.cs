@@ -1,5 +1,6 @@
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
+[Trait("Tier", "Commit")]
 public sealed class SctpTransferTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
 /// <summary>A bulk transfer on a simulated line, alone and beside other flows. Headers take 7 % of the line.</summary>
+[Trait("Tier", "Commit")]
 public sealed class CongestionControlTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
 /// <summary>The links of one peer on a slow line with a buffer of a second or more, which they must not fill unless TCP does.</summary>
+[Trait("Tier", "Commit")]
 public sealed class DeepBufferTests
 {
     // Bulk data may add a second to a request, and half of that is spent in the sender's own queues.
