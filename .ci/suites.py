@@ -27,6 +27,7 @@ MIXED_VERSIONS = {
     "upgrade": ["0.1.0", "0.2.0", "0.3.0"],
 }
 
+COMPARISON = "tests/Release/comparison"
 MUTANTS = "tests/Release/mutants"
 SOLUTION = "PeerPigeon.Actors.sln"
 PIGEON = "src/PeerPigeon.Cli/bin/Release/net10.0"
@@ -78,6 +79,7 @@ def commit() -> list[Suite]:
         *commit_tests(),
         mixed_versions("transport", PREVIOUS),
         mixed_versions("capabilities", PREVIOUS),
+        *commit_comparisons(),
         *repository_checks(),
         readme_tests(),
     ]
@@ -91,6 +93,9 @@ def full() -> list[Suite]:
         *repository_checks(),
         *commit_tests(),
         *(mixed_versions(script, version) for script, versions in MIXED_VERSIONS.items() for version in versions),
+        *commit_comparisons(),
+        manual_comparison(),
+        comparison_self_test(),
         *long_tests(),
         *portable_tests(),
         script_suite("serializers-instrumented", ["tests/Release/instrumented.sh"], project_inputs("actors")),
@@ -149,7 +154,7 @@ def dotnet_test(projects: list[Path], selection: str) -> list[str]:
 
 
 def runs_project(suite: Suite, project: Path) -> bool:
-    return any(argument.startswith(f"{project}/bin/") for argument in suite.command)
+    return f"{project}/bin/Release/net10.0/{project.name}.dll" in suite.command
 
 
 def tests(name: str, project: str, selection: str, *needs: str, **environment: str) -> Suite:
@@ -246,6 +251,33 @@ def script_suite(name: str, command: list[str], tested: Inputs = TOOL) -> Suite:
 def mixed_versions(script: str, version: str) -> Suite:
     command = [f"tests/Release/mixed-versions/{script}.py", build_of(version), PIGEON]
     return with_releases(script_suite(f"{script}-{version}", command), version)
+
+
+def commit_comparisons() -> list[Suite]:
+    command = [f"{COMPARISON}/compare.py", compared(PREVIOUS), PIGEON, "messages", "projects"]
+    return [
+        with_releases(script_suite("comparison", command), PREVIOUS),
+        Suite("comparison-rules", ["python3", "-B", "-m", "unittest", "discover", "--start-directory", COMPARISON], inputs=only(COMPARISON)),
+    ]
+
+
+def manual_comparison() -> Suite:
+    """The output of the manual's test project has every library that its programs use."""
+    project = PROJECTS["docs"]
+    release = RELEASES[PREVIOUS]
+    command = [f"{COMPARISON}/compare.py", f"{build_of(PREVIOUS)}-manual@{release}", f"{project}/bin/Release/net10.0", "manual"]
+    suite = script_suite("comparison-manual", command, built_from(project))
+    return replace(suite, needs=BUILT | {f"manual:{release}", "runtime-packs"}, runs_alone=True, skip_reason=missing_history(PREVIOUS))
+
+
+def comparison_self_test() -> Suite:
+    """It compares two releases, so the working tree's product is not an input."""
+    command = [f"{COMPARISON}/self_test.py", compared("0.5.0"), compared("0.6.0")]
+    return with_releases(Suite("comparison-self-test", command, frozenset({"tools"}), inputs=only(COMPARISON)), "0.5.0", "0.6.0")
+
+
+def compared(version: str) -> str:
+    return f"{build_of(version)}@{RELEASES[version]}"
 
 
 def lab(file: Path) -> Suite:

@@ -15,7 +15,13 @@ TEST_PROJECTS = test_projects()
 SUITES = {suite.name: suite for suite in suites.full()}
 
 # Paths that these sources mention without reading them from the checkout.
-MENTIONS = {"tests/PeerPigeon.TestKit.Tests/Hosts/ContentRootTests.cs": {"README.md"}}
+MENTIONS = {
+    "tests/PeerPigeon.TestKit.Tests/Hosts/ContentRootTests.cs": {"README.md"},
+    # The comparison reads the manual of a released commit.
+    "tests/Release/comparison/manual.py": {"README.md", "docs/**/*.md", "docs/internals/"},
+    "tests/Release/comparison/scenarios.py": {"docs/samples/", "docs/samples/**/*.cs"},
+    "tests/Release/comparison/session.py": {"docs/samples"},
+}
 
 
 class InputTests(unittest.TestCase):
