@@ -8,6 +8,10 @@ tests:
         values: 0x30
       - series: 'peerpigeon_member_online{network="chain", instance="b", member="shop-1"}'
         values: 1x9 0x9 1x10
+      - series: 'peerpigeon_member_online{network="chain", instance="a", member="replica-7f3a"}'
+        values: 0x30
+      - series: 'peerpigeon_member_temporary{network="chain", instance="a", member="replica-7f3a"}'
+        values: 1x30
     alert_rule_test:
       - eval_time: 9m
         alertname: PeerPigeonMemberOffline

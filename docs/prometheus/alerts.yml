@@ -12,9 +12,9 @@ groups:
             or label_replace(peerpigeon_mesh_problems{member=""} == 1, "member", "$1", "instance", "(.*)")
           )
 
-      # A member is online as long as any server or admin reaches it.
+      # A member is online as long as any server or admin reaches it. A temporary one is about to be forgotten.
       - alert: PeerPigeonMemberOffline
-        expr: max by (network, member) (peerpigeon_member_online) == 0
+        expr: max by (network, member) (peerpigeon_member_online) == 0 unless on (network, member) peerpigeon_member_temporary
         for: 5m
         labels: { severity: critical }
         annotations:
