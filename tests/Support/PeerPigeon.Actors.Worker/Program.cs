@@ -22,6 +22,14 @@ if (builder.Configuration["Steps"] is { } steps)
     return;
 }
 
+if (builder.Configuration["Rooms"] is { } directory)
+{
+    await host.StartAsync();
+    await RoomFiller.RunAsync(host.Services.GetRequiredService<MeshRegistry>(), directory);
+    await host.StopAsync();
+    return;
+}
+
 // The low concurrency keeps requests queued, and each running one depends on a call of its own.
 mesh.Handle<int, int>(
     "job",

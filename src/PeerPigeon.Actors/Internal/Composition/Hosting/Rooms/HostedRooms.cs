@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Storage;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -16,6 +17,8 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider? services = null, MeshConfiguration? configuration = null)
     : IRoomEnvironment
 {
+    private const int FilesPerRoom = 12, ReservedFiles = 48;
+
     public TaskScheduler Scheduler => TaskScheduler.Default;
 
     public IServiceProvider? Services => services;
@@ -28,6 +31,7 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         if (IsStopping())
             throw new InvalidOperationException($"the room '{name}' cannot open, because its host or actor system is stopping");
 
+        RequireDescriptors(name);
         if (services?.GetService<MeshOptionsFactory>() is { } factory)
             options = factory.ForRoom(name, options, configuration);
         HostOptions limits = services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
@@ -45,6 +49,16 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         }
 
         return new HostedRoom(name, host, system, limits.ShutdownTimeout);
+    }
+
+    // The runtime needs descriptors to start a thread or load an assembly, and without one it ends the process.
+    private static void RequireDescriptors(string room)
+    {
+        if (OpenFileLimit.OfProcess is { } limit && !FileDescriptors.AreFree(FilesPerRoom, below: limit - ReservedFiles))
+        {
+            throw new IOException(
+                $"the room '{room}' cannot open, because the process is close to its limit of {limit} open files; {FileDescriptors.Remedy}");
+        }
     }
 
     private bool IsStopping() => services?.GetService<ShutdownSequence>() is { IsStopping: true }
