@@ -50,7 +50,7 @@ public sealed class RoomNameTests : IDisposable
     }
 
     [Fact]
-    public void Name_that_no_network_can_have_is_explained() => Assert.All(["tenant:42", new string('x', 65), "pigeonhub-mesh"], room =>
+    public void Name_that_no_network_can_have_is_explained() => Assert.All(["tenant:42", new string('x', 65), "pigeonhub-mesh", " "], room =>
     {
         ValidationException error = Assert.Throws<ValidationException>(() => Open(room, new MeshOptions()));
 

@@ -49,7 +49,7 @@ public sealed class ProtobufTests : SerializationSpec
         MeshException refusal = Assert.Throws<MeshException>(() => World.Run(send));
 
         Assert.Equal(MeshErrors.BadContent, refusal.Code);
-        Assert.Contains($"which has {cause}; set MeshOptions.Serializer to the ProtobufSerializer", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"has {cause}; send it as the whole value, with the ProtobufSerializer", refusal.Message, StringComparison.Ordinal);
     }
 
     private sealed record Envelope(object[] Items);

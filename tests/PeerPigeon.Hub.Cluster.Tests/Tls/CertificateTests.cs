@@ -48,6 +48,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public void Every_authority_in_the_file_is_trusted_and_one_may_be_in_DER()
     {
         using TestAuthority stranger = new();

@@ -52,10 +52,10 @@ public static class MeshLog
         + "set MeshOptions.NetworkName to a name of its own, or to 'global' to confirm it");
 
     /// <summary>The configuration or the program set the network's name to null, so the default applies.</summary>
-    /// <remarks>Supply the missing value, or remove the entry.</remarks>
+    /// <remarks>Supply the missing value.</remarks>
     public static readonly LogLine NetworkNameNull = new(
         new(1029, nameof(NetworkNameNull)), LogLevel.WarningLevel,
-        "NetworkName is set to null, so this peer uses the network '{Network}'; give it a name, or remove the entry");
+        "NetworkName is set to null, so this peer uses the network '{Network}'; name the network, or set it to 'global' for the public one");
 
     /// <summary>A room has closed.</summary>
     /// <remarks>None.</remarks>

@@ -24,8 +24,8 @@ internal static class ProtobufMessages
             if (!_isChecking && !ArrivesIntact(message, serializer, sizeOf))
             {
                 throw new NotSupportedException(
-                    $"JSON would change this Protobuf message {type.Name}, which has {risk}; set MeshOptions.Serializer to the ProtobufSerializer "
-                    + "of docs/build/serialization.md#protobuf");
+                    $"JSON would change this Protobuf message {type.Name}, which has {risk}; send it as the whole value, with the "
+                    + "ProtobufSerializer of docs/build/serialization.md#protobuf");
             }
         };
     }

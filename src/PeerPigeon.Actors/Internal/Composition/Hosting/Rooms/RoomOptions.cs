@@ -53,6 +53,8 @@ internal static class RoomOptions
             return;
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw CannotNameNetwork(name, error);
+        if (string.IsNullOrWhiteSpace(name))
+            throw CannotNameNetwork(name, "it has only white space");
         if (network == NetworkName.HubMesh)
             throw CannotNameNetwork(name, "it is reserved for hubs");
 
