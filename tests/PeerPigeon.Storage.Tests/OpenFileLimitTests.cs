@@ -14,6 +14,7 @@ public sealed class OpenFileLimitTests
         string program = Path.Combine(AppContext.BaseDirectory, "PeerPigeon.Storage.Writer.dll");
         ProcessStartInfo start = new("sh", ["-c", "ulimit -n 200; exec dotnet \"$@\"", "sh", program, "descriptors", directory.Path])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
         };
 

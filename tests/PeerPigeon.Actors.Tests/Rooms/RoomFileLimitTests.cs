@@ -16,8 +16,9 @@ public sealed class RoomFileLimitTests : IDisposable
         string worker = Path.Combine(AppContext.BaseDirectory, "PeerPigeon.Actors.Worker.dll");
         string[] arguments = ["-c", "ulimit -n 400; exec dotnet \"$@\"", "sh", worker, $"--Rooms={_state.FullName}", "--PeerPigeon:NetworkName=host"];
         using CancellationTokenSource guard = new(HostedNetwork.HangGuard * 3);
+        ProcessStartInfo start = new("sh", arguments) { UseShellExecute = false, RedirectStandardOutput = true };
 
-        using Process process = Process.Start(new ProcessStartInfo("sh", arguments) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(start)!;
         string output = await process.StandardOutput.ReadToEndAsync(guard.Token);
         await process.WaitForExitAsync(guard.Token);
 
