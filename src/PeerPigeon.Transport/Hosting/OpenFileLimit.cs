@@ -6,7 +6,7 @@ namespace PeerPigeon.Transport;
 internal static class OpenFileLimit
 {
     /// <summary>The limit; null if there is none, as on Windows.</summary>
-    public static int? OfProcess { get; } = Read();
+    public static int? OfProcess => Read();
 
     private static int? Read()
     {
