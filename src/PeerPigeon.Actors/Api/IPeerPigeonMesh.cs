@@ -26,7 +26,9 @@ public partial interface IPeerPigeonMesh
     /// <summary>Whether this peer has fallen back to the global network because its home network has too few peers.</summary>
     bool IsUsingGlobalFallback { get; }
 
-    /// <summary>The distributed hash table (key-value store) of the active network.</summary>
+    /// <summary>
+    /// Prefer <see cref="Storage"/>, unless you need browser peers. The distributed hash table (key-value store) of the active network.
+    /// </summary>
     IMeshDht Dht { get; }
 
     /// <summary>The replicated document store of the home network.</summary>
@@ -36,14 +38,20 @@ public partial interface IPeerPigeonMesh
     /// <summary>Occurs when the status of the mesh changes, for example its hub connection, its network or a setting.</summary>
     event EventHandler<MeshStatusChanged>? StatusChanged;
 
-    /// <summary>Occurs when a broadcast or a direct message arrives. It is not raised for this peer's own messages.</summary>
+    /// <summary>
+    /// Prefer a topic's handler or subscription, unless you need browser peers. Occurs when a broadcast or a direct message arrives. It is not raised
+    /// for this peer's own messages.
+    /// </summary>
     event EventHandler<MeshMessage>? MessageReceived;
 
-    /// <summary>Occurs when a binary message arrives from a neighbour (a directly linked peer).</summary>
+    /// <summary>
+    /// Prefer <see cref="Accept"/>, unless you need browser peers. Occurs when a binary message arrives from a neighbour (a directly linked peer).
+    /// </summary>
     event EventHandler<MeshBinary>? BinaryReceived;
 
     /// <summary>
-    /// Occurs when a peer starts sending a stream. The handler must read or abort it. Streams are refused while this event has no handler.
+    /// Prefer <see cref="Accept"/>, unless you need browser peers. Occurs when a peer starts sending a stream. The handler must read or abort it.
+    /// Streams are refused while this event has no handler.
     /// </summary>
     event EventHandler<MeshStream>? StreamReceived;
 
@@ -74,21 +82,23 @@ public partial interface IPeerPigeonMesh
     void SetNetworkName(string name);
 
     /// <summary>Sets whether this peer may fall back to the global network when its home network has too few peers.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadNetworkName"/>: a room that is in "global" by its name cannot be isolated.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadNetworkName"/>: this room is in "global" only because of its name.</exception>
     void SetAllowGlobalFallback(bool allow);
 
     /// <summary>Gets the latest status snapshot of this mesh.</summary>
     MeshStatus GetStatus();
 
-    /// <summary>Gets the remote peers to which a link is open or being opened.</summary>
+    /// <summary>
+    /// Prefer <see cref="FindMembers"/>, unless you need the links themselves. Gets the remote peers to which a link is open or being opened.
+    /// </summary>
     IReadOnlyList<MeshPeer> GetPeers();
 
     /// <summary>Gets the open links for busy sessions and streams, which <see cref="GetPeers"/> does not list.</summary>
     IReadOnlyList<MeshPeer> GetOnDemandLinks() => [];
 
     /// <summary>
-    /// Gets the known members of the active network, at any hop distance. This peer is not listed, and neither are legacy (PeerPigeon 1.1.3) peers,
-    /// which do not announce their membership.
+    /// Prefer <see cref="FindMembers"/>, which selects by name, tag or role. Gets the known members of the active network, at any hop distance. This
+    /// peer is not listed, and neither are legacy (PeerPigeon 1.1.3) peers, which do not announce their membership.
     /// </summary>
     MeshMembers GetMembers();
 
@@ -110,8 +120,9 @@ public partial interface IPeerPigeonMesh
     Task DisconnectAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Broadcasts text to every member of the active network. Completes when a link has accepted the message or, with
-    /// <see cref="SendOptions.Track"/>, when the confirmations have been collected.
+    /// Prefer <see cref="PublishAsync{T}(string, T, CancellationToken)"/>, unless you need browser peers. Broadcasts text to every member of the
+    /// active network. Completes when a link has accepted the message or, with <see cref="SendOptions.Track"/>, when the confirmations have been
+    /// collected.
     /// </summary>
     /// <param name="content">The text. It must not be empty or only white space.</param>
     /// <param name="options">The send options, or null for <see cref="SendOptions.Default"/>.</param>
@@ -130,7 +141,10 @@ public partial interface IPeerPigeonMesh
     /// <exception cref="NotSupportedException">This implementation does not support groups.</exception>
     void AddGroupKey(GroupKey key) => throw new NotSupportedException("this implementation of the mesh does not support groups");
 
-    /// <summary>Sends a JSON value to one member of the active network, at any hop distance, and waits for its acknowledgement.</summary>
+    /// <summary>
+    /// Prefer <see cref="AskAsync{TReply}(To, string, object?, CancellationToken)"/>, unless you need browser peers. Sends a JSON value to one member
+    /// of the active network, at any hop distance, and waits for its acknowledgement.
+    /// </summary>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.UnknownPeer"/>: no peer with that id was found; <see cref="MeshErrors.NotAcknowledged"/>: a native peer did not
     /// acknowledge in time, or delivery to a legacy peer could not be confirmed; and the codes of <see cref="SendMessageAsync"/>.
@@ -138,14 +152,17 @@ public partial interface IPeerPigeonMesh
     Task<SentDirectMessage> SendDirectMessageAsync(
         PeerId to, JToken content, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a binary message to a neighbour (a directly linked peer).</summary>
+    /// <summary>
+    /// Prefer a byte stream from <see cref="OpenAsync(To, string, CancellationToken)"/>, unless you need browser peers. Sends a binary message to a
+    /// neighbour (a directly linked peer).
+    /// </summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.UnknownPeer"/>: no open link; <see cref="MeshErrors.TooLarge"/>;
     /// <see cref="MeshErrors.LinkFull"/>.</exception>
     Task SendBinaryAsync(PeerId to, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Sends a stream of bytes to a member. Completes when the link has accepted all data or, with <see cref="StreamOptions.Confirm"/>, when the
-    /// receiver has confirmed it.
+    /// Prefer a byte stream from <see cref="OpenAsync(To, string, CancellationToken)"/>, unless you need browser peers. Sends a stream of bytes to a
+    /// member. Completes when the link has accepted all data or, with <see cref="StreamOptions.Confirm"/>, when the receiver has confirmed it.
     /// </summary>
     /// <remarks>
     /// If the member is not a neighbour, a link is opened for the stream. The stream resumes if its link breaks. Peers of older versions accept
@@ -166,7 +183,10 @@ public partial interface IPeerPigeonMesh
         PeerId to, Stream content, StreamOptions? options = null, IProgress<StreamProgress>? progress = null,
         CancellationToken cancellationToken = default);
 
-    /// <summary>Streams the messages that arrive from now on, for use with <c>await foreach</c>. Ends when the mesh or its host stops.</summary>
+    /// <summary>
+    /// Prefer <see cref="SubscribeAsync{T}(string, CancellationToken)"/>, unless you need browser peers. Streams the messages that arrive from now
+    /// on, for use with <c>await foreach</c>. Ends when the mesh or its host stops.
+    /// </summary>
     /// <param name="capacity">The number of messages to buffer for the reader. A full buffer applies backpressure to the links, so no message is
     /// lost. This also slows down forwarding to other peers.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>

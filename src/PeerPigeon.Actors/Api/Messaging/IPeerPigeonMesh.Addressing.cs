@@ -11,7 +11,10 @@ public partial interface IPeerPigeonMesh
     /// <summary>The members, invitations and policy, if the home network is managed.</summary>
     MeshRoster Roster => throw NoMessaging();
 
-    /// <summary>Sends any value as JSON to a member selected by name or id. Read it with <see cref="MeshMessage.GetContent{T}"/>.</summary>
+    /// <summary>
+    /// Prefer <see cref="AskAsync{TReply}(To, string, object?, CancellationToken)"/>, unless you need browser peers. Sends any value as JSON to a
+    /// member selected by name or id. Read it with <see cref="MeshMessage.GetContent{T}"/>.
+    /// </summary>
     /// <exception cref="MeshException">As for <see cref="ResolveAsync"/> and the overload that takes an id.</exception>
     [OverloadResolutionPriority(-1)]
     async Task<SentDirectMessage> SendDirectMessageAsync<T>(

@@ -7,22 +7,28 @@ namespace PeerPigeon.Actors;
 // Unlike topics, these messages reach PeerPigeon 1.1.3 peers, and follow a fallback.
 public sealed partial class MeshPubSub
 {
-    /// <summary>Sends a text to all peers of the active network. The reply is a <see cref="SentMessage"/>.</summary>
+    /// <summary>
+    /// Prefer <see cref="Publish"/>, unless you need browser peers. Sends a text to all peers of the active network. The reply is a
+    /// <see cref="SentMessage"/>.
+    /// </summary>
     /// <remarks>The reply is delayed while the links are behind, so wait for it to get backpressure.</remarks>
     public sealed record Broadcast(string Content, SendOptions? Options = null) : IMediatorCall
     {
         async Task<object?> IMediatorCall.RunAsync(IPeerPigeonMesh mesh) => await mesh.SendMessageAsync(Content, Options);
     }
 
-    /// <summary>Sends a value as JSON to one peer, selected by id or name. The reply is a <see cref="SentDirectMessage"/>.</summary>
+    /// <summary>
+    /// Prefer <see cref="Request{TReply}"/>, unless you need browser peers. Sends a value as JSON to one peer, selected by id or name. The reply is a
+    /// <see cref="SentDirectMessage"/>.
+    /// </summary>
     public sealed record SendDirect(To To, object? Message, SendOptions? Options = null) : IMediatorCall
     {
         async Task<object?> IMediatorCall.RunAsync(IPeerPigeonMesh mesh) => await mesh.SendDirectMessageAsync(To, Message, Options);
     }
 
     /// <summary>
-    /// Sends broadcasts and direct messages to a local actor as <see cref="MeshMessage"/>, until it stops. The reply is
-    /// <see cref="SubscribeToMessagesAck"/>.
+    /// Prefer <see cref="Subscribe{T}"/>, unless you need browser peers. Sends broadcasts and direct messages to a local actor as
+    /// <see cref="MeshMessage"/>, until it stops. The reply is <see cref="SubscribeToMessagesAck"/>.
     /// </summary>
     /// <remarks>Delivery pauses while the actor's mailbox holds 1,000 messages, which applies backpressure to the links.</remarks>
     public sealed record SubscribeToMessages(IActorRef Subscriber) : IRegistration
