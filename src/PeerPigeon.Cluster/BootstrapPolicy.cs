@@ -38,7 +38,6 @@ internal static class BootstrapPolicy
     public static TimeSpan StableMargin(int members, int? hubCount) => TimeSpan.FromSeconds(hubCount > members + 1 ? 30 : 2);
 
     /// <param name="self">This node.</param>
-    /// <param name="seeds">The configured seeds.</param>
     /// <param name="others">The other allowed nodes that the mesh knows.</param>
     /// <returns>Why this node must not form a cluster now, or null if it may.</returns>
     public static string? ReasonToWait(Contact self, IReadOnlyList<To> seeds, IReadOnlyList<Contact> others)

@@ -7,9 +7,7 @@ namespace PeerPigeon.Hub;
 /// <summary>
 /// The settings and services that all actors of one hub share. Its mutable parts, such as the counters and the limiter, are thread-safe.
 /// </summary>
-/// <param name="Settings">The settings.</param>
 /// <param name="Limits">The limits for the codec.</param>
-/// <param name="Counters">The hub's counters.</param>
 /// <param name="Epoch">Identifies this run of the hub.</param>
 /// <param name="Verifier">Verifies the key proof of a session that takes over an id.</param>
 /// <param name="Memory">Bounds the buffers of all connections together.</param>
@@ -51,7 +49,6 @@ internal sealed record HubContext(
     public PendingSessions PendingSessions { get; } = new();
 
     /// <summary>The reply to a client's <c>ice-servers</c>.</summary>
-    /// <param name="session">The client.</param>
     /// <param name="now">When credentials begin to be valid.</param>
     public IceServersData IceServersFor(HubSession session, DateTimeOffset now)
     {

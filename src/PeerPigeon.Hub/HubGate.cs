@@ -133,7 +133,6 @@ public sealed partial class HubGate
 
     /// <summary>Opens a session for an admitted client.</summary>
     /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
-    /// <param name="socket">The client's socket.</param>
     /// <param name="lease">The lease that counts the connection against its address.</param>
     /// <param name="ticket">The ticket for entering networks; null if all are open.</param>
     internal HubSession Open(string? peerId, IHubSocket socket, ConnectionLease lease, AdmissionTicket? ticket)

@@ -8,10 +8,7 @@ namespace PeerPigeon.Hub;
 internal static class SchedulerAsk
 {
     /// <summary>Sends a request and waits for the reply.</summary>
-    /// <param name="actor">The recipient.</param>
     /// <param name="time">The scheduler of its system.</param>
-    /// <param name="message">The request.</param>
-    /// <param name="timeout">How long to wait.</param>
     /// <param name="ended">Cancelled when the actor system terminates, because its scheduler can no longer fire the timeout.</param>
     /// <exception cref="AskTimeoutException">No answer came in time, or the actor system has stopped.</exception>
     public static async Task<T> AskWithin<T>(this ICanTell actor, IScheduler time, object message, TimeSpan timeout, CancellationToken ended)

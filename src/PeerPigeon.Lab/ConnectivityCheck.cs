@@ -2,7 +2,6 @@ namespace PeerPigeon.Lab;
 
 /// <summary>The state of a peer, as its events report it.</summary>
 /// <param name="Name">Its name in the lab.</param>
-/// <param name="Id">Its id.</param>
 /// <param name="Network">The network that it is in.</param>
 /// <param name="Links">The ids of the peers with which it has open links in that network.</param>
 internal sealed record PeerSnapshot(string Name, string Id, string? Network, IReadOnlyCollection<string> Links);

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Lab;
 
 /// <summary>The parsed arguments of <c>pigeon lab</c>.</summary>
-/// <param name="File">The lab file.</param>
 /// <param name="Report">The directory for reports and process output; null for no report.</param>
 /// <param name="Json">Whether to write JSON Lines.</param>
 internal sealed record LabArguments(FileInfo File, string? Report, bool Json);

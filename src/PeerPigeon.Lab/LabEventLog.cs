@@ -42,7 +42,6 @@ internal enum LabEventKind
 /// <summary>An entry of the <see cref="LabEventLog"/>.</summary>
 /// <param name="At">The time since the start of the lab.</param>
 /// <param name="Name">The process or machine.</param>
-/// <param name="Kind">What happened.</param>
 /// <param name="Detail">Depends on the kind.</param>
 internal sealed record LabEvent(TimeSpan At, string Name, LabEventKind Kind, string Detail = "");
 

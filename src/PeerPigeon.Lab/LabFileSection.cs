@@ -10,7 +10,6 @@ namespace PeerPigeon.Lab;
 /// <summary>Reads and validates the fields of one HOCON object in a lab file. Errors name the file, the field, its value and its bounds.</summary>
 /// <param name="file">The file name, for error messages.</param>
 /// <param name="path">The object's path in the file.</param>
-/// <param name="value">The object.</param>
 internal sealed class LabFileSection(string file, string path, HoconValue value)
 {
     private readonly HoconObject _object = value.GetObject() ?? throw Fault(file, path, "is not an object; write it with braces");

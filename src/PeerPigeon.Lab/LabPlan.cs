@@ -52,7 +52,6 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
     public bool CarriesOver => new HoconSettings(Settings).GetBoolean("peerpigeon.fallback.carry-over");
 
     /// <summary>Whether a process that this step starts is ended by an <c>ends</c> step.</summary>
-    /// <param name="name">The process.</param>
     /// <param name="step">The step's number, from 1.</param>
     public bool AwaitsExit(string name, int step) => Steps.Skip(step).FirstOrDefault(later =>
         (later switch { LabStep.Stop s => s.Names, LabStep.Kill s => s.Names, LabStep.Ends s => s.Names, LabStep.Restart s => s.Names, _ => [] })
@@ -67,7 +66,6 @@ internal sealed record LabHub(string Name, string? Cluster = null, int? Port = n
 
 /// <summary>A peer process in the plan.</summary>
 /// <param name="Name">Its name: that of its group, with a number where the group has several.</param>
-/// <param name="Network">Its home network.</param>
 /// <param name="IsStrict">Whether fallback is disabled.</param>
 /// <param name="MaxPeers">The maximum number of links.</param>
 /// <param name="Link">The kind of link that it offers.</param>

@@ -51,6 +51,4 @@ internal sealed record LabResult(
 }
 
 /// <summary>A condition that must hold during the whole lab.</summary>
-/// <param name="Text">Its description.</param>
-/// <param name="Violations">Its violations.</param>
 internal sealed record LabInvariant(string Text, IReadOnlyList<string> Violations);

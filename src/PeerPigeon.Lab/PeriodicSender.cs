@@ -8,7 +8,6 @@ internal sealed class PeriodicSender
     private readonly List<Task> _replies = [];
     private readonly Task _sending;
 
-    /// <param name="peer">The sending peer.</param>
     /// <param name="interval">The interval between messages.</param>
     /// <param name="send">Sends one message and waits for the reply.</param>
     /// <param name="step">The step's number, which makes the texts unique.</param>

@@ -68,7 +68,6 @@ internal sealed class ProcessManager : IAsyncDisposable
 
     /// <summary>Like <see cref="FindUnexpectedExit"/>, once the commands among these processes have had the time to fail.</summary>
     /// <param name="processes">Those that are about to be stopped; null for all.</param>
-    /// <param name="stop">Cancels the lab.</param>
     public async Task<string?> FindFailedStartAsync(IEnumerable<SupervisedProcess>? processes, CancellationToken stop)
     {
         await Task.WhenAll((processes ?? _running.Values).OfType<ProgramProcess>().Select(program => program.AwaitMinimumUptimeAsync(stop)));
@@ -77,8 +76,6 @@ internal sealed class ProcessManager : IAsyncDisposable
 
     /// <summary>Starts the named processes, hubs first, and waits until those without a command are ready.</summary>
     /// <param name="step">Names the processes.</param>
-    /// <param name="number">The step's number.</param>
-    /// <param name="stop">Cancels the lab.</param>
     public async Task StartAsync(LabStep.Start step, int number, CancellationToken stop)
     {
         string[] all = [.. Expand(step.Names, _ => true)];

@@ -31,7 +31,6 @@ internal sealed class ArchiveTables(SqliteConnection connection) : IDisposable
     private bool Exist => field || (field = connection.HasTable(Blocks));
 
     /// <summary>Hands every row over as the head that version 0.5.0 would have, and drops the tables. Call it in a transaction.</summary>
-    /// <param name="connection">The open file.</param>
     /// <param name="restore">Writes a head. After a salvage, the queue may have one with that number, which is newer and must stay.</param>
     /// <returns>The number of damaged blocks, whose keys are lost.</returns>
     public static int Dissolve(SqliteConnection connection, Action<NetworkName, QueueRow> restore)
@@ -91,8 +90,6 @@ internal sealed class ArchiveTables(SqliteConnection connection) : IDisposable
     }
 
     /// <summary>The blocks with a tag.</summary>
-    /// <param name="network">The network.</param>
-    /// <param name="tag">The tag.</param>
     /// <param name="damaged">The number of a block that should have the tag, but is missing or damaged.</param>
     public IReadOnlyList<ArchiveBlock> Find(NetworkName network, long tag, out long? damaged)
     {

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Storage;
 
 /// <summary>A file that reserves disk space, and releases it in pieces so that deletions can still be written on a full disk.</summary>
-/// <param name="path">Its path.</param>
 internal sealed class DiskReserve(string path)
 {
     // Twice the write-ahead log: once that has been merged into the database, further deletions reuse it.

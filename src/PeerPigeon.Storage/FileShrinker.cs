@@ -7,7 +7,6 @@ namespace PeerPigeon.Storage;
 /// It uses SQLite's incremental vacuum, which needs almost no disk space. A file of an earlier version has to be converted first, by a full vacuum
 /// that needs room for its live data. Until there is that much, writes reuse its free pages.
 /// </remarks>
-/// <param name="database">The open file.</param>
 /// <param name="reserve">Lends its space, since shrinking returns more than it takes.</param>
 /// <param name="log">The path of the write-ahead log, whose space a vacuum reuses.</param>
 internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve, string log)

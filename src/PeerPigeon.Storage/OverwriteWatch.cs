@@ -9,7 +9,6 @@ namespace PeerPigeon.Storage;
 /// random number, so a few bytes identify their state. File times are no evidence, because <c>touch</c> changes them.
 /// </remarks>
 /// <param name="connection">The open database.</param>
-/// <param name="file">Its path.</param>
 /// <param name="watch">Owns the handle of the file.</param>
 /// <param name="losses">Records the overwrite, because the next start cannot detect a copy that came with its own log.</param>
 internal sealed class OverwriteWatch(SqliteConnection connection, string file, OpenFileWatch watch, LossReport losses) : IDisposable

@@ -21,7 +21,6 @@ internal static class PrivateFiles
     private static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Opens a file for writing.</summary>
-    /// <param name="path">The file.</param>
     /// <param name="mode"><see cref="FileMode.Create"/> or <see cref="FileMode.CreateNew"/>.</param>
     /// <param name="preallocatedBytes">Disk space to allocate on Unix. Windows allocates it when the length is set.</param>
     /// <param name="inherits">False for a file that can be outside a state directory, and so takes no access list or owner from there.</param>
@@ -101,7 +100,6 @@ internal static class PrivateFiles
     }
 
     /// <summary>Writes and flushes a temporary file, then renames it, so that readers see either the old or the new content.</summary>
-    /// <param name="file">The file.</param>
     /// <param name="content">The complete new content.</param>
     /// <param name="replace">Whether to overwrite an existing file.</param>
     /// <param name="inherits">See <see cref="Create"/>.</param>

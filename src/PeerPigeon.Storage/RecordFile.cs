@@ -87,7 +87,6 @@ internal sealed class RecordFile : IDisposable
     }
 
     /// <summary>Deletes the expired records of all networks, unless the disk is too full for that.</summary>
-    /// <param name="now">The time.</param>
     /// <param name="mayBeAhead">Whether the clock may be ahead, and may have been so for the newest records too.</param>
     public void Sweep(DateTimeOffset now, bool mayBeAhead)
     {
@@ -155,6 +154,5 @@ internal sealed class RecordFile : IDisposable
 }
 
 /// <summary>A pending upsert or deletion of one record's row.</summary>
-/// <param name="Key">The record's key.</param>
 /// <param name="Record">The new record; null to delete the row.</param>
 internal sealed record RecordChange(DhtKey Key, ProvenRecord? Record);

@@ -12,8 +12,6 @@ namespace PeerPigeon.Storage;
 /// A row has the number of its last entry, and rows never overlap, so an entry is in the first row at or above its number. A row with several
 /// entries is a <see cref="RowSegment"/>.
 /// </remarks>
-/// <param name="connection">The open file.</param>
-/// <param name="name">The name of the table.</param>
 /// <param name="maxRowBytes">The largest row that SQLite keeps within one page of this table.</param>
 internal sealed class SegmentTable(SqliteConnection connection, string name, int maxRowBytes) : IDisposable
 {

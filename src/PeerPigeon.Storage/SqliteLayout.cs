@@ -4,7 +4,6 @@ namespace PeerPigeon.Storage;
 
 /// <summary>The schema of a PeerPigeon SQLite file.</summary>
 /// <param name="ApplicationId">Identifies the file type.</param>
-/// <param name="Version">The schema version.</param>
 /// <param name="Content">What the file holds, for messages.</param>
 /// <param name="Statements">The statements that create the tables.</param>
 internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
@@ -23,7 +22,6 @@ internal sealed record SqliteLayout(int ApplicationId, int Version, string Conte
 }
 
 /// <summary>A table of a <see cref="SqliteLayout"/>.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="Columns">The names of all its columns in their order, separated by a comma and a space.</param>
 /// <param name="IsValid">Whether values that were found in a damaged file are an intact row of this table.</param>
 internal sealed record SqliteTable(string Name, string Columns, Func<object?[], bool> IsValid)

@@ -187,7 +187,7 @@ public sealed class MeshOptions
     /// <exception cref="ValidationException">An option is out of range, or two contradict each other; the message names it.</exception>
     public void Validate()
     {
-        Validator.ValidateObject(this, new(this), validateAllProperties: true);
+        Validator.ValidateObject(this, new ValidationContext(this), validateAllProperties: true);
         EffectiveMeshOptions.Of(this, PeerPreferences.Empty);
         if (MinPeers > MaxPeers)
             throw new ValidationException($"MinPeers ({MinPeers}) must be at most MaxPeers ({MaxPeers})");

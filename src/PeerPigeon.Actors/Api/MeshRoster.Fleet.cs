@@ -48,7 +48,7 @@ public sealed partial class MeshRoster
     public async Task<MemberStatus> GetStatusAsync(To member, CancellationToken cancellationToken = default)
     {
         _ = Network;
-        return (await _remote.RunAsync(Single(member), new(RemoteRequest.Status), cancellationToken)).Status
+        return (await _remote.RunAsync(Single(member), new RemoteRequest(RemoteRequest.Status), cancellationToken)).Status
             ?? throw new MeshException(MeshErrors.BadContent, $"the answer of the {member} is incomplete; upgrade this peer");
     }
 
@@ -58,7 +58,7 @@ public sealed partial class MeshRoster
     public async Task<IReadOnlyList<string>> ClearStorageLossesAsync(To member, CancellationToken cancellationToken = default)
     {
         _ = Network;
-        return (await _remote.RunAsync(Single(member), new(RemoteRequest.ClearLosses), cancellationToken)).Losses ?? [];
+        return (await _remote.RunAsync(Single(member), new RemoteRequest(RemoteRequest.ClearLosses), cancellationToken)).Losses ?? [];
     }
 
     /// <summary>The durable messages of a member. An admin can list, retry and cancel them, and the member logs each change.</summary>

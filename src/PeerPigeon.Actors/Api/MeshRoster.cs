@@ -28,7 +28,12 @@ public sealed partial class MeshRoster
     private readonly MeshCalls _calls;
     private readonly RemoteCalls _remote;
 
-    internal MeshRoster(MeshView view, MeshCalls calls, RemoteCalls remote) => (_view, _calls, _remote) = (view, calls, remote);
+    internal MeshRoster(MeshView view, MeshCalls calls, RemoteCalls remote)
+    {
+        _view = view;
+        _calls = calls;
+        _remote = remote;
+    }
 
     /// <summary>Whether the home network is managed.</summary>
     public bool IsManaged => _view.Managed is not null;
@@ -134,7 +139,7 @@ public sealed partial class MeshRoster
     public Task<string> InviteAsync(
         string name, IEnumerable<string> roles, TimeSpan? expiresIn = null, bool replace = false, CancellationToken cancellationToken = default) =>
         InviteAsync(
-            new() { Name = name, Roles = [.. roles ?? throw new ArgumentNullException(nameof(roles))], ExpiresIn = expiresIn, Replace = replace },
+            new InviteOptions { Name = name, Roles = [.. roles ?? throw new ArgumentNullException(nameof(roles))], ExpiresIn = expiresIn, Replace = replace },
             cancellationToken);
 
     /// <summary>Issues an invitation, with further options.</summary>
@@ -236,7 +241,7 @@ public sealed partial class MeshRoster
 
     /// <summary>Sets a policy, and returns its effect on the roster that it was signed for.</summary>
     internal async Task<PolicyChange> ApplyAsync(Func<PolicyChange> preview, CancellationToken cancellationToken) => (PolicyChange)(await AskAsync(
-        new(admin =>
+        new RosterProtocol.Administer(admin =>
         {
             PolicyChange change = preview();
             admin.SetPolicy(change.Policy);
@@ -267,7 +272,7 @@ public sealed partial class MeshRoster
     private Task<object?> ChangeAsync(
         Action<RosterAdministration> change, CancellationToken cancellationToken, To? revoked = null, bool force = false) =>
         AskAsync(
-            new(admin =>
+            new RosterProtocol.Administer(admin =>
             {
                 change(admin);
                 return null;
@@ -281,7 +286,7 @@ public sealed partial class MeshRoster
         IEnumerable<string>? statementIds, Func<RosterRepairs, string[]?, ImmutableArray<StatementNode>> decide, CancellationToken cancellationToken)
     {
         string[]? ids = statementIds?.ToArray();
-        object? chosen = await AskAsync(new(admin => decide(admin.Repairs, ids)), cancellationToken);
+        object? chosen = await AskAsync(new RosterProtocol.Administer(admin => decide(admin.Repairs, ids)), cancellationToken);
         return RosterReports.Describe(Network, (ImmutableArray<StatementNode>)chosen!);
     }
 

@@ -6,8 +6,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Sends and manages durable messages with JSON content, shared by JSON Lines and the HTTP API.</summary>
-/// <param name="mesh">The peer.</param>
-/// <param name="time">The clock.</param>
 /// <param name="remote">Another member's queue, to manage instead of the peer's own.</param>
 internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMeshQueue? remote = null)
 {

@@ -37,7 +37,6 @@ internal sealed class EventHistory : IDisposable
     /// <summary>Creates an empty history for one mesh.</summary>
     /// <param name="events">The source of the events.</param>
     /// <param name="status">The status with which a stream begins.</param>
-    /// <param name="time">The clock.</param>
     public EventHistory(MeshEventLines events, Func<JObject> status, TimeProvider time)
     {
         _events = events;

@@ -36,7 +36,6 @@ internal sealed class ServerSentEvents
     }
 
     /// <summary>Serves one stream until its events end, the client disconnects or the host stops.</summary>
-    /// <param name="http">The request.</param>
     /// <param name="writeAsync">Writes the events, using <see cref="WriteAsync"/>.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: too many streams are open.</exception>
     public async Task ServeAsync(HttpContext http, Func<CancellationToken, Task> writeAsync)
@@ -68,8 +67,6 @@ internal sealed class ServerSentEvents
     }
 
     /// <summary>Serves a subscription, which lasts as long as the connection.</summary>
-    /// <param name="http">The request.</param>
-    /// <param name="subscribe">Starts the subscription.</param>
     /// <param name="format">Formats one item as JSON.</param>
     /// <param name="capacity">The number of items queued for the client. Further ones wait in the subscription.</param>
     public Task ServeAsync<T>(HttpContext http, Func<CancellationToken, IAsyncEnumerable<T>> subscribe, Func<T, string> format, int capacity) =>
@@ -95,11 +92,9 @@ internal sealed class ServerSentEvents
         });
 
     /// <summary>Writes events as they arrive, and periodic keep-alive comments.</summary>
-    /// <param name="http">The request.</param>
     /// <param name="first">The events to send first.</param>
     /// <param name="waiting">The later events. The stream ends when the channel completes.</param>
     /// <param name="written">Called for each event of <paramref name="waiting"/> that went out.</param>
-    /// <param name="stop">Ends the stream.</param>
     public async Task WriteAsync(
         HttpContext http, IReadOnlyList<NumberedLine> first, ChannelReader<NumberedLine> waiting, Action<NumberedLine> written,
         CancellationToken stop)

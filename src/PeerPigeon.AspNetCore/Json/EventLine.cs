@@ -14,7 +14,6 @@ internal static class EventLine
     private const int UsualChars = 1024, MaxPooledChars = 64 * 1024;
 
     /// <summary>Formats an event with the current time.</summary>
-    /// <param name="time">Gives the timestamp.</param>
     /// <param name="name">The name of the event.</param>
     /// <param name="peer">The local peer concerned; null: none.</param>
     /// <param name="fields">The event's own fields, in order.</param>

@@ -3,7 +3,6 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>One row of the link list of the HTTP API and the dashboard.</summary>
-/// <param name="Peer">The link.</param>
 /// <param name="Member">The member at its other end; null if that peer is not a known member.</param>
 internal sealed record ListedLink(MeshPeer Peer, MeshMember? Member)
 {

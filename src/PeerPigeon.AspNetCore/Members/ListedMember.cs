@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>One row of the member list of the command line, the HTTP API and the dashboard.</summary>
-/// <param name="Member">The member.</param>
 /// <param name="Path">The <see cref="MeshPeer.Path"/> of the link to it, or <see cref="Forwarded"/>.</param>
 internal sealed record ListedMember(MeshMember Member, string Path)
 {

@@ -6,8 +6,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>The in-process signaling connection between a member and its own <see cref="NewcomerHub"/>. It implements both ends.</summary>
-/// <param name="hub">The hub.</param>
-/// <param name="member">The member's id.</param>
 /// <param name="ended">Called once when either side closes the connection.</param>
 internal sealed class MemberConnection(HubGate hub, PeerId member, Action<MemberConnection> ended) : IHubSocket, ISignalingConnection
 {

@@ -31,7 +31,6 @@ internal sealed class NewcomerHub : IHubAdmission
     private Task _memberConnected = Task.CompletedTask;
     private int _starts;
 
-    /// <param name="mesh">The member.</param>
     /// <param name="system">Hosts the hub's actors. Its configuration has the hub's limits.</param>
     /// <param name="access">Authorizes newcomers.</param>
     /// <exception cref="Akka.Configuration.ConfigurationException">A setting of the hub is out of bounds; the message names it.</exception>

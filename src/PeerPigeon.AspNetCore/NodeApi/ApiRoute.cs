@@ -5,10 +5,8 @@ using Microsoft.AspNetCore.Routing;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>One route of the HTTP API: its handler and its OpenAPI metadata.</summary>
-/// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The pattern of its path.</param>
 /// <param name="Summary">The summary for the OpenAPI document.</param>
-/// <param name="Serve">The handler.</param>
 internal sealed record ApiRoute(string Method, string Path, string Summary, RequestDelegate Serve)
 {
     /// <summary>The longer description for the OpenAPI document.</summary>

@@ -32,7 +32,6 @@ internal static class Callers
     /// <summary>
     /// Whether a browser sent the request for another site. This covers requests without <c>Origin</c>: images, scripts and frames.
     /// </summary>
-    /// <param name="request">The request.</param>
     /// <param name="isPage">Whether to allow navigation from a link on another site. Frames are refused, because they would show nothing and each use
     /// up a slot.</param>
     public static bool IsCrossSite(HttpRequest request, bool isPage) =>

@@ -17,7 +17,6 @@ internal sealed class NodeAccess
     /// <param name="token">Required from every caller, because behind a proxy all of them look local. If null, only local callers are served.</param>
     public NodeAccess(string? token) => _token = token is null ? null : Hash(token);
 
-    /// <param name="http">The request.</param>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.ForeignOrigin"/>: a page of another site, or a <c>Host</c> that is not local, which prevents DNS rebinding.

@@ -28,10 +28,6 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private readonly MetricReader _metrics = new();
 
     /// <summary>The API of one peer.</summary>
-    /// <param name="mesh">The peer.</param>
-    /// <param name="commands">The peer's commands.</param>
-    /// <param name="events">The peer's events.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="options">The access options; if null, only local callers are served.</param>
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)

@@ -12,7 +12,6 @@ internal static class PathText
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>The text after a prefix. It is read from the raw path, because routing leaves an encoded '/' encoded.</summary>
-    /// <param name="http">The request.</param>
     /// <param name="prefix">Where it begins, for example <c>/api/dht/</c>.</param>
     /// <param name="what">Its name in error messages: key, name. It is the route's parameter, too.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the encoding is invalid.</exception>

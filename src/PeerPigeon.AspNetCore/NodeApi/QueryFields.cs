@@ -18,7 +18,6 @@ internal static class QueryFields
         new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait", "olderThan", "asOf" };
 
     /// <summary>Parses the query. A flag without a value is true. An invalid number or flag stays a string, and is refused when it is read.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="skipsEmpty">Whether to ignore empty values, such as blank form fields.</param>
     public static CommandFields Of(HttpRequest request, bool skipsEmpty = false)
     {

@@ -19,8 +19,6 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
     private const int MaxDiscardedBytes = 16 << 20;
 
     /// <summary>Serves a request, or writes a problem document.</summary>
-    /// <param name="http">The request.</param>
-    /// <param name="serve">The handler.</param>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     public async Task RunAsync(HttpContext http, RequestDelegate serve, bool isPage = true)
     {
@@ -55,7 +53,6 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
     }
 
     /// <summary>The whole body.</summary>
-    /// <param name="http">The request.</param>
     /// <param name="heap">Refuses a body that outgrows the free memory; null for no such check.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, whatever the server allows, or <see cref="MeshErrors.Busy"/>.</exception>
     public static async Task<byte[]> ReadBodyAsync(HttpContext http, HeapGuard? heap = null)

@@ -5,7 +5,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Opens the connections of an <see cref="HttpClient"/> as byte streams.</summary>
-/// <param name="mesh">The local peer.</param>
 /// <param name="service">The service to open.</param>
 /// <param name="to">The members to choose from, or null for the one that each URL names.</param>
 internal sealed class MeshDialer(IPeerPigeonMesh mesh, string service, To? to)

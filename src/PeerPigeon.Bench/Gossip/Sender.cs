@@ -4,7 +4,6 @@ using PeerPigeon.Bench.Processes;
 namespace PeerPigeon.Bench.Gossip;
 
 /// <summary>Makes a peer broadcast numbered messages, at a fixed rate or as fast as possible.</summary>
-/// <param name="peer">The sending peer.</param>
 /// <param name="perSecond">Messages a second; null: as fast as the peer accepts them.</param>
 internal sealed class Sender(PeerProcess peer, int? perSecond)
 {

@@ -28,9 +28,7 @@ internal sealed class LoadClientPool : IDisposable
 
     /// <summary>Connects clients, and waits until the hub has sent all expected introductions.</summary>
     /// <param name="hubs">The addresses of the hub's processes, which clients use round-robin.</param>
-    /// <param name="count">The number of clients.</param>
     /// <param name="networkSize">The number of clients per network.</param>
-    /// <param name="stop">Cancels the operation.</param>
     public static async Task<LoadClientPool> JoinAsync(IReadOnlyList<IPEndPoint> hubs, int count, int networkSize, CancellationToken stop)
     {
         string run = Guid.NewGuid().ToString("N");
@@ -41,9 +39,7 @@ internal sealed class LoadClientPool : IDisposable
 
     /// <summary>Connects clients without waiting for their introductions.</summary>
     /// <param name="hubs">The addresses of the hub's processes, which clients use round-robin.</param>
-    /// <param name="count">The number of clients.</param>
     /// <param name="networkOf">The network that the client with this index joins; null for none.</param>
-    /// <param name="stop">Cancels the operation.</param>
     public static async Task<LoadClientPool> ConnectAsync(
         IReadOnlyList<IPEndPoint> hubs, int count, Func<int, string?> networkOf, CancellationToken stop)
     {

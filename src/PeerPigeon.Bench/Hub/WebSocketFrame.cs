@@ -5,7 +5,6 @@ namespace PeerPigeon.Bench.Hub;
 
 /// <summary>A WebSocket frame (RFC 6455) as a hub sends it: unfragmented, unmasked and below 64 KiB.</summary>
 /// <param name="opcode">The frame type: <see cref="Text"/>, <see cref="Ping"/>, …</param>
-/// <param name="payload">The payload.</param>
 /// <param name="length">The frame length in bytes, including the header.</param>
 internal readonly ref struct WebSocketFrame(int opcode, ReadOnlySpan<byte> payload, int length)
 {

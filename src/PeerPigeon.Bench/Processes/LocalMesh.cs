@@ -22,7 +22,6 @@ internal sealed class LocalMesh : IAsyncDisposable
     public TimeSpan Cpu => Peers.Aggregate(TimeSpan.Zero, (sum, peer) => sum + peer.Cpu);
 
     /// <summary>Starts the hub and the peers, and waits until each peer knows all others.</summary>
-    /// <param name="stop">Cancels the operation.</param>
     /// <param name="options">The additional command-line options of each peer.</param>
     public static async Task<LocalMesh> StartAsync(CancellationToken stop, params IReadOnlyList<string[]> options)
     {

@@ -17,8 +17,6 @@ internal static class ThroughputMeter
     /// <param name="counters">Reads the receiver's counters.</param>
     /// <param name="sender">Reads the sender's CPU time.</param>
     /// <param name="receiver">Reads the receiver's CPU time; the same delegate if one browser runs both ends.</param>
-    /// <param name="plan">The durations.</param>
-    /// <param name="stop">Cancels the operation.</param>
     public static async Task<(BenchColumn, double?)[]> MeasureAsync(
         Func<Task<TrafficCounters>> counters, Func<TimeSpan?> sender, Func<TimeSpan?> receiver, WebRtcPlan plan, CancellationToken stop)
     {

@@ -6,7 +6,6 @@ namespace PeerPigeon.Cli.Output;
 internal static class Counted
 {
     /// <summary><c>1 error</c>, <c>2 errors</c>.</summary>
-    /// <param name="count">The count.</param>
     /// <param name="one">The singular noun. Its plural is formed by adding s.</param>
     public static string Of(long count, string one) => string.Create(CultureInfo.InvariantCulture, $"{count} {one}{(count == 1 ? "" : "s")}");
 }

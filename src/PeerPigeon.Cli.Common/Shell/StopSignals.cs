@@ -15,7 +15,6 @@ internal sealed class StopSignals : IDisposable
     private readonly TimeSpan _timeout;
     private int _exitCode = -1;
 
-    /// <param name="time">The clock.</param>
     /// <param name="exit">Ends the process; null for <c>Environment.Exit</c>.</param>
     /// <param name="timeout">How long a clean stop may take; null: <see cref="Deadline"/>.</param>
     /// <param name="service">Replaces the signals. A service gets one at shutdown too, which would count as the second.</param>

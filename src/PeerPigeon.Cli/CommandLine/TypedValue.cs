@@ -10,7 +10,6 @@ internal static partial class TypedValue
 {
     private const RegexOptions Linear = RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture;
 
-    /// <param name="text">The input.</param>
     /// <param name="source">What to call the input in an error.</param>
     /// <param name="remedy">Says how to fix the input, or how to mark it as text.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: the input begins like JSON but is invalid.</exception>

@@ -33,10 +33,7 @@ internal sealed class DemoDeliveryChecker
     }
 
     /// <summary>Records a sent message.</summary>
-    /// <param name="from">The sender.</param>
     /// <param name="audience">The expected recipients.</param>
-    /// <param name="text">The content.</param>
-    /// <param name="messageId">The message id.</param>
     /// <param name="direct">Whether it is a direct message.</param>
     public void RecordSent(DemoPeer from, IReadOnlyCollection<DemoPeer> audience, string text, string messageId, bool direct)
     {

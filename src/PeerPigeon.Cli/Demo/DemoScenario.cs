@@ -15,7 +15,6 @@ internal sealed record DemoPace(TimeSpan Pause, TimeSpan Quiet, TimeSpan Timeout
 }
 
 /// <summary>The result of one step of the demo scenario.</summary>
-/// <param name="Name">The machine-readable name.</param>
 /// <param name="Claim">A human-readable description of what the step checks.</param>
 /// <param name="Faults">The violations; empty if the step passed.</param>
 internal sealed record DemoStep(string Name, string Claim, IReadOnlyList<string> Faults)

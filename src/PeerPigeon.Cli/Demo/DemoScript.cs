@@ -4,9 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Demo;
 
 /// <summary>One of the demo's peers.</summary>
-/// <param name="Name">The display name.</param>
-/// <param name="Home">The home network.</param>
-/// <param name="Mesh">The mesh.</param>
 internal sealed record DemoPeer(string Name, NetworkName Home, IPeerPigeonMesh Mesh);
 
 /// <summary>The fixed data of the demo: its peers, their networks and the messages that they send.</summary>

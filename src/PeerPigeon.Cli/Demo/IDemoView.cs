@@ -5,7 +5,6 @@ internal interface IDemoView : IAsyncDisposable
 {
     /// <summary>The hub and the peers have started. This is always the first call; the view observes the peers from here on.</summary>
     /// <param name="hub">The hub's HTTP URL.</param>
-    /// <param name="peers">The peers.</param>
     /// <param name="served">Whether the first peer's API is on the hub's port.</param>
     void Ready(string hub, IReadOnlyList<DemoPeer> peers, bool served);
 

@@ -10,7 +10,6 @@ internal enum Severity
 
 /// <summary>The result of one <c>pigeon doctor</c> check.</summary>
 /// <param name="Check">The name of the check: openssl, udp, ipv6, http, clock, node, hub, ice, nat, relay, reach, state, disk, files.</param>
-/// <param name="Severity">The severity.</param>
 /// <param name="Message">What was checked, the value found and the limit.</param>
 /// <param name="Remedy">The suggested fix, or null if none is needed.</param>
 internal sealed record Finding(string Check, Severity Severity, string Message, string? Remedy = null)

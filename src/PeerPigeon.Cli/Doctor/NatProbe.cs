@@ -23,7 +23,6 @@ internal enum NatType
 }
 
 /// <summary>The result of probing the NAT with STUN from one socket.</summary>
-/// <param name="Type">The inferred NAT type.</param>
 /// <param name="Mapped">The public address that the first server saw; null if none answered.</param>
 internal sealed record NatResult(NatType Type, IPEndPoint? Mapped);
 

@@ -5,16 +5,13 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Cli.Doctor;
 
 /// <summary>Checks whether peers on other networks could link to this machine, by testing ICE servers, the NAT and the hub's relay.</summary>
-/// <param name="hub">The hub.</param>
 /// <param name="offer">The hub's NAT traversal services.</param>
 /// <param name="network">The network in which to test the relay.</param>
 /// <param name="token">The hub's token, if it needs one.</param>
-/// <param name="time">For timeouts.</param>
 internal sealed class ReachChecks(
     Uri hub, HubTraversalInfo offer, NetworkName network, Func<CancellationToken, ValueTask<string?>>? token, TimeProvider time)
 {
     /// <param name="given">The servers of the command line, each with the result of its own check.</param>
-    /// <param name="stop">Cancels the checks.</param>
     public async Task<IReadOnlyList<Finding>> RunAsync(IReadOnlyList<(RtcIceServer Server, Finding Finding)> given, CancellationToken stop)
     {
         List<(RtcIceServer Server, Finding Finding)> named = [];

@@ -10,7 +10,6 @@ internal static class ListenFault
     public static bool Is(Exception fault) => fault is IOException or SocketException or InvalidOperationException;
 
     /// <summary>Creates the error.</summary>
-    /// <param name="verb">The running verb.</param>
     /// <param name="option">The option that sets the address.</param>
     /// <param name="where">The addresses, each with its port.</param>
     /// <param name="fault">What the server threw.</param>

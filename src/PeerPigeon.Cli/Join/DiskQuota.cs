@@ -7,7 +7,6 @@ namespace PeerPigeon.Cli.Join;
 /// <remarks>
 /// Files that were moved or deleted no longer count. The usage starts at zero in each run, but the free space check always applies.
 /// </remarks>
-/// <param name="directory">The target directory.</param>
 /// <param name="quotaBytes">The maximum total size.</param>
 /// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
 internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? free = null)

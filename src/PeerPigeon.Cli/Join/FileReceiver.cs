@@ -33,7 +33,6 @@ internal sealed partial class FileReceiver : IDisposable
     /// <param name="directory">The target directory. It is created if needed.</param>
     /// <param name="quotaBytes">The maximum total size of received files.</param>
     /// <param name="transfers">Tracks the progress of each file.</param>
-    /// <param name="show">Displays a line.</param>
     /// <param name="colors">The terminal colours.</param>
     /// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
     public FileReceiver(
@@ -79,7 +78,6 @@ internal sealed partial class FileReceiver : IDisposable
     }
 
     /// <summary>Saves one file. Errors are displayed and do not affect other transfers.</summary>
-    /// <param name="file">The incoming file.</param>
     /// <param name="resumable">The partial file to resume, which is kept after a failure. Null if the transfer is not resumable.</param>
     /// <returns>Whether the file was saved.</returns>
     internal async Task<bool> TakeAsync(IncomingFile file, string? resumable = null)
@@ -237,7 +235,6 @@ internal sealed partial class FileReceiver : IDisposable
 }
 
 /// <summary>A file that is being received from a member.</summary>
-/// <param name="Sender">The sending peer.</param>
 /// <param name="Name">The sanitized file name.</param>
 /// <param name="Size">The size that the sender announced, or null.</param>
 /// <param name="Chunks">The content, starting at the offset that <see cref="ResumeAsync"/> returns.</param>

@@ -6,9 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Join;
 
 /// <summary>Sends the file of a <c>/file</c> command, and reports "sent" only after the receiver has saved it.</summary>
-/// <param name="mesh">The sending mesh.</param>
 /// <param name="transfers">Tracks the progress.</param>
-/// <param name="show">Displays a line.</param>
 /// <param name="colors">The terminal colours.</param>
 internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, AnsiColors colors)
 {

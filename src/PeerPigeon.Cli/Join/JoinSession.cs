@@ -33,10 +33,7 @@ internal sealed class JoinSession
     private readonly Action<ILoggingBuilder> _logging;
     private readonly ActorSystem? _system;
 
-    /// <param name="mesh">The peer.</param>
-    /// <param name="arguments">The parsed arguments.</param>
     /// <param name="env">The process environment.</param>
-    /// <param name="logging">Adds logging.</param>
     /// <param name="system">The peer's actor system. If null, new peers cannot bootstrap through this one.</param>
     public JoinSession(
         IPeerPigeonMesh mesh, JoinArguments arguments, CliEnvironment env, Action<ILoggingBuilder> logging, ActorSystem? system = null)

@@ -7,7 +7,6 @@ namespace PeerPigeon.Cli.Join;
 
 /// <summary>Manages the hidden <c>.KEY.NAME.part</c> files that hold incomplete transfers.</summary>
 /// <remarks>The key is a hash of sender, name and size, so a resent file resumes its partial file, even after a restart.</remarks>
-/// <param name="directory">The directory of the files.</param>
 /// <param name="time">The clock that determines their age.</param>
 internal sealed partial class PartialFiles(string directory, TimeProvider time)
 {

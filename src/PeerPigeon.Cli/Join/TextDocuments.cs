@@ -7,8 +7,6 @@ using PeerPigeon.Cli.Terminal;
 namespace PeerPigeon.Cli.Join;
 
 /// <summary>Runs the interactive <c>/store</c> commands, which read and write documents.</summary>
-/// <param name="storage">The documents.</param>
-/// <param name="show">Shows one line.</param>
 internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
 {
     // Longer lists do not fit on a terminal.

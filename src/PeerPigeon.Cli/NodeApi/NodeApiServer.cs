@@ -33,10 +33,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
 
     /// <summary>Starts the server.</summary>
     /// <param name="address">The address to listen on.</param>
-    /// <param name="api">The API endpoints.</param>
     /// <param name="page">Configures the dashboard.</param>
-    /// <param name="logging">Configures logging.</param>
-    /// <param name="stop">Cancels the start.</param>
     /// <param name="newcomers">The bootstrap hub for peers that use this address as their hub, or null for none.</param>
     /// <param name="connecting">Requests wait for it, so that the first ones do not fail with <c>not_connected</c>.</param>
     /// <exception cref="CliException">The port is taken, or the address is not of this machine.</exception>

@@ -11,7 +11,6 @@ internal sealed class HubOutageReporter : IDisposable
     private bool _isReported;
     private bool _isWaitingReported;
 
-    /// <param name="mesh">The peer.</param>
     /// <param name="report">Gets the reason of an outage.</param>
     /// <param name="reportWaiting">Gets the notice that the address is the peer's own, which is not an outage; null to leave it out.</param>
     public HubOutageReporter(IPeerPigeonMesh mesh, Action<string> report, Action<string>? reportWaiting = null)

@@ -37,7 +37,6 @@ internal static class BackupFile
     /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
     /// <param name="path">The requested file.</param>
     /// <param name="header">From <see cref="HeaderOf"/>.</param>
-    /// <param name="items">The items.</param>
     /// <param name="choosePath">Given the number of items, returns the file to replace, or null to discard them.</param>
     /// <returns>The number of items.</returns>
     /// <exception cref="CliException">It cannot be written.</exception>

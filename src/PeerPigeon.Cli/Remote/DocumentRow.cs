@@ -21,7 +21,6 @@ internal static class DocumentRow
         Readable(document),
         NodeJson.Text(document["name"]));
 
-    /// <param name="change">The change.</param>
     /// <param name="isClipped">Whether a long value is cut, as on a terminal.</param>
     public static string OfChange(JObject change, bool isClipped)
     {

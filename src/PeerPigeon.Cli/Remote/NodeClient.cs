@@ -62,7 +62,6 @@ internal sealed class NodeClient : IDisposable
 
     /// <summary>Sends a write that may be conditional on a document version, and checks that the response has <paramref name="fields"/>.</summary>
     /// <param name="method">PUT, POST or DELETE.</param>
-    /// <param name="path">The document.</param>
     /// <param name="body">Its new value.</param>
     /// <param name="ifVersion">The required current version. Empty if the document must not exist; null for an unconditional write.</param>
     /// <param name="fields">The required fields of the response.</param>

@@ -38,7 +38,6 @@ internal static class NodeVerb
     /// <param name="name">The name of the subcommand.</param>
     /// <param name="description">The description for the help.</param>
     /// <param name="env">The process environment.</param>
-    /// <param name="handler">The handler.</param>
     /// <param name="arguments">The arguments, in order.</param>
     /// <param name="options">The options in addition to <c>--node</c> and <c>--json</c>.</param>
     /// <param name="examples">The examples for the help.</param>

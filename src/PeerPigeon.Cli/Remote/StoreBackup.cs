@@ -9,7 +9,6 @@ using PeerPigeon.Storage;
 namespace PeerPigeon.Cli.Remote;
 
 /// <summary>Exports the document store of a running peer to a <see cref="BackupFile"/>, and imports it, through the public HTTP API.</summary>
-/// <param name="node">The peer.</param>
 /// <param name="time">The clock for computing the remaining time to live.</param>
 /// <param name="onSkipped">Called with the name and the reason for each skipped item.</param>
 /// <param name="warn">Called with each warning.</param>
@@ -119,7 +118,6 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         };
     }
 
-    /// <param name="file">The export.</param>
     /// <param name="into">The bucket for all items; null for the buckets in the file.</param>
     /// <param name="confirm">Called with an example before shared data is overwritten, and throws to prevent that; null not to ask.</param>
     /// <returns>How many documents, fields, elements and counters were written.</returns>

@@ -16,9 +16,7 @@ internal sealed class ServiceLog : TextWriter
     private int _written;
     private long _omitted;
 
-    /// <param name="log">Receives the entries.</param>
     /// <param name="defaultLevel">The level of a line that does not start with its own.</param>
-    /// <param name="time">The clock.</param>
     public ServiceLog(ILogger log, LogLevel defaultLevel, TimeProvider time)
     {
         _log = log;

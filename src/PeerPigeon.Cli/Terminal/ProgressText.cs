@@ -11,7 +11,6 @@ internal static class ProgressText
     /// <param name="title">The name of the task.</param>
     /// <param name="done">The completed amount.</param>
     /// <param name="total">The total amount. If null, there is no bar.</param>
-    /// <param name="elapsed">The elapsed time.</param>
     /// <param name="amount">Formats an amount with its unit, for example <c>12 seeds</c>.</param>
     /// <param name="room">The available columns. If they are too few, the bar is omitted first.</param>
     public static string Of(string title, double done, double? total, TimeSpan elapsed, Func<double, string> amount, int room)

@@ -34,7 +34,6 @@ internal sealed class Prompt : TextWriter
     /// <param name="readKey">Waits for a key.</param>
     /// <param name="keyAvailable">Returns whether a key is waiting. Drawing is deferred while one is.</param>
     /// <param name="width">Returns the terminal width in columns.</param>
-    /// <param name="history">The input history.</param>
     public Prompt(TextWriter terminal, Func<ConsoleKeyInfo> readKey, Func<bool> keyAvailable, Func<int> width, History history)
     {
         _terminal = terminal;

@@ -27,8 +27,6 @@ internal interface IQueueStorage
     byte[]? ReadQueueBody(NetworkName network, long number);
 
     /// <inheritdoc cref="IDocumentStorage.WriteAsync" />
-    /// <param name="network">The network.</param>
-    /// <param name="changes">The rows.</param>
     /// <param name="mayUseReserve">Whether the changes serve to drain the queues, so that a full disk accepts them like deletions.</param>
     /// <param name="blocks">The changes to the <see cref="Archive"/>, which share the transaction.</param>
     ValueTask<string?> WriteQueueAsync(

@@ -18,8 +18,6 @@ internal sealed class HomePeerTable(PeerId self, IReadOnlySet<PeerId> former)
     public HomePeer? Find(PeerId peer) => _byId.GetValueOrDefault(peer);
 
     /// <summary>Returns a peer's entry, creating it if needed; null for the local peer or if the table is full.</summary>
-    /// <param name="peer">The peer.</param>
-    /// <param name="now">The time.</param>
     /// <param name="isLinked">Whether a link to it opened. Linked peers are few and always added, evicting an unlinked one if needed.</param>
     public HomePeer? FindOrAdd(PeerId peer, DateTimeOffset now, bool isLinked = false)
     {

@@ -45,7 +45,6 @@ internal sealed class HubReport(TimeSpan warmup)
 
     /// <summary>The connection ended.</summary>
     /// <param name="hadPeers">Whether any home peer was known at that time.</param>
-    /// <param name="now">The time.</param>
     public void OnDisconnected(bool hadPeers, DateTimeOffset now)
     {
         _hadPeers = hadPeers || (_hadPeers && !_seenAgain && now < _warmUntil);

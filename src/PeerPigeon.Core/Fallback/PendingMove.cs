@@ -44,7 +44,6 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
     /// <summary>Returns the next transition; null if only new input can change the state.</summary>
     /// <param name="state">The state at <see cref="FallbackState.At"/>.</param>
     /// <param name="health">The health of home at that time.</param>
-    /// <param name="rules">The settings.</param>
     public static PendingMove? Of(FallbackState state, FallbackHealth health, FallbackRules rules)
     {
         if (!health.MayFallBack && state.Phase is FallbackPhase.Fallback or FallbackPhase.Returning)

@@ -49,7 +49,6 @@ internal sealed class RouteTable
     }
 
     /// <summary>Removes a neighbour from every route.</summary>
-    /// <param name="neighbour">The neighbour.</param>
     /// <param name="keepEmpty">Whether to keep origins that have no next hop left.</param>
     public void ForgetNeighbour(PeerId neighbour, bool keepEmpty)
     {

@@ -209,7 +209,6 @@ public sealed class Transits
     public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now) => Overdue(now, isQueued: static _ => false);
 
     /// <inheritdoc cref="Overdue(DateTimeOffset)" />
-    /// <param name="now">The time.</param>
     /// <param name="isQueued">Whether an unacknowledged frame is merely queued, so that its timeout starts again.</param>
     internal IReadOnlyList<TransitStep> Overdue(DateTimeOffset now, Func<Transit, bool> isQueued)
     {

@@ -27,9 +27,7 @@ internal sealed class Departures(int capacity)
         _ => default,
     };
 
-    /// <param name="position">The member's position.</param>
     /// <param name="last">Its last known version.</param>
-    /// <param name="announcement">Its last announcement.</param>
     /// <param name="leaveNotice">The frame in which it has left. It is kept only if no announcement has that incarnation.</param>
     public void Add(RingPosition position, KnownMember last, MemberAnnouncement? announcement = null, RawJson leaveNotice = default)
     {

@@ -5,7 +5,6 @@ namespace PeerPigeon.Core;
 /// <summary>An entry of the membership view: a member with its last announcement, lease and suspicion state.</summary>
 /// <param name="position">Where on the ring.</param>
 /// <param name="sampleRank">Its random rank for sampling. Members with the highest rank are evicted first.</param>
-/// <param name="announcement">Its last announcement.</param>
 /// <param name="expiresAt">When its lease ends.</param>
 internal sealed class MemberEntry(RingPosition position, ulong sampleRank, MemberAnnouncement announcement, DateTimeOffset expiresAt)
 {

@@ -38,8 +38,6 @@ internal static class MemberExchange
     /// <param name="neighbour">The sender of the digest.</param>
     /// <param name="digest">The members that it knows.</param>
     /// <param name="isWhole">Whether the digest lists them all. Otherwise a full one covers only the arc from its first member to its last.</param>
-    /// <param name="ring">The local members.</param>
-    /// <param name="now">The time.</param>
     public static IEnumerable<MemberEntry> DirectoryLackedBy(
         PeerId neighbour, LinkControl.KnownMembers digest, bool isWhole, MemberRing ring, DateTimeOffset now)
     {

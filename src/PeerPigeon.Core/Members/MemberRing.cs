@@ -9,7 +9,6 @@ namespace PeerPigeon.Core;
 /// random rank.
 /// </remarks>
 /// <param name="self">Our own place.</param>
-/// <param name="rules">The bounds.</param>
 internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumerable<MemberEntry>
 {
     private readonly List<MemberEntry> _members = [];

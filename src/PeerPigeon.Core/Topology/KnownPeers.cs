@@ -31,7 +31,6 @@ internal static class KnownPeers
     }
 
     /// <summary>Records which known peers are members that the overlay reaches.</summary>
-    /// <param name="state">The current state.</param>
     /// <param name="isMember">True for a member, false for a peer that is gone or suspected, and null if the member list cannot tell.</param>
     /// <param name="isViewPartial">Whether the member list is partial.</param>
     public static TopologyState OnMembers(TopologyState state, Func<PeerId, bool?> isMember, bool isViewPartial) => state with

@@ -5,7 +5,6 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 namespace PeerPigeon.Core;
 
 /// <summary>A peer's offer of a link.</summary>
-/// <param name="Peer">The offering peer.</param>
 /// <param name="IsNative">Whether it is a native peer.</param>
 /// <param name="Need">Why it wants the link.</param>
 /// <param name="Component">The leader of its component, if the offer names it.</param>

@@ -60,7 +60,6 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     public bool IsUndeliverable(PeerId peer) => _attempts.ContainsKey(peer) && _candidates[peer].IsAbsent;
 
     /// <summary>Records a peer that can serve leaves.</summary>
-    /// <param name="peer">The peer.</param>
     /// <param name="isServer">Whether it is a server; null if that is not known.</param>
     public void Add(PeerId peer, bool? isServer)
     {
@@ -153,7 +152,6 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     /// <param name="isBusy">Whether a peer cannot get an offer now.</param>
     /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
     /// <param name="random">Chooses among equal candidates.</param>
-    /// <param name="now">The time.</param>
     public ImmutableArray<TopologyEffect> Decide(
         bool mayOffer, Func<PeerId, bool> isBusy, Func<PeerId, bool> isRelayed, Random random, DateTimeOffset now)
     {

@@ -12,7 +12,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Dashboard.Browser;
 
 /// <summary>Serves the page <c>/peer</c>, on which the browser joins the mesh using the unmodified npm package <c>peerpigeon</c>.</summary>
-/// <param name="state">The dashboard's shared state.</param>
 /// <param name="prefix">Where the dashboard is mapped.</param>
 internal sealed class BrowserPeer(DashboardState state, string prefix)
 {

@@ -9,8 +9,6 @@ namespace PeerPigeon.Dashboard.Display;
 internal static class StatusText
 {
     /// <summary>One or two sentences: where the peer is, since when, why, and what comes next.</summary>
-    /// <param name="status">The state.</param>
-    /// <param name="now">The time.</param>
     /// <param name="zone">The time zone for display.</param>
     public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)
     {

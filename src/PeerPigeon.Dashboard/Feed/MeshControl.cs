@@ -41,7 +41,6 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
 
     /// <summary>Sends a chat message, and updates its delivery state in the feed.</summary>
     /// <param name="feed">The feed that shows the message.</param>
-    /// <param name="text">The line.</param>
     /// <param name="to">The recipient; null for a broadcast.</param>
     /// <returns>The delivery error; null if none is known.</returns>
     public async Task<MeshException?> SendAsync(MeshFeed feed, string text, PeerId? to)

@@ -41,8 +41,6 @@ internal sealed class MeshFeed : IDisposable
     private long _number;
     private int _messages;
 
-    /// <param name="mesh">The peer.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="keepsHistory"><see cref="DashboardOptions.KeepsHistory"/>.</param>
     public MeshFeed(IPeerPigeonMesh mesh, TimeProvider time, bool keepsHistory = true)
     {

@@ -16,11 +16,9 @@ internal sealed class DashboardState : IDisposable
     private HubFeed? _hub;
     private int _pages;
 
-    /// <param name="options">The dashboard's options.</param>
     /// <param name="mesh">The peer; null: none.</param>
     /// <param name="findHub">Finds the hub. A host may map one after the dashboard.</param>
     /// <param name="system">The actor system that publishes the hub's events.</param>
-    /// <param name="time">The clock.</param>
     public DashboardState(DashboardOptions options, IPeerPigeonMesh? mesh, Func<HubGate?> findHub, ActorSystem? system, TimeProvider time)
     {
         (_findHub, _system) = (findHub, system);

@@ -36,9 +36,7 @@ internal sealed class HubFeed : IDisposable
     private IActorRef? _listener;
     private int _polling;
 
-    /// <param name="hub">The hub.</param>
     /// <param name="system">The actor system that publishes its events.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="keepsHistory"><see cref="DashboardOptions.KeepsHistory"/>.</param>
     public HubFeed(HubGate hub, ActorSystem system, TimeProvider time, bool keepsHistory = true)
     {

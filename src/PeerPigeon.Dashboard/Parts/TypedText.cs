@@ -13,7 +13,6 @@ namespace PeerPigeon.Dashboard.Parts;
 internal static class TypedText
 {
     /// <summary>Reads a field.</summary>
-    /// <param name="script">The browser.</param>
     /// <param name="field">The input element.</param>
     /// <param name="maxBytes">The maximum size in UTF-8 bytes. The mesh applies its own, lower limits.</param>
     /// <param name="empties">Whether to clear the field afterwards. Text that is too long is left in place.</param>

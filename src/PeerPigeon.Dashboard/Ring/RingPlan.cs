@@ -6,15 +6,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Dashboard.Ring;
 
 /// <summary>A peer in the ring diagram, with its position and label.</summary>
-/// <param name="Id">The peer's id.</param>
 /// <param name="Name">The name that it announces, or that this process gives it; otherwise null.</param>
-/// <param name="Network">Its network.</param>
 /// <param name="IsSelf">Whether it is the peer that the page belongs to.</param>
 /// <param name="IsLegacy">Whether it runs PeerPigeon 1.1.3, as far as can be told.</param>
 /// <param name="Link">This peer's link to it, if any.</param>
 /// <param name="Member">Its membership data; null if unknown.</param>
 /// <param name="X">Its x coordinate, from 0 to <see cref="RingPlan.Size"/>.</param>
-/// <param name="Y">Its y coordinate.</param>
 /// <param name="LabelX">The x coordinate of its label.</param>
 /// <param name="LabelY">The y coordinate of its label.</param>
 /// <param name="Anchor">The label's SVG <c>text-anchor</c>.</param>

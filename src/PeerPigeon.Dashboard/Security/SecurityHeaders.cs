@@ -6,7 +6,6 @@ namespace PeerPigeon.Dashboard.Security;
 internal static class SecurityHeaders
 {
     /// <summary>Allows only same-origin scripts and styles, nothing inline, and no framing.</summary>
-    /// <param name="response">The response.</param>
     /// <param name="connect">The value of <c>connect-src</c>.</param>
     public static void Set(HttpResponse response, string connect)
     {

@@ -66,9 +66,7 @@ internal sealed class ClusterFormation(Address self, int quorum, TimeSpan settle
     }
 
     /// <summary>The next step while this process is in a cluster.</summary>
-    /// <param name="own">The status of this process.</param>
     /// <param name="members">The members of its cluster.</param>
-    /// <param name="now">The time.</param>
     public FormationStep DecideInside(ProcessStatus own, IReadOnlySet<Address> members, MonotonicTime now)
     {
         RemoveExpired(now);

@@ -4,7 +4,6 @@ using Akka.Configuration;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>The address of the Kubernetes API server, and the service account to call it with.</summary>
-/// <param name="Server">Its address.</param>
 /// <param name="Account">The folder with the files of a service account: <c>token</c>, <c>namespace</c> and <c>ca.crt</c>.</param>
 internal sealed record KubernetesAccess(Uri Server, string Account)
 {

@@ -9,7 +9,6 @@ namespace PeerPigeon.Hub.Cluster;
 /// <summary>Finds processes with Akka.Discovery. A result without a port gets the port of this process.</summary>
 /// <param name="discovery">The discovery method.</param>
 /// <param name="service">The service name to look up.</param>
-/// <param name="self">This process.</param>
 internal sealed class ProcessFinder(ServiceDiscovery discovery, string service, Address self) : IProcessFinder
 {
     private const int MaxProcesses = 1_000;

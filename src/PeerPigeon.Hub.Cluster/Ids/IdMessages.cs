@@ -15,7 +15,6 @@ internal interface IIdRegistryMessage : IClusterMessage
 internal static class IdMessages
 {
     /// <summary>To the registry: the sender claims the id.</summary>
-    /// <param name="Peer">The id.</param>
     /// <param name="Number">The claiming session.</param>
     /// <param name="IsSettled">Whether the claim is final, so that the current holder must give up the id.</param>
     /// <param name="SentAt">When it was sent, in milliseconds on the sender's clock. A message can be delayed for long while a registry is
@@ -36,7 +35,6 @@ internal static class IdMessages
     public sealed record Lost(PeerId Peer) : IClusterMessage;
 
     /// <summary>A session at the sender claims an id that the receiver holds.</summary>
-    /// <param name="Peer">The id.</param>
     /// <param name="Number">The claiming session.</param>
     /// <param name="IsAsked">Whether all processes are being asked because the registry did not reply. Those that do not hold the id then reply
     /// too.</param>

@@ -20,7 +20,6 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action resend)
     public bool IsKnown => _entity is not null;
 
     /// <summary>An entity has acknowledged this process, possibly for the first time.</summary>
-    /// <param name="entity">The entity.</param>
     /// <param name="sentCount">How many members were sent to it. While an entity moves, some messages are lost and others are buffered for the new
     /// one.</param>
     public void OnAcknowledged(IActorRef entity, int sentCount)

@@ -10,13 +10,10 @@ internal static class NetworkMessages
     public sealed record ToNetwork(NetworkName Network, IClusterMessage Message) : IClusterMessage;
 
     /// <summary>The sender has a new member, or a member with a new announcement.</summary>
-    /// <param name="Peer">The member.</param>
-    /// <param name="Announcement">Its announcement.</param>
     /// <param name="IsRejoin">Whether an existing member is being registered again, as after a restart of the entity.</param>
     public sealed record Join(PeerId Peer, Announcement Announcement, bool IsRejoin) : IClusterMessage;
 
     /// <summary>A member of the sender has left the network.</summary>
-    /// <param name="Peer">The member.</param>
     /// <param name="Goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
     public sealed record Leave(PeerId Peer, ReadOnlyMemory<byte>? Goodbye) : IClusterMessage;
 

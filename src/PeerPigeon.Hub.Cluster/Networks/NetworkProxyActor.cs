@@ -25,7 +25,6 @@ internal sealed class NetworkProxyActor : UntypedActor, IWithTimers
         _entity = new(entity => self.Watch(entity), ResendAll);
     }
 
-    /// <param name="network">The network.</param>
     /// <param name="context">What the hub's actors share.</param>
     /// <param name="entities">The shard region of the <see cref="NetworkEntity"/> actors.</param>
     public static Props Props(NetworkName network, HubContext context, IActorRef entities) =>

@@ -6,7 +6,6 @@ namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>A proxy socket for a client at another process, which keeps the hub's ordinary actors unaware of the cluster.</summary>
 /// <param name="process">The actor at that process that delivers frames to the session.</param>
-/// <param name="peer">Its id.</param>
 internal sealed class RemoteSocket(IActorRef process, PeerId peer) : IHubSocket
 {
     /// <summary>The actor at the client's process that delivers frames to its session.</summary>

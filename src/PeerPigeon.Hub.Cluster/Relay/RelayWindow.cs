@@ -20,7 +20,6 @@ internal sealed class RelayWindow
     private TimeSpan _lastSentAt;
 
     /// <summary>Counts a frame if it may be sent now.</summary>
-    /// <param name="length">Its length.</param>
     /// <param name="now">A monotonic time.</param>
     /// <param name="position">The <see cref="RelayMessages.Data.Position"/> to send with it.</param>
     public bool TrySend(int length, TimeSpan now, out long position)

@@ -11,7 +11,6 @@ internal sealed record ClusterCertificates(X509Certificate2 Own, X509Certificate
 {
     /// <summary>Checks this process's certificate as the other processes will.</summary>
     /// <param name="name">What to call it in the error.</param>
-    /// <param name="now">The time.</param>
     /// <exception cref="ConfigurationException">They would refuse it.</exception>
     public void CheckOwn(string name, DateTimeOffset now)
     {

@@ -9,9 +9,6 @@ namespace PeerPigeon.Hub;
 /// Calls the host's <see cref="IHubAdmission"/> with the timeout <c>admission-wait</c>. A timeout or an exception counts as a refusal.
 /// </summary>
 /// <param name="admission">The host's admission check.</param>
-/// <param name="time">Schedules the timeout.</param>
-/// <param name="timeout">The timeout.</param>
-/// <param name="log">Logs timeouts and exceptions.</param>
 internal sealed partial class AdmissionService(IHubAdmission admission, IScheduler time, TimeSpan timeout, ILogger log)
 {
     /// <summary>Whether only clients with the hub's shared token are admitted.</summary>

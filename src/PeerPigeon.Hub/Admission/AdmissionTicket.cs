@@ -4,8 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>The identity and expiry of an admitted client. Its session uses the ticket to request admission to networks.</summary>
-/// <param name="admission">Runs the admission checks.</param>
-/// <param name="visitor">The client.</param>
 /// <param name="until">When the admission expires; null if it never does.</param>
 internal sealed class AdmissionTicket(AdmissionService admission, HubVisitor visitor, DateTimeOffset? until)
 {

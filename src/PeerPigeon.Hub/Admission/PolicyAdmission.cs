@@ -10,7 +10,6 @@ namespace PeerPigeon.Hub;
 /// <summary>
 /// An admission check that delegates to the host's ASP.NET Core authentication and authorization, such as JWT bearer or certificates.
 /// </summary>
-/// <param name="services">The host's services.</param>
 /// <param name="policy">The name of the policy for connecting.</param>
 /// <param name="networkPolicy">The name of the policy for entering a network; null if all networks are open.</param>
 internal sealed class PolicyAdmission(IServiceProvider services, string policy, string? networkPolicy) : IHubAdmission

@@ -19,7 +19,6 @@ internal sealed class QueryTokenFilter : IObserver<KeyValuePair<string, object?>
 
     private volatile bool _ownsHost;
 
-    /// <param name="services">The host's services.</param>
     /// <param name="ownsHost">Whether the host has no other routes. Those may need their query as it is, as SignalR's do.</param>
     public static void Install(IServiceProvider services, bool ownsHost = false)
     {

@@ -9,10 +9,8 @@ namespace PeerPigeon.Hub;
 /// <summary>
 /// Applies connection limits, bans and the admission check to a request, before its WebSocket is accepted or a listing is returned.
 /// </summary>
-/// <param name="gate">The hub.</param>
 /// <param name="admission">The host's admission check; null admits every client.</param>
 /// <param name="log">Logs failures of the admission check.</param>
-/// <param name="services">The host's services.</param>
 internal sealed class AdmissionFilter(Func<HubGate> gate, IHubAdmission? admission, ILogger log, IServiceProvider services)
 {
     private readonly Lazy<AdmissionService?> _admissionService = new(() => admission is null ? null : gate().CreateAdmissionService(admission, log));

@@ -8,9 +8,6 @@ namespace PeerPigeon.Hub;
 internal static class HubProblem
 {
     /// <summary>Writes a problem document (RFC 9457), whose <c>code</c> is the name of the counter.</summary>
-    /// <param name="http">The request.</param>
-    /// <param name="status">The status.</param>
-    /// <param name="reason">The reason for the refusal.</param>
     /// <param name="text">The message for the client.</param>
     /// <param name="retryAfter">How long the client should wait before retrying; null if unknown.</param>
     public static async Task WriteAsync(HttpContext http, int status, Refusal reason, string text, TimeSpan? retryAfter = null)

@@ -4,7 +4,6 @@ namespace PeerPigeon.Hub;
 
 /// <summary>An unmasked WebSocket frame from server to client, which is also a node of the send queue.</summary>
 /// <param name="opcode">Text, close, ping; or <see cref="Whole"/>.</param>
-/// <param name="payload">The frame's payload.</param>
 internal sealed class OutboundFrame(int opcode, ReadOnlyMemory<byte> payload)
 {
     /// <summary>Pseudo-opcode: the payload is a complete frame, including its header.</summary>

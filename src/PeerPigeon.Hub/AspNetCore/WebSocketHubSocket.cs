@@ -12,10 +12,8 @@ namespace PeerPigeon.Hub;
 /// builds the frames. Any thread can queue them without a lock, and a single pump writes them in batches.
 /// </summary>
 /// <remarks>While idle, it holds no buffer, timer or task.</remarks>
-/// <param name="http">The connection.</param>
 /// <param name="limits">Bounds the queued bytes.</param>
 /// <param name="total">The bytes queued on all sockets.</param>
-/// <param name="time">For the close timeout.</param>
 /// <param name="writers">Schedules the pump. Frames tend to be queued in bursts, so the delay lets them go out in one write.</param>
 internal sealed class WebSocketHubSocket(
     HttpContext http, HubLimits limits, PendingBytes total, TimeProvider time, PipeScheduler writers) : IHubSocket

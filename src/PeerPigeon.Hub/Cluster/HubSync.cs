@@ -5,7 +5,6 @@ namespace PeerPigeon.Hub;
 
 /// <summary>Publishes local bans and unlisted names to the other processes of the hub, and applies theirs. See <see cref="HubSyncMessages"/>.</summary>
 /// <param name="context">What the hub's actors share.</param>
-/// <param name="networks">The local networks.</param>
 /// <param name="others">The actor that broadcasts to the other processes.</param>
 /// <param name="closeBanned">Closes the sessions that a ban covers.</param>
 internal sealed class HubSync(HubContext context, HubNetworks networks, IActorRef others, Action<HubBan> closeBanned)

@@ -9,7 +9,6 @@ namespace PeerPigeon.Hub;
 /// even before its end is reported; otherwise a client that reconnects repeatedly would lose to its own closed sockets.
 /// </summary>
 /// <param name="settings">Limits how many sockets may wait, and for how long.</param>
-/// <param name="nextNumber">Numbers the conflicts.</param>
 /// <param name="schedule">Schedules a call of <see cref="OnDue"/>, replacing an earlier one for the same id.</param>
 internal sealed class IdConflicts(HubSettings settings, Func<long> nextNumber, Action<IdConflicts.Due, TimeSpan> schedule)
 {
@@ -17,12 +16,10 @@ internal sealed class IdConflicts(HubSettings settings, Func<long> nextNumber, A
     private int _held;
 
     /// <summary>The timeout of a conflict has expired.</summary>
-    /// <param name="Peer">The id.</param>
     /// <param name="Number">Distinguishes the conflict from an earlier one for the same id.</param>
     public sealed record Due(PeerId Peer, long Number);
 
     /// <summary>The outcome of a conflict.</summary>
-    /// <param name="Peer">The id.</param>
     /// <param name="Winner">The session that takes over the id; null if none does.</param>
     /// <param name="Losers">The other waiting sessions, in order of arrival.</param>
     public sealed record Result(PeerId Peer, HubSession? Winner, ImmutableArray<HubSession> Losers);

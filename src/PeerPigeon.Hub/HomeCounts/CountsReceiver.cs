@@ -3,7 +3,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>A session that gets the counts of its home network.</summary>
-/// <param name="session">The session.</param>
 /// <param name="isCoarse">Whether it declared <see cref="Capabilities.CoarseCounts"/>.</param>
 internal sealed class CountsReceiver(HubSession session, bool isCoarse)
 {

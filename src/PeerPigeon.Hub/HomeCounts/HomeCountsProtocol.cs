@@ -9,7 +9,6 @@ namespace PeerPigeon.Hub;
 internal static class HomeCountsProtocol
 {
     /// <summary>A session's current networks. Sent for every announce, even if nothing changed.</summary>
-    /// <param name="Session">The session.</param>
     /// <param name="Active">The network that it is in.</param>
     /// <param name="Home">The network that is counted as its home.</param>
     /// <param name="WantsCounts">Whether the peer declared the capability <see cref="Capabilities.Counts"/>.</param>
@@ -21,6 +20,5 @@ internal static class HomeCountsProtocol
     public sealed record AllPlaced(IReadOnlyCollection<Placed> Places) : IDeadLetterSuppression;
 
     /// <summary>A peer is no longer in any network.</summary>
-    /// <param name="Peer">The peer.</param>
     public sealed record Gone(PeerId Peer) : IDeadLetterSuppression;
 }

@@ -14,7 +14,6 @@ internal struct FloodDetector
     private MonotonicTime _until;
 
     /// <summary>Records that the client exceeded its limit.</summary>
-    /// <param name="now">The time.</param>
     /// <param name="wait">How long it is throttled.</param>
     /// <returns>How long it has exceeded the limit without a break.</returns>
     public TimeSpan Record(MonotonicTime now, TimeSpan wait)

@@ -8,7 +8,6 @@ namespace PeerPigeon.Hub;
 /// <param name="settings">How many networks and unlisted names there may be.</param>
 /// <param name="counters">Count evicted unlisted names.</param>
 /// <param name="homeCounts">The actor that is notified of each session's networks.</param>
-/// <param name="start">Starts the actor of a network.</param>
 internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IActorRef homeCounts, Func<NetworkName, IActorRef> start)
 {
     private readonly int _maxNetworks = settings.Limits.Networks;
@@ -69,9 +68,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     }
 
     /// <summary>Takes the peer out of its network, if it is in one.</summary>
-    /// <param name="peer">The leaving peer.</param>
     /// <param name="goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
-    /// <param name="now">The time.</param>
     public void Leave(PeerId peer, ReadOnlyMemory<byte>? goodbye, MonotonicTime now)
     {
         if (!_placements.TryGetValue(peer, out Placement? placement))

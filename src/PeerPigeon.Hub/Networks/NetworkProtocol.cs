@@ -20,7 +20,6 @@ internal static class NetworkProtocol
     public sealed record Leave(HubSession Session, ReadOnlyMemory<byte>? Goodbye) : IDeadLetterSuppression;
 
     /// <summary>One signal to forward.</summary>
-    /// <param name="Target">The recipient.</param>
     /// <param name="Frame">The frame as the target gets it.</param>
     public readonly record struct Signal(PeerId Target, ReadOnlyMemory<byte> Frame);
 

@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>A session's active network and home network, according to its latest announce.</summary>
-/// <param name="Session">The session.</param>
 /// <param name="Announcement">Its latest announce.</param>
 /// <param name="Home">The network that is counted as its home.</param>
 /// <param name="AnnouncedAt">The time of that announce.</param>

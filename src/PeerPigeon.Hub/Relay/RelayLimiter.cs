@@ -8,7 +8,6 @@ namespace PeerPigeon.Hub;
 /// A frame waits for its address first, and only then counts against the shared limits, so one address cannot use them up. While a limit is
 /// exhausted, connections that send little still pass at once: a transfer or a flood does not delay the messages of others.
 /// </remarks>
-/// <param name="settings">The limits.</param>
 /// <param name="limitsOwnMachine">Whether the limits per address hold for loopback, where a proxy may bring every client.</param>
 internal sealed class RelayLimiter(RelaySettings settings, bool limitsOwnMachine)
 {

@@ -15,8 +15,6 @@ internal enum FrameAction
 }
 
 /// <summary>The decision about one message.</summary>
-/// <param name="Action">What to do.</param>
-/// <param name="Reason">The reason for a refusal.</param>
 /// <param name="Error">The error to send for a refusal; null where 1.1.3 sends none either.</param>
 internal readonly record struct FrameVerdict(FrameAction Action, Refusal Reason = default, string? Error = null);
 
@@ -26,7 +24,6 @@ internal readonly record struct FrameVerdict(FrameAction Action, Refusal Reason 
 /// </summary>
 internal static class FrameRules
 {
-    /// <param name="message">The received message.</param>
     /// <param name="self">The session's id.</param>
     /// <param name="network">The network that it is in; null before it announced and after its goodbye.</param>
     /// <param name="announced">Every name that it has announced.</param>

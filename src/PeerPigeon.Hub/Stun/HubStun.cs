@@ -23,8 +23,6 @@ internal sealed class HubStun(StunSettings settings, TraversalCounters counters)
 
     /// <summary>Binds the sockets, once. An address that cannot be bound is logged and left out.</summary>
     /// <param name="webAddresses">The URLs that the web server listens on.</param>
-    /// <param name="log">For warnings.</param>
-    /// <param name="time">For the rate limit.</param>
     public void Start(IEnumerable<string> webAddresses, ILoggingAdapter log, TimeProvider time)
     {
         lock (_gate)

@@ -3,7 +3,6 @@ using Newtonsoft.Json.Linq;
 namespace PeerPigeon.Lab.Clients;
 
 /// <summary>The status of a <see cref="SyntheticClientPool"/>, which its process prints several times a second.</summary>
-/// <param name="Clients">The number of clients.</param>
 /// <param name="Connected">The number of clients connected to a hub.</param>
 /// <param name="AnsweredAt">Every client has received a pong for a ping sent at or after this time.</param>
 /// <param name="SignalledAt">Every client has received a signal sent at or after this time.</param>

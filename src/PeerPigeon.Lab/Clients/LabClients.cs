@@ -1,7 +1,5 @@
 namespace PeerPigeon.Lab.Clients;
 
 /// <summary>A group of synthetic hub clients in a lab file. The group runs as one process.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Count">How many clients.</param>
 /// <param name="Networks">How many networks they share.</param>
 internal sealed record LabClients(string Name, int Count, int Networks);

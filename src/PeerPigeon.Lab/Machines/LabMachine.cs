@@ -6,7 +6,6 @@ namespace PeerPigeon.Lab.Machines;
 
 /// <summary>A virtual machine in the plan: a network namespace with its own address.</summary>
 /// <param name="Number">Its number, from 1, which determines its address.</param>
-/// <param name="Name">Its name in the lab.</param>
 /// <param name="Runs">The hubs and peers on it.</param>
 /// <param name="Impairment">The delay and loss of its network connection.</param>
 /// <param name="Router">The router whose LAN it starts in; null in a lab without routers.</param>

@@ -7,7 +7,6 @@ namespace PeerPigeon.Lab.Machines;
 /// <summary>Runs the tools that configure networks on Linux: <c>ip</c>, <c>tc</c>, <c>nft</c> and <c>conntrack</c>.</summary>
 internal static class NetworkTool
 {
-    /// <param name="tool">Its name.</param>
     /// <param name="arguments">With <paramref name="lines"/>, those before <c>-batch</c>.</param>
     /// <param name="lines">Commands for one run of it; null: <paramref name="arguments"/> are the command.</param>
     /// <returns>Its standard output.</returns>

@@ -5,7 +5,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Lab.Managed;
 
 /// <summary>A managed network in the plan. Its members are the peers whose home network it is.</summary>
-/// <param name="Name">Its name.</param>
 /// <param name="Admin">The first admin, which issues all invitations.</param>
 /// <param name="Policy">The text of its policy; null for none.</param>
 /// <param name="Fields">Its object in the lab file, for errors.</param>
@@ -15,7 +14,6 @@ internal sealed record LabNetwork(NetworkName Name, LabPeer Admin, string? Polic
     /// <param name="root">The <c>lab</c> object.</param>
     /// <param name="names">Resolves names to peers.</param>
     /// <param name="peers">All peers.</param>
-    /// <param name="directory">The lab file's directory.</param>
     public static ImmutableArray<LabNetwork> Read(LabFileSection root, NameResolver names, ImmutableArray<LabPeer> peers, string directory) =>
         [.. root.Objects("networks").Select(network => Read(network.Name, network.Fields, names, peers, directory))];
 

@@ -9,7 +9,6 @@ internal sealed class CommandRunner(ProcessManager processes, CancellationToken 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50), RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs a command until it exits with 0, or until the time is over.</summary>
-    /// <param name="command">The shell command.</param>
     /// <param name="peer">The peer whose machine and variables it uses; null for none.</param>
     /// <param name="within">The time for all attempts; null for one attempt.</param>
     /// <param name="timeout">The time for one attempt.</param>

@@ -4,7 +4,6 @@ namespace PeerPigeon.Lab.Programs;
 
 /// <summary>The <c>command</c> and <c>env</c> fields of a peer, or of a step that changes them. Placeholders are not expanded yet.</summary>
 /// <param name="Command">A shell command; null if there is none.</param>
-/// <param name="Environment">The variables.</param>
 internal sealed record LabProgram(string? Command, ImmutableDictionary<string, string> Environment)
 {
     /// <summary>Neither a command nor variables.</summary>

@@ -26,7 +26,6 @@ internal sealed partial class PeerEnvironments
     /// <param name="plan">Defines the peers.</param>
     /// <param name="hubs">Has the hubs' URLs.</param>
     /// <param name="machines">The virtual machines; null if all processes use loopback.</param>
-    /// <param name="directory">The lab's temporary directory.</param>
     public PeerEnvironments(LabPlan plan, LabHubs hubs, LabMachines? machines, string directory)
     {
         (_plan, _hubs, _machines, _directory) = (plan, hubs, machines, directory);

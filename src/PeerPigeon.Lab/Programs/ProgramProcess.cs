@@ -16,7 +16,6 @@ internal sealed class ProgramProcess : SupervisedProcess
     private readonly long _startedAt = Stopwatch.GetTimestamp();
 
     /// <param name="name">Its name in the lab.</param>
-    /// <param name="shell">Its command.</param>
     /// <param name="mayExit">Whether an <c>ends</c> step will wait for it. A short program can exit before that step begins.</param>
     /// <param name="eventLog">Records its lifecycle events.</param>
     public ProgramProcess(string name, ShellProcess shell, bool mayExit, LabEventLog eventLog) : base(name, eventLog)

@@ -62,7 +62,6 @@ internal sealed class ShellProcess : IAsyncDisposable
 
     /// <summary>The start info for <see cref="StartAsync"/>.</summary>
     /// <param name="command">For <c>/bin/sh</c>, or <c>cmd.exe</c> on Windows.</param>
-    /// <param name="directory">The working directory.</param>
     /// <exception cref="LabException">No installed tool can create a process group.</exception>
     public static ProcessStartInfo Describe(string command, string directory)
     {

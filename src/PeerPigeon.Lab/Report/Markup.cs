@@ -8,7 +8,6 @@ namespace PeerPigeon.Lab.Report;
 /// <summary>Builds HTML and XML elements. All text is escaped, so user input never becomes markup.</summary>
 internal static class Markup
 {
-    /// <param name="name">The element's name.</param>
     /// <param name="content">Texts, attributes, elements, and lists of these two.</param>
     public static XElement Element(string name, params IEnumerable<object?> content) =>
         new(name, content.Select(part => part is string text ? Text(text) : part));

@@ -19,7 +19,6 @@ internal enum SpanState
 /// <summary>An interval in which the state of a process or a machine did not change.</summary>
 /// <param name="From">When it began.</param>
 /// <param name="To">When it was over.</param>
-/// <param name="State">The state.</param>
 /// <param name="Detail">The network in which a peer was, or the machines that another one did not reach.</param>
 /// <param name="Build">The version if the process is another build; otherwise empty.</param>
 internal sealed record TimelineSpan(TimeSpan From, TimeSpan To, SpanState State, string Detail, string Build);

@@ -43,7 +43,6 @@ internal enum IpFamilies
 
 /// <summary>A router with one LAN behind it.</summary>
 /// <param name="Number">Its number, from 1, which determines its addresses.</param>
-/// <param name="Name">Its name in the lab.</param>
 /// <param name="Kind">What it does to traffic.</param>
 /// <param name="Families">The address families of its uplink and its LAN.</param>
 /// <param name="Uplink">The router whose LAN it is plugged into; null only for <see cref="Backbone"/>.</param>

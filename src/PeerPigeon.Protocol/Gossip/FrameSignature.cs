@@ -18,7 +18,6 @@ public sealed record FrameSignature(string Key, string Value)
     public TreePlace? Place { get; init; }
 
     /// <summary>Parses the field; null if it is absent or in an unknown form, in which case the frame counts as unsigned.</summary>
-    /// <param name="value">The field's value.</param>
     /// <param name="mayShare">Whether a batch signature is allowed. Records have their own, because they outlive the rest of a batch.</param>
     internal static FrameSignature? Read(RawJson value, bool mayShare = false)
     {

@@ -136,7 +136,6 @@ public static class CanonicalJson
 
     /// <summary>The location of one field of an object.</summary>
     /// <param name="Name">Its name, in quotes.</param>
-    /// <param name="Value">Its value.</param>
     /// <param name="IsPlain">Whether the name is ASCII without escapes, whose bytes are in UTF-16 order.</param>
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Field(JsonSlice Name, JsonSlice Value, bool IsPlain);

@@ -82,7 +82,6 @@ internal ref partial struct JsonFieldReader
     public string? OptionalText(string fieldName, int max) => TextOf(Slot(fieldName), fieldName, max);
 
     /// <summary>Reads a required string. An empty string counts as missing, as in JavaScript.</summary>
-    /// <param name="fieldName">The field name.</param>
     /// <param name="max">UTF-16 units at most.</param>
     /// <param name="known">Expected values, which are returned without allocating.</param>
     public string NonEmptyText(string fieldName, int max, JsonFieldNames? known = null) =>

@@ -4,8 +4,6 @@ namespace PeerPigeon.Protocol;
 internal static class JsonFieldScan
 {
     /// <summary>Reads a whole text, which must be one object and is known to be UTF-8.</summary>
-    /// <param name="utf8">The text.</param>
-    /// <param name="names">The known field names.</param>
     /// <param name="slots">Receives one location per name; absent if the field is missing.</param>
     /// <param name="maxDepth">The maximum nesting depth, including this object.</param>
     /// <param name="maxMembers">The maximum number of fields, including unknown ones.</param>

@@ -5,7 +5,6 @@ namespace PeerPigeon.Protocol;
 /// <summary>The location and kind of one value or field name in JSON text.</summary>
 /// <param name="Start">First byte; of a string, its opening quote.</param>
 /// <param name="Length">Bytes, quotes included; zero when absent.</param>
-/// <param name="Kind">What it is.</param>
 /// <param name="Escaped">Whether a string holds a backslash.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct JsonSlice(int Start, int Length, RawJsonKind Kind, bool Escaped)

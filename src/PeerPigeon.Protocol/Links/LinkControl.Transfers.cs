@@ -42,7 +42,6 @@ public abstract partial record LinkControl
     }
 
     /// <summary>The receiver has the bytes before an offset.</summary>
-    /// <param name="Id">The transfer.</param>
     /// <param name="Offset">The offset at which to resume.</param>
     /// <param name="Sha256">The hash of those bytes, if they are left from another transfer: the sender compares them with its own.</param>
     internal sealed record TransferAccept(string Id, long Offset, string? Sha256) : Transfer(Id)

@@ -40,7 +40,6 @@ internal abstract partial record SessionMessage
     }
 
     /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
-    /// <param name="bytes">The message.</param>
     /// <param name="previousTopic">The topic of the session's previous publication, so that a run of publications shares one string.</param>
     public static SessionMessage? Read(ReadOnlyMemory<byte> bytes, string previousTopic = "") =>
         bytes.Span is [CompressedType, ..] ? ReadCompressed(new(bytes[1..])) : ReadPlain(bytes, previousTopic);

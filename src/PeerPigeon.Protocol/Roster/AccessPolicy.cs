@@ -85,7 +85,6 @@ internal sealed class AccessPolicy
     public static AccessPolicy? OfStatement(string text) => text.Length == 0 ? null : Parse(text, errors: []);
 
     /// <summary>The rules of one member.</summary>
-    /// <param name="roles">Its roles.</param>
     /// <param name="name">Its name; null if that grants nothing.</param>
     public ImmutableArray<AccessRule> RulesOf(ImmutableArray<string> roles, string? name) =>
     [

@@ -11,7 +11,6 @@ namespace PeerPigeon.Protocol;
 /// <param name="Root">The id of the recovery key.</param>
 /// <param name="Meeting">The meeting secret.</param>
 /// <param name="Hubs">The hubs; none for a network that uses only LAN discovery.</param>
-/// <param name="Name">The member's name.</param>
 internal sealed record NetworkProfile(NetworkName Network, PeerId Root, ReadOnlyMemory<byte> Meeting, ImmutableArray<Uri> Hubs, string Name)
 {
     public static bool IsHub(Uri hub) => hub is { IsAbsoluteUri: true, Scheme: "ws" or "wss" or "http" or "https" };
@@ -33,7 +32,6 @@ internal sealed record Invitation(NetworkProfile Profile, PeerId Issuer, Stateme
 
     /// <summary>Parses an invitation. White space is ignored, because mail programs and terminals break long lines.</summary>
     /// <param name="text">What <see cref="ToText"/> wrote.</param>
-    /// <param name="invitation">The invitation.</param>
     /// <param name="error">What is wrong. It never quotes the text.</param>
     public static bool TryParse(string? text, [NotNullWhen(true)] out Invitation? invitation, [NotNullWhen(false)] out string? error)
     {

@@ -216,7 +216,6 @@ internal abstract record RosterMessage
     }
 
     /// <summary>An admin's answer to <see cref="Behind"/>.</summary>
-    /// <param name="Key">Its public key.</param>
     /// <param name="Next">The number of its statements that it has gone through.</param>
     /// <param name="Encrypted">A <see cref="Batch"/> without keys.</param>
     public sealed record Update(string Key, int Next, ReadOnlyMemory<byte> Encrypted) : RosterMessage

@@ -15,7 +15,6 @@ internal sealed class FastMembersNotDelayed(SimulatedWorld world, Findings findi
     public IReadOnlyList<TimeSpan> Delays => _delays;
 
     /// <summary>Watches a message that was just sent.</summary>
-    /// <param name="message">The message.</param>
     /// <param name="fast">The members that are not slow, its sender among them.</param>
     public void Watch(TrackedBroadcast message, IReadOnlyCollection<Participant> fast)
     {

@@ -22,7 +22,6 @@ internal sealed class Findings(SimulatedWorld world)
     public ImmutableArray<string> Before { get; private set; } = [];
 
     /// <param name="checker">The name of the invariant.</param>
-    /// <param name="key">The deduplication key.</param>
     /// <param name="detail">A human-readable description.</param>
     public void Add(string checker, string key, string detail)
     {

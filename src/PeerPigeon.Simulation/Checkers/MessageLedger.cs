@@ -47,7 +47,6 @@ internal sealed class MessageLedger(SimulatedWorld world)
     public IReadOnlyList<TrackedBroadcast> All => _all;
 
     /// <summary>Broadcasts from a participant now. The world is settled first, so that the active network cannot change before the call.</summary>
-    /// <param name="sender">The sender.</param>
     /// <param name="carry">Whether the message may be carried over to another network.</param>
     /// <param name="padding">Spaces that a native peer appends, to load the links.</param>
     public TrackedBroadcast Broadcast(Participant sender, bool carry = false, int padding = 0)

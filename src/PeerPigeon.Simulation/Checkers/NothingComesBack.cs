@@ -38,7 +38,6 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
 
     /// <summary>Starts a read of a key.</summary>
     /// <param name="reader">The peer that reads.</param>
-    /// <param name="key">The key.</param>
     /// <param name="done">Called with the index of the write that was found, or null if the read failed.</param>
     public void Read(SimulatedPeer reader, string key, Action<int?>? done = null)
     {

@@ -17,7 +17,6 @@ internal sealed class OnlyOwnersWrite(SimulatedWorld world, Findings findings) :
     public void Distrust(SimulatedPeer forger) => _forgers.Add(forger);
 
     /// <summary>Registers an entry that no honest member may store.</summary>
-    /// <param name="entry">The entry.</param>
     /// <param name="reason">Why the entry is invalid.</param>
     public void Forbid(DocumentEntry entry, string reason) => _forbidden[entry.Fingerprint] = reason;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Checks that reads from any member find the last acknowledged value of a DHT record, and never a forged one.</summary>
-/// <param name="world">The world.</param>
 /// <param name="findings">Collects the violations.</param>
 /// <param name="least">The share of reads that must find what was written.</param>
 internal sealed class RecordsSurvive(SimulatedWorld world, Findings findings, double least) : Checker(world, findings)

@@ -18,7 +18,6 @@ internal enum Reaction
 /// <param name="number">Its position in the order of the calls, and its value.</param>
 /// <param name="sender">The member that enqueues it.</param>
 /// <param name="addressee">Null for work.</param>
-/// <param name="topic">Its topic.</param>
 internal sealed class TrackedMessage(int number, QueueMember sender, QueueMember? addressee, string topic)
 {
     public int Number => number;
@@ -79,7 +78,6 @@ internal sealed class TrackedMessage(int number, QueueMember sender, QueueMember
 }
 
 /// <summary>One delivery of a <see cref="TrackedMessage"/> to an application.</summary>
-/// <param name="Process">The receiving process.</param>
 /// <param name="Disk">How often the receiver had lost its disk before.</param>
 /// <param name="Attempt">The attempt number that the receiver saw.</param>
 internal sealed record HandlerRun(ServiceProcess Process, int Disk, int Attempt)

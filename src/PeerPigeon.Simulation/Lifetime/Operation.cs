@@ -15,7 +15,6 @@ internal enum OperationKind
 
 /// <summary>One operation of an application in the reference model.</summary>
 /// <param name="number">Its position in the true order of all operations. A write stores it as its value, and an addition adds it.</param>
-/// <param name="kind">The kind of operation.</param>
 /// <param name="item">The document, field, element or counter that it applies to.</param>
 /// <param name="device">The index of the device that made it.</param>
 /// <param name="run">Identifies the run of that device's process.</param>

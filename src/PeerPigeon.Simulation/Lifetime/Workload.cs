@@ -4,8 +4,6 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Makes random calls of the storage API, and records each successful one in the model.</summary>
-/// <param name="fleet">The devices.</param>
-/// <param name="model">The reference model.</param>
 /// <param name="items">The items that it changes.</param>
 internal sealed class Workload(DeviceFleet fleet, DocumentModel model, ImmutableArray<Item> items)
 {

@@ -7,7 +7,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Something that a member's application has sent or written.</summary>
-/// <param name="Sender">The member.</param>
 /// <param name="Kind">What it is, for reports.</param>
 /// <param name="ShopsMaySend">Whether any policy of the scenario lets this sender, unless it is an admin, send it.</param>
 /// <param name="ShopsMayReceive">Whether any lets a member that is no admin receive it.</param>

@@ -16,7 +16,6 @@ internal static class ChurnScenario
         Run(arguments, trace, arguments.Nodes >= LargeRunPeers ? Shards : 0);
 
     /// <param name="arguments">Size and seed.</param>
-    /// <param name="trace">Records the run.</param>
     /// <param name="shards">The number of shards; see <see cref="SimulatedWorld"/>.</param>
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace, int shards)
     {

@@ -26,7 +26,6 @@ internal sealed class DocumentEditors
     private readonly DateTimeOffset _end;
     private int _edits;
 
-    /// <param name="scenario">The running scenario.</param>
     /// <param name="checks">The checkers to notify of every operation.</param>
     /// <param name="end">The time after which no operation starts.</param>
     public DocumentEditors(ScenarioContext scenario, DocumentChecks checks, DateTimeOffset end) =>

@@ -100,7 +100,6 @@ internal static class GossipScenario
 
     /// <summary>The last part, in which half of the members are legacy peers.</summary>
     /// <param name="arguments">Size and seed.</param>
-    /// <param name="trace">Records the run.</param>
     /// <param name="isolated">How many legacy peers are made an island. By themselves they form one in few seeds.</param>
     internal static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace, int isolated = 0)
     {

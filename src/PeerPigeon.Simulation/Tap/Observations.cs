@@ -3,19 +3,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>A frame observed on a link.</summary>
-/// <param name="Sender">The sending participant.</param>
-/// <param name="Receiver">The receiving participant.</param>
 /// <param name="Network">The network that the link's handshake named.</param>
-/// <param name="Payload">The bytes.</param>
 /// <param name="IsBinary">False for text.</param>
 internal readonly record struct ObservedFrame(
     Participant Sender, Participant Receiver, NetworkName Network, ReadOnlyMemory<byte> Payload, bool IsBinary);
 
 /// <summary>A message observed between a participant and a hub.</summary>
-/// <param name="Hub">The hub.</param>
-/// <param name="Peer">The participant.</param>
 /// <param name="IsUpward">Whether the hub is the receiver.</param>
-/// <param name="Payload">The bytes.</param>
 /// <param name="Message">The decoded message; null if the codec rejects the bytes.</param>
 internal readonly record struct ObservedSignal(
     SimulatedHub Hub, Participant Peer, bool IsUpward, ReadOnlyMemory<byte> Payload, SignalMessage? Message)

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Simulation;
 
 /// <summary>Reads the links of one peer in turn, at a limited total rate. The links' receive windows bound what is unread.</summary>
-/// <param name="world">Provides the clock.</param>
 /// <param name="bytesPerSecond">The rate; 0: the peer has stopped reading.</param>
 internal sealed class ThrottledReader(SimulatedWorld world, long bytesPerSecond)
 {

@@ -9,7 +9,6 @@ namespace PeerPigeon.Storage;
 internal static class Salvage
 {
     /// <param name="file">The path of the database.</param>
-    /// <param name="layout">Its schema.</param>
     /// <param name="damage">What is wrong with it.</param>
     /// <param name="losses">Receives the report.</param>
     /// <param name="usesLog">False if the log belongs to another state of the file. Its pages would hide intact ones.</param>

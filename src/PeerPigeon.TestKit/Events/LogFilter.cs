@@ -5,7 +5,6 @@ namespace PeerPigeon.TestKit;
 
 /// <summary>A predicate on log events, with a description.</summary>
 /// <param name="Description">Shown in assertion failures.</param>
-/// <param name="Matches">The predicate.</param>
 internal sealed record LogFilter(string Description, Func<LogEvent, bool> Matches)
 {
     /// <summary>A filter that matches the events that any of the given filters matches.</summary>

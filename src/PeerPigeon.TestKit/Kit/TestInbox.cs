@@ -8,14 +8,12 @@ namespace PeerPigeon.TestKit;
 /// check the message without waiting.
 /// </summary>
 /// <param name="kit">The kit or probe. Its Akka.TestKit members are only called with a zero timeout.</param>
-/// <param name="clock">Runs the system.</param>
 internal sealed class TestInbox(TestKitBase kit, TestClock clock)
 {
     /// <summary>Waits for any message; the test fails if none comes.</summary>
     /// <param name="expected">Describes the expected message in the failure text.</param>
     /// <param name="timeout">Dilated; null: the remaining time.</param>
     /// <param name="hint">Appended to the failure text.</param>
-    /// <param name="stop">Cancels the wait.</param>
     /// <returns>The timeout to pass to Akka.TestKit's own member, which is always zero.</returns>
     public TimeSpan Await(string expected, TimeSpan? timeout, string? hint, CancellationToken stop)
     {
@@ -27,7 +25,6 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
 
     /// <summary>Waits for any message.</summary>
     /// <param name="max">Not dilated; null: <c>akka.test.single-expect-default</c>; 0 runs what is ready.</param>
-    /// <param name="stop">Ends the wait.</param>
     public bool Arrival(TimeSpan? max, CancellationToken stop) => clock.Until(() => kit.HasMessages, max ?? clock.Settings.SingleExpectDefault, stop);
 
     /// <summary>Lets time pass, and fails if a message arrives.</summary>

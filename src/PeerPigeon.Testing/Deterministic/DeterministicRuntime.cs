@@ -149,7 +149,6 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>Schedules a mailbox that has messages to process.</summary>
-    /// <param name="mailbox">The mailbox.</param>
     /// <param name="number">Sort key among the mailboxes that one work item has scheduled.</param>
     internal void Add(Akka.Dispatch.IRunnable mailbox, long number)
     {

@@ -6,7 +6,6 @@ using Akka.Dispatch.MessageQueues;
 namespace PeerPigeon.TestKit;
 
 /// <summary>The single-threaded mailbox type of a deterministic actor system.</summary>
-/// <param name="settings">The actor system's settings.</param>
 /// <param name="config">The mailbox's configuration.</param>
 internal sealed class SeededMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SeededQueue>
 {

@@ -9,7 +9,6 @@ namespace PeerPigeon.TestKit;
 
 /// <summary>Runs the production hub on in-memory connections. It can be stopped and restarted, with a new epoch each time.</summary>
 /// <param name="system">The actor system that hosts it.</param>
-/// <param name="settings">The hub's settings.</param>
 /// <param name="newRandom">Creates the random number generator for each run.</param>
 /// <param name="verifier">Verifies the proof of a peer that takes over an id.</param>
 /// <param name="name">The name of its actor; the number of the run is appended.</param>

@@ -27,7 +27,6 @@ internal sealed class MeshSystem(ActorSystem system)
     /// <summary>Starts a mesh. This call drives the runtime, unless it is made inside it; calls of the mesh then wait for its actor.</summary>
     /// <param name="options">The host's options. A state directory is ignored.</param>
     /// <param name="settings">The settings of its actors.</param>
-    /// <param name="self">Its peer id.</param>
     /// <param name="hub">Its default hub.</param>
     /// <param name="ports">Its external dependencies: links, signaling, keys and storage.</param>
     /// <param name="formerIds">Ids that it had before.</param>

@@ -177,7 +177,6 @@ public sealed class TestWorld : IDisposable
 
     /// <summary>Starts the peer of a room, without connecting it.</summary>
     /// <param name="name">The name of the room.</param>
-    /// <param name="options">Its options.</param>
     /// <param name="earlier">The last peer that has used its state directory, if any.</param>
     internal TestPeer AddRoom(string name, MeshOptions options, TestPeer? earlier)
     {

@@ -41,7 +41,6 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     public long DocumentBytes => _written.Values.Sum(row => row.Index.Length + DocumentStore.SizeOf(row.Entry!.Entry));
 
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
-    /// <param name="key">Its stored key.</param>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
         [.. _written.Values.Select(row => row.Entry!.Entry).Where(entry => entry.Kind == DocumentKind.Document && entry.Key.Stored == key)];
 

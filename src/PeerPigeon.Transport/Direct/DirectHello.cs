@@ -50,7 +50,6 @@ internal sealed record DirectHello(
     }
 
     /// <summary>Returns this hello with a signed key share, or unchanged if it has no proof of identity.</summary>
-    /// <param name="key">The local peer's key.</param>
     /// <param name="share">The local <see cref="LinkKeyShare.Public"/>.</param>
     /// <param name="callerShare">The caller's share, if this is the listener's hello.</param>
     public DirectHello WithKeyShare(IPeerKey? key, string share, string? callerShare)
@@ -87,9 +86,7 @@ internal sealed record DirectHello(
     /// <summary>Validates the hello against the expected handshake, and verifies its proof of identity.</summary>
     /// <param name="handshake">The expected peers and network.</param>
     /// <param name="role">The expected role of the sender.</param>
-    /// <param name="token">The handshake's token.</param>
     /// <param name="nonce">The caller's nonce, if this is the listener's hello.</param>
-    /// <param name="verifier">Checks signatures.</param>
     /// <param name="isProven">Whether the sender proved its id.</param>
     /// <param name="callerShare">The caller's share, if this is the listener's hello; null if the caller sent none.</param>
     /// <returns>Null if the hello is valid, otherwise the refusal reason.</returns>

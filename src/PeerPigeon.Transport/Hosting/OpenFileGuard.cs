@@ -14,7 +14,6 @@ namespace PeerPigeon.Transport;
 /// </remarks>
 /// <param name="limit">The limit of open files; null: unknown, so everything is admitted.</param>
 /// <param name="warn">Logs <see cref="Warning"/>, at most once a minute.</param>
-/// <param name="time">Measures that minute.</param>
 internal sealed partial class OpenFileGuard(int? limit, Action<string> warn, TimeProvider time)
 {
     /// <summary>Descriptors that no incoming connection may have.</summary>

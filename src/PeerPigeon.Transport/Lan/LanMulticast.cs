@@ -25,7 +25,6 @@ internal sealed class LanMulticast : IDisposable
     /// <param name="monitor">Reports changes of the interfaces.</param>
     /// <param name="time">Moves the listing of interfaces, which can take a while, off the caller's thread.</param>
     /// <param name="receiver">Receives the interfaces and the datagrams.</param>
-    /// <param name="list">Lists the interfaces.</param>
     public LanMulticast(ImmutableArray<string> names, NetworkMonitor monitor, TimeProvider time, ILanReceiver receiver, Func<LocalNetwork> list)
     {
         (_names, _monitor, _receiver, _list) = (names, monitor, receiver, list);

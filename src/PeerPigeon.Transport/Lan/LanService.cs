@@ -10,14 +10,12 @@ namespace PeerPigeon.Transport;
 /// <summary>A member's listener, as it is advertised.</summary>
 /// <param name="Name">The random name of the service instance. It changes at each start, and when the member moves to another network.</param>
 /// <param name="Rank">How much other members depend on this one: 0 for a leaf, 1 for an ordinary member, and 2 for a server.</param>
-/// <param name="Port">The TCP port.</param>
 internal sealed record LanInstance(ulong Name, int Rank, int Port)
 {
     public const int MaxRank = 2;
 }
 
 /// <summary>An advertisement of a member of this network.</summary>
-/// <param name="Instance">Its listener.</param>
 /// <param name="Addresses">The on-link addresses of the listener.</param>
 /// <param name="IsGoodbye">Whether the member has withdrawn the listener.</param>
 internal sealed record LanAdvertisement(LanInstance Instance, ImmutableArray<IPAddress> Addresses, bool IsGoodbye);

@@ -49,7 +49,6 @@ internal sealed class LanSession(ISignalingConnection connection, bool isDialer,
     }
 
     /// <summary>Handles the next message of the connection.</summary>
-    /// <param name="message">The message.</param>
     /// <param name="signal">The signal that it carried; null for a message of the handshake, or one that this version cannot read.</param>
     /// <returns>False if the other end has failed the handshake, or the message was tampered with. The session is then useless.</returns>
     public bool TryReceive(ReadOnlySpan<byte> message, out SignalMessage? signal)

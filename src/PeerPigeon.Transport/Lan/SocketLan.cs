@@ -9,7 +9,6 @@ namespace PeerPigeon.Transport;
 /// <param name="port">The first of the TCP ports to listen on; 0 for any.</param>
 /// <param name="interfaceNames">The interfaces to use; empty for all that support multicast.</param>
 /// <param name="monitor">Reports changes of the interfaces.</param>
-/// <param name="time">Drives the keepalives.</param>
 internal sealed class SocketLan(int port, ImmutableArray<string> interfaceNames, NetworkMonitor monitor, TimeProvider time) : ILanPort
 {
     /// <summary>How many consecutive ports are tried, so that several peers of a machine can share one setting.</summary>

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Simulates the bandwidth limit of one direction of a peer's access link. All of the peer's in-memory links share it.</summary>
-/// <param name="bytesPerSecond">Its rate.</param>
 /// <param name="bufferBytes">What its router queues. Links are reliable, so the rest waits at the sender, as TCP's unsent data does.</param>
 internal sealed class MemoryBottleneck(long bytesPerSecond, long bufferBytes)
 {

@@ -49,7 +49,6 @@ internal sealed class MemoryLan(InMemoryNetwork network)
     }
 
     /// <summary>Ends a peer's sockets without a goodbye.</summary>
-    /// <param name="peer">The peer.</param>
     /// <param name="isNoticed">Whether its connections are reset, as when a process dies.</param>
     public void Crash(PeerId peer, bool isNoticed)
     {

@@ -13,10 +13,8 @@ internal static class ContentSignatures
     public static FrameSignature Make(IPeerKey key, byte[] signed) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(signed)));
 
     /// <summary>Verifies a signature and returns what it proves about the writer. Costs nothing for unsigned content.</summary>
-    /// <param name="verifier">Checks it.</param>
     /// <param name="signature">The signature; null: there is none.</param>
     /// <param name="signed">What it covers.</param>
-    /// <param name="writer">The claimed writer.</param>
     public static RecordProof Prove(ISignatureVerifier verifier, FrameSignature? signature, Func<byte[]> signed, PeerId writer)
     {
         if (signature is null)

@@ -26,12 +26,10 @@ internal sealed class NatTraversal : IDisposable
     private bool _hubHasRelay;
     private bool _isDisposed;
 
-    /// <param name="self">The local peer.</param>
     /// <param name="endpoints">Its WebRTC endpoints; null if it has no links on our own stack.</param>
     /// <param name="connector">Reaches the relay.</param>
     /// <param name="options">Which services it uses.</param>
     /// <param name="monitor">Reports changes of this machine's addresses.</param>
-    /// <param name="time">Drives retries.</param>
     public NatTraversal(
         PeerId self, PeerEndpoints? endpoints, IRelayConnector connector, NatTraversalOptions options, NetworkMonitor? monitor, TimeProvider time)
     {
@@ -57,7 +55,6 @@ internal sealed class NatTraversal : IDisposable
     }
 
     /// <summary>A hub has accepted the peer.</summary>
-    /// <param name="hub">Its URL.</param>
     /// <param name="description">What it offers; null for a legacy hub.</param>
     public void OnHubJoined(Uri hub, HubDescription? description)
     {

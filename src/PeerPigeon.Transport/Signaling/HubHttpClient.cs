@@ -11,7 +11,6 @@ internal sealed class HubHttpClient : IDisposable
 
     /// <param name="maxBytes">The longest answer that is read.</param>
     /// <param name="proxy">The proxy; null for the environment's.</param>
-    /// <param name="time">Drives timeouts.</param>
     public HubHttpClient(int maxBytes, IWebProxy? proxy, TimeProvider time)
     {
         _proxy = new(proxy);
@@ -26,8 +25,6 @@ internal sealed class HubHttpClient : IDisposable
     /// <summary>Fetches a page such as <c>networks</c> and returns the buffered response, whatever its status.</summary>
     /// <param name="hub">The URL of the hub as users give it.</param>
     /// <param name="page">The last part of the path.</param>
-    /// <param name="timeout">The request timeout.</param>
-    /// <param name="stop">Cancels the request.</param>
     /// <param name="token">The bearer token; null for none.</param>
     /// <exception cref="SignalingException">There was no answer; the message says why.</exception>
     public async Task<HttpResponseMessage> GetAsync(Uri hub, string page, TimeSpan timeout, CancellationToken stop, string? token = null)

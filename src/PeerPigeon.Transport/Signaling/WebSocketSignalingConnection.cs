@@ -1,7 +1,6 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>An open signaling connection over a WebSocket.</summary>
-/// <param name="channel">The WebSocket.</param>
 /// <param name="sendsBinary">Whether messages are sent as binary; a hub expects text.</param>
 internal sealed class WebSocketSignalingConnection(SocketChannel channel, bool sendsBinary = false) : ISignalingConnection, ISocketReceiver
 {

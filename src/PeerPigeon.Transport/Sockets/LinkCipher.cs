@@ -13,7 +13,6 @@ internal sealed class LinkCipher(TrafficKey sendKey, TrafficKey receiveKey) : ID
     private const byte Text = 0, Binary = 1;
 
     /// <summary>Seals the next message.</summary>
-    /// <param name="frame">The message.</param>
     /// <param name="into">As long as the message and <see cref="Overhead"/>.</param>
     public void Seal(LinkFrame frame, Span<byte> into)
     {
@@ -22,7 +21,6 @@ internal sealed class LinkCipher(TrafficKey sendKey, TrafficKey receiveKey) : ID
     }
 
     /// <summary>Opens the next message.</summary>
-    /// <param name="message">The received message.</param>
     /// <param name="payload">The plaintext, in a new array.</param>
     /// <param name="isBinary">Whether it was sent as binary.</param>
     /// <returns>False: it is not the next message that the other end sealed.</returns>

@@ -50,10 +50,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     private long _fullSends;
 
     /// <summary>Wraps an open socket; nothing is sent or read yet.</summary>
-    /// <param name="socket">The open WebSocket.</param>
-    /// <param name="stream">The WebSocket's underlying stream.</param>
     /// <param name="limits">Queue sizes, message size and timeouts.</param>
-    /// <param name="time">Drives the timeouts.</param>
     /// <param name="seal">The negotiated encryption; null sends plaintext.</param>
     public SocketChannel(WebSocket socket, CoalescingStream stream, SocketChannelLimits limits, TimeProvider time, LinkCipher? seal = null)
     {

@@ -33,9 +33,6 @@ internal sealed class SocketKeepAlive : IDisposable
     private bool _hadGrace;
 
     /// <summary>Starts the timer.</summary>
-    /// <param name="times">The intervals.</param>
-    /// <param name="time">Drives them.</param>
-    /// <param name="ping">Sends a ping.</param>
     /// <param name="dead">Called once, when a ping got nothing in return.</param>
     public SocketKeepAlive(KeepAliveTimes times, TimeProvider time, Action ping, Action dead)
     {

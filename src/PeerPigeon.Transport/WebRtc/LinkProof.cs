@@ -20,12 +20,10 @@ internal static class LinkProof
     }
 
     /// <summary>Verifies that a description was signed by the remote peer.</summary>
-    /// <param name="description">The received description.</param>
     /// <param name="handshake">The expected peers and network.</param>
     /// <param name="remoteFingerprint">The fingerprint that the description names.</param>
     /// <param name="localFingerprint">The local fingerprint, if the description is an answer.</param>
     /// <param name="attempt">The attempt id.</param>
-    /// <param name="verifier">Checks signatures.</param>
     /// <param name="isProven">Whether the proof is valid. It is also false, without a refusal, if an optional proof is absent.</param>
     /// <returns>Null on success, or the reason for failing the handshake.</returns>
     public static WebRtcRefusal? Check(

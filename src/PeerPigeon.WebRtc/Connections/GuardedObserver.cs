@@ -3,7 +3,6 @@ namespace PeerPigeon.WebRtc;
 /// <summary>
 /// Wraps the application's connection observer, so that an exception from it closes only that connection and never stops the engine.
 /// </summary>
-/// <param name="observer">The application's observer.</param>
 /// <param name="onError">Receives its exceptions.</param>
 internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<Exception> onError)
 {

@@ -34,7 +34,6 @@ internal sealed class ConnectionTable
     }
 
     /// <summary>Finds the connection that a datagram is for.</summary>
-    /// <param name="path">Where it came from.</param>
     /// <param name="datagram">Not empty.</param>
     /// <param name="isNamed">Whether it was found by the STUN username.</param>
     /// <returns>Null if no connection expects anything from there.</returns>

@@ -17,7 +17,6 @@ internal interface IEndpointServer
 
 /// <summary>Resolves the host names of STUN and TURN servers in the background, and delivers the result on the endpoint's thread.</summary>
 /// <param name="local">Where the endpoint is bound.</param>
-/// <param name="host">The endpoint.</param>
 internal sealed class ServerResolver(UdpAddress local, IIceServerHost host)
 {
     private const int MaxPerFamily = 3;

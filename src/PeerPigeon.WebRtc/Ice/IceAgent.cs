@@ -234,7 +234,6 @@ internal sealed partial class IceAgent
     /// <summary>Writes the next STUN datagram that is due.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="datagram">At least <see cref="MaxDatagram"/> bytes.</param>
-    /// <param name="to">Where it goes.</param>
     /// <returns>Its length; 0 when nothing is due.</returns>
     public int Poll(long now, Span<byte> datagram, out IcePath to)
     {

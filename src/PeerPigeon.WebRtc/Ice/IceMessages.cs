@@ -21,9 +21,7 @@ internal static class IceMessages
 
     /// <summary>Writes a check.</summary>
     /// <param name="datagram">At least <see cref="IceAgent.MaxDatagram"/> bytes.</param>
-    /// <param name="transaction">Its id.</param>
     /// <param name="session">The local and remote credentials.</param>
-    /// <param name="role">The local role.</param>
     /// <param name="useCandidate">Whether it nominates the pair.</param>
     /// <param name="priority">The priority of the peer-reflexive candidate that the remote peer may learn from it.</param>
     /// <returns>Its length.</returns>

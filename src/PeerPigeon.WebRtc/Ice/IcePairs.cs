@@ -44,7 +44,6 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
     }
 
     /// <summary>Creates a pair, or updates the remote candidate of an existing one.</summary>
-    /// <param name="path">The pair's path.</param>
     /// <param name="remote">The candidate at its end.</param>
     /// <param name="selected">The pair in use. It is never evicted, and once it is nominated, new pairs get only triggered checks.</param>
     /// <param name="isProven">Whether a check was received on this path.</param>

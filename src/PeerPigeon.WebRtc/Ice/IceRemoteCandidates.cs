@@ -76,7 +76,6 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     }
 
     /// <summary>Returns the candidate for the source of a check, adding a peer-reflexive one if needed.</summary>
-    /// <param name="address">The check's source address.</param>
     /// <param name="priority">The check's PRIORITY attribute.</param>
     /// <returns>The candidate; null if too many were learnt in this way.</returns>
     public IceCandidate? Learn(UdpAddress address, uint priority)

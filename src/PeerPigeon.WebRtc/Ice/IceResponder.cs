@@ -22,7 +22,6 @@ internal enum IceRequestResult
 }
 
 /// <summary>A valid incoming connectivity check.</summary>
-/// <param name="Path">Where it came from.</param>
 /// <param name="RemoteUfrag">The sender's username fragment.</param>
 /// <param name="Priority">The priority of the peer-reflexive candidate that it may reveal.</param>
 /// <param name="UseCandidate">Whether it nominates the pair.</param>
@@ -41,8 +40,6 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     public bool HasAnswers => _answers.Count > 0;
 
     /// <summary>Takes a request, and queues the answer.</summary>
-    /// <param name="from">Where it came from.</param>
-    /// <param name="message">The request.</param>
     /// <param name="remote">The remote credentials; null before they are known.</param>
     /// <param name="check">The check, if it is one.</param>
     public IceRequestResult HandleRequest(IcePath from, in StunReader message, IceCredentials? remote, out IceCheck check)

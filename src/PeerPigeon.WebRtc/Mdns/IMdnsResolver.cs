@@ -8,7 +8,6 @@ internal interface IMdnsResolver : IDisposable
 {
     /// <summary>Queries the local network for a name.</summary>
     /// <param name="name">Ends with <c>.local</c>; case does not matter.</param>
-    /// <param name="cancel">Ends the wait.</param>
     /// <returns>At most one address of each family; empty on a timeout, or if too many queries are pending.</returns>
     Task<ImmutableArray<IPAddress>> ResolveAsync(string name, CancellationToken cancel);
 }

@@ -35,7 +35,6 @@ internal sealed class MdnsSocket : IDisposable
 
     /// <summary>Opens a socket and starts to receive.</summary>
     /// <param name="family">IPv4 or IPv6.</param>
-    /// <param name="index">The interface.</param>
     /// <param name="joinsGroup">
     /// True to share port 5353 with the other responders of this machine, and to receive what is multicast. False for an ephemeral port, which
     /// receives the unicast responses to one-shot queries.

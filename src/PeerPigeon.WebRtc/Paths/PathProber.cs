@@ -48,7 +48,6 @@ internal sealed class PathProber(int fullBytes)
 
     /// <summary>Checks pass on an avoided path: sends it a full-size probe, unless it is too soon.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="pair">The path.</param>
     /// <param name="chunks">A running count of the DATA chunks that the connection has carried.</param>
     public void Retry(long now, IcePair pair, uint chunks)
     {

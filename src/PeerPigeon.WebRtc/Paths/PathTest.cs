@@ -5,7 +5,6 @@ namespace PeerPigeon.WebRtc;
 /// answered although the full-size probe ahead of it is not: an outage loses both, and a slow line delays both. Times are microseconds.
 /// </summary>
 /// <param name="id">Identifies its probes.</param>
-/// <param name="pair">The path.</param>
 /// <param name="startsAt">When the first round with a check is due.</param>
 /// <param name="maxMisses">The rounds that must count against the path before it has failed.</param>
 internal sealed class PathTest(uint id, IcePair pair, long startsAt, int maxMisses)

@@ -12,8 +12,6 @@ internal sealed class MessageReassembler(SctpOptions options, AssociationContext
     private int _usualLength;
 
     /// <summary>Takes the next chunk in sequence.</summary>
-    /// <param name="chunk">Its header.</param>
-    /// <param name="payload">Its bytes.</param>
     /// <param name="owned">The same bytes as an array, if it may be handed over without a copy.</param>
     public void Take(in ReceivedChunk chunk, ReadOnlySpan<byte> payload, byte[]? owned)
     {

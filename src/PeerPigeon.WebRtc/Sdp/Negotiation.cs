@@ -9,7 +9,6 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Fingerprint">The fingerprint of the certificate that the remote peer must present.</param>
 /// <param name="WeAreClient">Whether we open the DTLS handshake.</param>
 /// <param name="MaxMessageBytes">The largest message that the remote peer accepts.</param>
-/// <param name="SctpPort">The remote SCTP port.</param>
 /// <param name="Candidates">The candidates inside the description.</param>
 /// <param name="IsRestart">Whether this is an ICE restart.</param>
 internal sealed record RemoteParameters(

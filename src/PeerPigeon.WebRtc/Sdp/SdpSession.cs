@@ -37,7 +37,6 @@ internal sealed record SdpSession
 
     /// <summary>Reads a description.</summary>
     /// <param name="sdp">Lines ended by CR LF or LF.</param>
-    /// <param name="session">The description.</param>
     /// <param name="fault">What is wrong, with the number of the line.</param>
     public static bool TryParse(string sdp, [NotNullWhen(true)] out SdpSession? session, [NotNullWhen(false)] out string? fault)
     {

@@ -43,7 +43,6 @@ internal sealed class TurnClient
 
     /// <param name="server">The server's address. The caller must pass in only datagrams from this address.</param>
     /// <param name="username">The user name of the long-term credentials.</param>
-    /// <param name="credential">The password.</param>
     /// <param name="isStream">True over TCP: requests are not retransmitted, and ChannelData is padded.</param>
     /// <param name="random">For transaction ids.</param>
     public TurnClient(UdpAddress server, string username, string credential, bool isStream, RandomFill random)
@@ -153,8 +152,6 @@ internal sealed class TurnClient
 
     /// <summary>Wraps <paramref name="data"/> in a message that the server relays to <paramref name="peer"/>.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="peer">The destination.</param>
-    /// <param name="data">The payload.</param>
     /// <param name="datagram">At least <see cref="MaxOverhead"/> bytes more than <paramref name="data"/>.</param>
     /// <returns>
     /// Its length. 0: the data waits for the server's permission (the last one does, and comes out of <see cref="Poll"/>) or was dropped.

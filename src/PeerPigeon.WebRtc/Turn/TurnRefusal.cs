@@ -4,7 +4,6 @@ namespace PeerPigeon.WebRtc;
 internal readonly record struct TurnRefusal(string Reason, TurnRemedy Remedy)
 {
     /// <summary>The meaning of an error response to an Allocate request (RFC 8656 §7.4).</summary>
-    /// <param name="code">The error.</param>
     /// <param name="username">The user name of the request.</param>
     /// <param name="alternate">The server that was named instead; port 0 if none was.</param>
     public static TurnRefusal Of(int code, string username, UdpAddress alternate) => code switch

@@ -53,7 +53,7 @@ public static partial class PeerPigeonServices
             throw new ArgumentException($"'{pattern}' already has a handler; do the work of both in one, or use another pattern", nameof(pattern));
         }
 
-        HandlerRegistration registration = new(meshName, pattern, options, new(pattern, handler));
+        HandlerRegistration registration = new(meshName, pattern, options, new HandlerDelegate(pattern, handler));
         services.AddOptions<StartupCheck>().Configure<IServiceProvider>((_, provider) => registration.Validate(provider)).ValidateOnStart();
         return services.AddSingleton(registration);
     }

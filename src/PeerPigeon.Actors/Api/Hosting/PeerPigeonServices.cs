@@ -29,7 +29,7 @@ public static partial class PeerPigeonServices
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, Action<MeshOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
-        return AddActorSystem(services, new(configure), akka => akka.WithPeerPigeon(configure));
+        return AddActorSystem(services, new MeshOptionsFactory.DefaultMesh(configure), akka => akka.WithPeerPigeon(configure));
     }
 
     /// <inheritdoc cref="AddPeerPigeon(IServiceCollection, Action{MeshOptions})" />
@@ -46,7 +46,8 @@ public static partial class PeerPigeonServices
     {
         ArgumentNullException.ThrowIfNull(configuration);
         return AddActorSystem(
-            services, new(options => new MeshConfiguration(configuration).Bind(options)), akka => akka.WithPeerPigeon(configuration));
+            services, new MeshOptionsFactory.DefaultMesh(options => new MeshConfiguration(configuration).Bind(options)),
+            akka => akka.WithPeerPigeon(configuration));
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 public abstract class PayloadSerializer
 {
     /// <summary>Newtonsoft.Json, the default. It ignores <c>JsonConvert.DefaultSettings</c>.</summary>
-    public static PayloadSerializer NewtonsoftJson { get; } = new NewtonsoftPayloadSerializer(new());
+    public static PayloadSerializer NewtonsoftJson { get; } = new NewtonsoftPayloadSerializer(new PayloadContracts());
 
     /// <summary>Sends a <c>byte[]</c> or <c>ReadOnlyMemory&lt;byte&gt;</c> unchanged, and a string as UTF-8.</summary>
     public static PayloadSerializer Raw { get; } = new RawPayloadSerializer();

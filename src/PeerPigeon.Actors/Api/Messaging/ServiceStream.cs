@@ -18,7 +18,11 @@ public sealed class ServiceStream : Stream
 {
     private readonly OverlayView _view;
 
-    internal ServiceStream(Tunnel tunnel, OverlayView view) => (Tunnel, _view) = (tunnel, view);
+    internal ServiceStream(Tunnel tunnel, OverlayView view)
+    {
+        Tunnel = tunnel;
+        _view = view;
+    }
 
     /// <summary>The other end. Its id is proven, and in a managed network so are its name and roles, which are those of this moment.</summary>
     public MeshMember Member
@@ -66,7 +70,8 @@ public sealed class ServiceStream : Stream
     /// <summary>Breaks the stream at both ends, and drops the bytes that were not sent yet.</summary>
     /// <param name="reason">Becomes part of the other end's exception.</param>
     public void Abort(string reason = "the application has aborted it") =>
-        Tunnel.Abort(new(MeshErrors.StreamAborted, Labels.Escape(reason ?? "", SessionMessage.TunnelReset.MaxReasonLength)), sendsQueued: false);
+        Tunnel.Abort(
+            new MeshException(MeshErrors.StreamAborted, Labels.Escape(reason ?? "", SessionMessage.TunnelReset.MaxReasonLength)), sendsQueued: false);
 
     /// <inheritdoc />
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

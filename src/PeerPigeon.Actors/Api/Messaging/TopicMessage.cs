@@ -69,7 +69,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     public void Reject(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        Handle.Set(new(reason, RetryAfter: null));
+        Handle.Set(new Decline(reason, RetryAfter: null));
     }
 
     /// <summary>Asks for another delivery of a durable message after a delay. It takes effect like <see cref="Reject"/>.</summary>
@@ -79,7 +79,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, DurableId.MaxLifetime);
-        Handle.Set(new(Decline.Postponed, delay));
+        Handle.Set(new Decline(Decline.Postponed, delay));
     }
 
     internal TopicMessage<T> In(Activity? span) => span is null ? this : this with { Handle = Handle with { Span = span } };
@@ -91,8 +91,13 @@ public sealed class MemberReply<T>
     private readonly T _value;
 
     /// <summary>Creates an outcome. The value is ignored if there is an error.</summary>
-    public MemberReply(PeerId from, string? fromName, T value, MeshException? error = null) =>
-        (From, FromName, _value, Error) = (from, fromName, value, error);
+    public MemberReply(PeerId from, string? fromName, T value, MeshException? error = null)
+    {
+        From = from;
+        FromName = fromName;
+        _value = value;
+        Error = error;
+    }
 
     /// <summary>The member that was asked.</summary>
     public PeerId From { get; }

@@ -22,7 +22,8 @@ public sealed partial class MeshPubSub
 
     internal MeshPubSub(ActorSystem system, PeerPigeonMesh mesh, string? actorName, string? room = null)
     {
-        (_mesh, _scheduler) = (mesh, system.Scheduler);
+        _mesh = mesh;
+        _scheduler = system.Scheduler;
         // A system actor, so that the user's actors can publish from PostStop.
         Mediator = ((ExtendedActorSystem)system).SystemActorOf(MediatorActor.Props(mesh, room), actorName);
         mesh.View.Ending.Ended.UnsafeRegister(_ => Mediator.Tell(PoisonPill.Instance, ActorRefs.NoSender), null);

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 internal sealed class AdoptedRecords(DhtCounters counters, DhtShards shards, RecordSpreading spreading)
 {
     /// <summary>Stores a record locally and sends it to its holders.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="lookup">A completed lookup of its key.</param>
     public void Adopt(DhtRecord record, Lookup lookup) => shards.Write(record, holder: null, written =>
     {

@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/internals/wire-protocol.md, "Streams").</summary>
 /// <param name="mesh">Provides the stream limits.</param>
-/// <param name="remote">The neighbour.</param>
 /// <param name="output">Notifies the neighbour of refused streams.</param>
 /// <param name="self">Is notified, from any thread, when a reader aborts.</param>
 /// <param name="network">Gets new streams.</param>
@@ -29,7 +28,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
                 Begin(init);
                 break;
             case StreamFrame.Chunk { Inline: { } bytes } chunk:
-                Add(chunk, new(bytes, isBinary: true, owner: null));
+                Add(chunk, new InboundFrame(bytes, isBinary: true, owner: null));
                 break;
             case StreamFrame.End end when _open.Remove(end.StreamId, out Incoming? ended):
                 Complete(ended, end.TotalChunks);

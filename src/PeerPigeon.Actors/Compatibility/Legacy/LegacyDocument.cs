@@ -40,7 +40,6 @@ internal sealed class LegacyDocument
 
     /// <summary>Converts a native document to the legacy format.</summary>
     /// <param name="label">Its name without owner.</param>
-    /// <param name="document">The document.</param>
     public static RawJson From(string label, Document document) => RawJson.From(new JObject
     {
         ["value"] = document.Value,
@@ -66,7 +65,6 @@ internal sealed class LegacyDocument
     });
 
     /// <summary>Returns this document with a new value, with the metadata updated as a legacy peer would.</summary>
-    /// <param name="value">The value.</param>
     /// <param name="time">Milliseconds since 1970.</param>
     public RawJson With(RawJson value, long time)
     {

@@ -10,13 +10,9 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// A legacy peer has one name per document and no verifiable owner. So its stores become shared documents, and its lookups return the shared document
 /// of that name or the latest public one with that name.
 /// </remarks>
-/// <param name="table">The documents.</param>
-/// <param name="catalogue">Reads the documents.</param>
 /// <param name="rules">Validates writes.</param>
-/// <param name="self">This peer.</param>
 /// <param name="publish">Publishes entries to the other members.</param>
 /// <param name="legacyFeed">Notifies legacy peers of changes.</param>
-/// <param name="clock">The clock.</param>
 internal sealed class LegacyDocumentRequests(
     DocumentTable table, DocumentCatalogue catalogue, DocumentRules rules, PeerId self, Action<IReadOnlyList<EntryHead>> publish,
     LegacyDocumentFeed legacyFeed,
@@ -47,7 +43,7 @@ internal sealed class LegacyDocumentRequests(
             return;      // the name or value is not valid for a document
         }
 
-        EntryHead head = EntryHead.Of(new(entry, RecordProof.Unsigned));
+        EntryHead head = EntryHead.Of(new ProvenEntry(entry, RecordProof.Unsigned));
         if (rules.Judge(head.Entry!, held: null, clock.UtcNow) == RecordVerdict.Accept && table.Take(head, clock.Now) == RecordVerdict.Accept)
             publish([head]);
     }

@@ -16,7 +16,6 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// <param name="legacyKeys">The keys of the legacy peers.</param>
 /// <param name="frames">Creates the key exchange response.</param>
 /// <param name="neighbours">The router's open links.</param>
-/// <param name="clock">The actor's clock.</param>
 internal sealed class LegacyEncryption(
     MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock)
 {
@@ -42,7 +41,7 @@ internal sealed class LegacyEncryption(
             return;
         legacyKeys.Learn(via, key);
         if (frame.Subtype == Subtypes.KeyExchange && legacy.KeyAnswers.TryTake(clock.Now))
-            legacy.Send(new(frames.Make(Subtypes.KeyExchangeResponse, CreateResponse(_cipher), to: via).Utf8));
+            legacy.Send(new RemotePeerProtocol.SendFrame(frames.Make(Subtypes.KeyExchangeResponse, CreateResponse(_cipher), to: via).Utf8));
     }
 
     /// <summary>A legacy peer sends its key once, as soon as the link is open, so that frame can reach the router before the link does.</summary>

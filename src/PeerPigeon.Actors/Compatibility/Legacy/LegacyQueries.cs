@@ -13,11 +13,9 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// Queries legacy neighbours for a record that no native member has. They may have stored it before we joined, and answer only from their local
 /// store.
 /// </summary>
-/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="links">The current links, whose legacy peers are queried.</param>
 /// <param name="checks">Validates the returned records.</param>
 /// <param name="random">Generates query numbers.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="ticks">Triggers timeout checks.</param>
 internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, RecordValidator checks, Random random, IActorClock clock, DhtTicks ticks)
     : IDhtWork
@@ -47,7 +45,7 @@ internal sealed class LegacyQueries(MeshContext mesh, Func<LinkTable> links, Rec
         while (_asked.ContainsKey(number));
 
         TimeSpan timeout = _settings.RequestTimeout * _settings.Tries;
-        _asked.Add(number, new(key, until - now < timeout ? until : now + timeout, [.. links().Legacy.Select(link => link.Peer)], done));
+        _asked.Add(number, new PendingQuery(key, until - now < timeout ? until : now + timeout, [.. links().Legacy.Select(link => link.Peer)], done));
         byte[] frame = new DhtMessage.Query(key, number.ToString(CultureInfo.InvariantCulture)).Encode(mesh.Self, clock.UnixTime);
         foreach (LinkEntry link in links().Legacy)
             link.Actor.Tell(new RemotePeerProtocol.SendFrame(frame));

@@ -25,10 +25,13 @@ internal sealed class LegacyReceipts
     /// <param name="remote">The legacy peer.</param>
     /// <param name="output">Sends the message and the query.</param>
     /// <param name="router">Is notified of each receipt.</param>
-    /// <param name="clock">Provides the query's timestamp.</param>
     public LegacyReceipts(MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef router, IActorClock clock)
     {
-        (_mesh, _remote, _output, _router, _clock) = (mesh, remote, output, router, clock);
+        _mesh = mesh;
+        _remote = remote;
+        _output = output;
+        _router = router;
+        _clock = clock;
         // If a message was dropped from the queue, the response to its query proves nothing.
         output.Shed += _unproven.Clear;
     }

@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Parses and dispatches DHT frames in the format of legacy peers.</summary>
 /// <param name="mesh">Counts the dropped frames.</param>
-/// <param name="remote">The neighbour.</param>
 /// <param name="receipts">Receives the responses to receipt queries.</param>
 /// <param name="network">Receives all other DHT messages, and reports of malformed frames.</param>
 /// <param name="log">Logs why a frame is rejected.</param>

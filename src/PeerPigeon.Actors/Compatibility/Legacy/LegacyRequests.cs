@@ -84,7 +84,7 @@ internal sealed class LegacyRequests(
         if (mesh.ReceiverOf(UnicastKind.Document) is { } storage)
             storage.Tell(request, self);
         else
-            OnDocumentFound(new(request, Document: null));
+            OnDocumentFound(new LegacyRecordProtocol.FoundForLegacyPeer(request, Document: null));
         return true;
     }
 

@@ -77,7 +77,7 @@ internal sealed class LegacyStreamSender(
         (Task<object> answer, int bytes) = _inFlight.Dequeue();
         await ExpectAsync(answer);
         _sent += bytes;
-        progress?.Report(new(_sent, options.TotalSize));
+        progress?.Report(new StreamProgress(_sent, options.TotalSize));
     }
 
     // Every chunk is answered, even if the link or its actor has ended; the reason is available by then.

@@ -12,10 +12,8 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// link after ten seconds.
 /// </summary>
 /// <param name="mesh">Provides the local id and the counters.</param>
-/// <param name="remote">The browser.</param>
 /// <param name="output">Sends the answer.</param>
 /// <param name="self">Gets <see cref="Answered"/>, from any thread.</param>
-/// <param name="clock">Provides the answer's timestamp.</param>
 /// <param name="log">Logs why an offer is refused.</param>
 internal sealed class MediaRenegotiation(
     MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock, ILoggingAdapter log)

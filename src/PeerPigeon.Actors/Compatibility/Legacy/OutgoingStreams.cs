@@ -13,10 +13,8 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 /// </summary>
 /// <remarks>A chunk is queued, and its sender waits, until the link has room for it.</remarks>
 /// <param name="mesh">How many streams may go out at once.</param>
-/// <param name="remote">The neighbour.</param>
 /// <param name="output">Takes the frames.</param>
 /// <param name="self">Takes the chunks of a stream.</param>
-/// <param name="clock">The time.</param>
 internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock)
 {
     private readonly SortedDictionary<string, TaskCompletionSource<string>> _open = new(StringComparer.Ordinal);

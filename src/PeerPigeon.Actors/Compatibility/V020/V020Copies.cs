@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Compatibility.V020;
@@ -10,7 +11,6 @@ namespace PeerPigeon.Actors.Compatibility.V020;
 /// copy. It has no origin and can outrank a tombstone, so it has to be removed when its original is deleted or replaced.
 /// </remarks>
 /// <param name="mesh">Identifies this peer.</param>
-/// <param name="table">The documents.</param>
 /// <param name="writers">Sign copies and write tombstones.</param>
 /// <param name="isOffered">Whether others may have a version.</param>
 /// <param name="publish">Publishes an entry to the other members.</param>
@@ -75,7 +75,9 @@ internal sealed class V020Copies(
             return;
         DocumentEntry copy = DocumentEntry.Create(
             entry.Key, entry.Value, entry.Writer, entry.Time, life, entry.IsPrivate, entry.Kind, entry.Item, entry.Parts, entry.Past);
-        EntryHead head = isOwn ? writers.Entries.Make(winner.Name, causality: null, () => copy) : EntryHead.Of(new(copy, RecordProof.Unsigned));
+        EntryHead head = isOwn
+            ? writers.Entries.Make(winner.Name, causality: null, () => copy)
+            : EntryHead.Of(new ProvenEntry(copy, RecordProof.Unsigned));
         head.Description = winner.Description;
         Add(head);
     }
@@ -85,7 +87,7 @@ internal sealed class V020Copies(
     {
         DhtKey key = DhtKey.Plain(table.Network, marker.Name);
         if (CounterShare.Of(table, marker) is { IsCleared: true, Latest: var sum })
-            Add(EntryHead.Of(new(
+            Add(EntryHead.Of(new ProvenEntry(
                 DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
                 RecordProof.Unsigned)));
     }

@@ -9,11 +9,7 @@ namespace PeerPigeon.Actors.Compatibility.V020;
 /// A replicated note for each such member records when it was last seen, so that members that never meet it also write tombstones. The note is
 /// cancelled when the member is upgraded or retired. Version 0.3.0 writes one note without an id, which only an operator can cancel.
 /// </remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
-/// <param name="memory">Knows the members.</param>
 /// <param name="copies">Makes the entries that such members need.</param>
-/// <param name="clock">The time.</param>
 internal sealed class V020Members(MeshContext mesh, DocumentTable table, StorageMemory memory, V020Copies copies, IActorClock clock)
 {
     private const string Label = "legacy-members";
@@ -66,7 +62,8 @@ internal sealed class V020Members(MeshContext mesh, DocumentTable table, Storage
     {
         if (memory.HasV020Holder)
             throw new MeshException(
-                MeshErrors.Conflict, $"members of version 0.2.0 are in the network ({string.Join(", ", Present.Take(8))}); upgrade or stop them first");
+                MeshErrors.Conflict,
+                $"members of version 0.2.0 are in the network ({string.Join(", ", Present.Take(8))}); upgrade or stop them first");
         if (Noted.ToArray() is { Length: > 0 } noted)
             Write(writers, noted.Select(item => (item, false)), refused => end(refused ?? (object)new StorageProtocol.Changed(Existed: true)));
         else
@@ -114,7 +111,7 @@ internal sealed class V020Members(MeshContext mesh, DocumentTable table, Storage
     private void Write(Writers writers, IEnumerable<(string Item, bool IsActive)> notes, Action<MeshProtocol.Refused?> then) => writers.Entries.Write(
         Label,
         [
-            .. notes.Select(note => writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            .. notes.Select(note => writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
                 _key, RawJson.From(note.IsActive ? 1 : 0), mesh.Self,
                 Math.Max(writers.Run.Now, Notes.GetValueOrDefault(note.Item).Head?.Time + 1 ?? 0), kind: DocumentKind.Note, item: note.Item))),
         ],

@@ -67,7 +67,8 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
 
     public void Clear()
     {
-        (_members, _links) = (null, null);
+        _members = null;
+        _links = null;
         Review();
     }
 
@@ -99,7 +100,7 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
 
     private void Probe(PeerId member, Candidate candidate, int attempt, TimeSpan delay)
     {
-        send(member, new(DocumentStep.Confirm, [], [], []) { IsCausal = true, Request = UnusedRequest, NeedsSearch = attempt > 1 });
+        send(member, new DocumentMessage(DocumentStep.Confirm, [], [], []) { IsCausal = true, Request = UnusedRequest, NeedsSearch = attempt > 1 });
         context.Clock.Once(candidate, delay, () =>
         {
             Probe(member, candidate, attempt + 1, 2 * delay < MaxDelay ? 2 * delay : MaxDelay);

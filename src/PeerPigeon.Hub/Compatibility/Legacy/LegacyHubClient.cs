@@ -7,8 +7,6 @@ namespace PeerPigeon.Hub;
 /// A virtual socket for a client of a legacy (PeerPigeon 1.1.3) hub. It gives that client an ordinary session at this hub, so all rules and limits
 /// for clients and ids apply to it.
 /// </summary>
-/// <param name="peer">Its id.</param>
-/// <param name="hub">The connection to the legacy hub.</param>
 /// <param name="owner">Handles, asynchronously, the work that must not run inside a call from the hub.</param>
 internal sealed class LegacyHubClient(PeerId peer, ISignalingConnection hub, LegacyHubClient.IOwner owner) : IHubSocket
 {

@@ -5,8 +5,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>The hub connection of a simulated legacy peer. It reconnects with exponential backoff.</summary>
-/// <param name="peer">The legacy peer.</param>
-/// <param name="timers">Its timers.</param>
 /// <param name="isLinked">Whether the peer has an open link, in which case the backoff is longer.</param>
 internal sealed class LegacySignaling(Participant peer, LegacyTimers timers, Func<bool> isLinked) : ISignalingReceiver
 {

@@ -11,11 +11,9 @@ namespace PeerPigeon.Actors.Compatibility.V030;
 /// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>). This peer passes over the tree once, and stays at some leaves only
 /// while they bring something new, so lasting differences neither prolong a comparison nor hide others. Unsolicited entries are ignored.
 /// </remarks>
-/// <param name="table">The documents.</param>
 /// <param name="views">Provides the hash trees to compare.</param>
 /// <param name="pending">Is notified of the versions that the other member has.</param>
 /// <param name="host">Sends messages and stores received entries.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="random">Shuffles entries.</param>
 /// <param name="onEnded">Called after each comparison that this peer began, with the member if it should be repeated.</param>
 internal sealed class DocumentComparison(
@@ -70,7 +68,7 @@ internal sealed class DocumentComparison(
     {
         DocumentView view = views.For(round.IsCausal, round.Without);
         round.LastWrite = pending.LastWrite;
-        Request(round, view, new(DocumentStep.Branches, [round.NextBranch], [.. view.Tree.Branches()], []));
+        Request(round, view, new DocumentMessage(DocumentStep.Branches, [round.NextBranch], [.. view.Tree.Branches()], []));
     }
 
     private void AnswerBranches(PeerId from, DocumentMessage message)
@@ -130,7 +128,7 @@ internal sealed class DocumentComparison(
         {
             member.AskedUntil = clock.Now + MaxTimeout;
             IEnumerable<ulong> versions = round.Asked.SelectMany(asked => ListOf(asked.Leaf)).SelectMany(one => (ulong[])[one.Number, one.Version]);
-            Request(round, view, new(
+            Request(round, view, new DocumentMessage(
                 DocumentStep.Versions, [.. round.Asked.Select(asked => asked.Leaf)], [.. versions.Take(DocumentMessage.MaxNumbers)], []));
         }
         else if (round.NextBranch < Width)
@@ -139,7 +137,8 @@ internal sealed class DocumentComparison(
         }
         else
         {
-            (_round, member.Failures) = (null, member.Failures / 2);
+            _round = null;
+            member.Failures = member.Failures / 2;
             clock.Cancel(this);
             host.OnCompared(round.Other, round.FirstAnswer!);
             onEnded(null);
@@ -166,7 +165,7 @@ internal sealed class DocumentComparison(
             .Take(DocumentMessage.MaxEntries)];
         if (member.Asked.Length > 0)
             member.AskedUntil = clock.Now + MaxTimeout;
-        Send(from, view, message.Request, new(
+        Send(from, view, message.Request, new DocumentMessage(
             DocumentStep.Entries, [], [.. member.Asked.Select(one => one.Number)], Pack(view, local.Except(offered).Select(one => one.Item1), [])));
     }
 
@@ -189,7 +188,7 @@ internal sealed class DocumentComparison(
         DocumentView view = views.For(round.IsCausal, round.Without);
         ImmutableArray<RawJson> entries = Pack(view, message.Numbers.Where(number => !round.Sent.Contains(number)), round.Sent);
         if (!entries.IsEmpty)
-            Send(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
+            Send(from, view, request: null, new DocumentMessage(DocumentStep.Entries, [], [], entries));
         // A full message may have left out entries, even if all that it had were known.
         bool isFull = message.Entries.Length == DocumentMessage.MaxEntries
             || message.Entries.Sum(one => one.Utf8.Length) >= DocumentBatches.EnoughBytes;

@@ -31,7 +31,8 @@ internal sealed class DocumentPublisher(StorageContext context, Action<bool> onP
         if (!_isDue)
             context.Clock.Next(Flush);
         bool isFlooded = entry.Kind != DocumentKind.Part && _rate.TryTake(DocumentSlots.SizeOf(entry), context.Clock.Now);
-        (_isDue, _hasLeftOut) = (true, _hasLeftOut || !isFlooded);
+        _isDue = true;
+        _hasLeftOut = _hasLeftOut || !isFlooded;
         if (isFlooded)
             _unpublished.Add(entry);
         return isFlooded;
@@ -52,7 +53,8 @@ internal sealed class DocumentPublisher(StorageContext context, Action<bool> onP
 
         _unpublished.Clear();
         bool hasLeftOut = _hasLeftOut;
-        (_isDue, _hasLeftOut) = (false, false);
+        _isDue = false;
+        _hasLeftOut = false;
         onPublished(hasLeftOut);
     }
 }

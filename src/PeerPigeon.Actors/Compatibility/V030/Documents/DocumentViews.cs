@@ -17,7 +17,8 @@ internal sealed class DocumentViews
 
     public DocumentViews(DocumentTable table, WithheldVersions withheld)
     {
-        (_table, _withheld) = (table, withheld);
+        _table = table;
+        _withheld = withheld;
         withheld.Invalidated += leaf => _views.ForEach(view => view.Tree.Invalidate(leaf));
     }
 

@@ -14,8 +14,9 @@ internal sealed class V030Sync
 
     public V030Sync(StorageContext context, DocumentTable table, WithheldVersions withheld, PendingEntries pending, Custody custody, ISyncHost host)
     {
-        (_context, _withheld) = (context, withheld);
-        _comparison = new(table, new(table, withheld), pending, host, context.Clock, context.Random, OnComparisonEnded);
+        _context = context;
+        _withheld = withheld;
+        _comparison = new(table, new DocumentViews(table, withheld), pending, host, context.Clock, context.Random, OnComparisonEnded);
         (_scheduler, _publisher) = (new(context, _comparison, custody), new(context, OnFlooded));
     }
 

@@ -29,7 +29,11 @@ internal sealed record DurableEnvelope(IReadOnlyList<DurableId> After, string? F
         long count = fields.ReadNumber(HeadersMarker);
         ImmutableSortedDictionary<string, string>? headers = MessageHeaders.None;
         if (count == HeadersMarker)
-            (headers, count) = (MessageHeaders.Read(ref fields), fields.ReadNumber(MaxAfter));
+        {
+            headers = MessageHeaders.Read(ref fields);
+            count = fields.ReadNumber(MaxAfter);
+        }
+
         for (; count > 0; count--)
         {
             if (DurableId.Parse(fields.ReadText(MaxTextBytes)) is not { } id)

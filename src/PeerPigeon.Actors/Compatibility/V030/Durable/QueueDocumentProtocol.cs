@@ -75,7 +75,6 @@ internal static class QueueDocumentProtocol
     }
 
     /// <summary>A decrypted message.</summary>
-    /// <param name="Envelope">Its content.</param>
     /// <param name="OtherKey">The public key of its sender or, for an own message, of its addressee.</param>
     /// <param name="Predecessors">The messages that it must follow.</param>
     public sealed record Content(DurableEnvelope Envelope, string OtherKey, ImmutableArray<Snapshot> Predecessors);

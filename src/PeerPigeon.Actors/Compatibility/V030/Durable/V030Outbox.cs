@@ -25,7 +25,9 @@ internal sealed class V030Outbox
 
     public V030Outbox(QueueContext context, QueueStore store, DurableOutbox outbox, Forwarder forwarder)
     {
-        (_context, _store, _outbox) = (context, store, outbox);
+        _context = context;
+        _store = store;
+        _outbox = outbox;
         store.Found += OnFound;
         forwarder.DocumentsNeeded += to =>
             Export(to, outbox.Table.Addressees[To.Peer(to)].Waiting.Where(message => message.Item is { IsSpilled: false }));
@@ -167,7 +169,7 @@ internal sealed class V030Outbox
         }
         catch (IOException error)
         {
-            OnWritten(new(MeshErrors.Busy, error.Message));
+            OnWritten(new MeshProtocol.Refused(MeshErrors.Busy, error.Message));
         }
 
         void End(Outcome outcome)
@@ -181,7 +183,7 @@ internal sealed class V030Outbox
             if (refused is null && queue.Dequeue() == message)
                 _context.Clock.Next(() => WriteNext(to));
             else if (refused?.Code == MeshErrors.TooLarge)
-                End(new(QueueState.Rejected, Reason: Outcome.Clip(refused.Message), Cause: RejectionCause.Content));
+                End(new Outcome(QueueState.Rejected, Reason: Outcome.Clip(refused.Message), Cause: RejectionCause.Content));
             else
                 _context.Clock.Once(queue, QueueStore.RetryDelay, () => WriteNext(to));
         }

@@ -7,10 +7,8 @@ namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Restores the order of the messages that arrive from one sender as documents, and passes them to the inbox.</summary>
 /// <param name="context">The shared components.</param>
-/// <param name="store">The documents.</param>
 /// <param name="receipts">Writes receipts.</param>
 /// <param name="inbox">Delivers the messages.</param>
-/// <param name="sender">The sender.</param>
 internal sealed class V030Sender(QueueContext context, QueueStore store, V030Inbox receipts, DurableInbox inbox, PeerId sender)
 {
     // A message that this many comparisons with its sender did not bring is lost, for example because the sender was restored from a backup.

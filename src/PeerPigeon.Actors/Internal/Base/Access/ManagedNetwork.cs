@@ -28,10 +28,18 @@ internal sealed class ManagedNetwork : IMessageKeys
 
     public ManagedNetwork(NetworkProfile profile, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
     {
-        (Profile, _key, _random, _journal, Signatures) = (profile, key, random, new(store), new(profile.Root, verifier));
-        (_store, _recovery, _wasEmpty) = (store, store.ReadRecovery(), _journal.Graph.Nodes.Count == 0);
+        Profile = profile;
+        _key = key;
+        _random = random;
+        _journal = new(store);
+        Signatures = new(profile.Root, verifier);
+        _store = store;
+        _recovery = store.ReadRecovery();
+        _wasEmpty = _journal.Graph.Nodes.Count == 0;
         _snapshot = TakeSnapshot(before: null);
-        (Admission, Access, Hubs) = (new(this), new(this), new(this, store));
+        Admission = new(this);
+        Access = new(this);
+        Hubs = new(this, store);
     }
 
     public NetworkProfile Profile { get; }
@@ -140,7 +148,6 @@ internal sealed class ManagedNetwork : IMessageKeys
     }
 
     /// <summary>Signs a statement and adds it.</summary>
-    /// <param name="statement">Its content.</param>
     /// <param name="recoveryKey">Signs in place of this peer.</param>
     /// <exception cref="MeshException">This peer is no admin, or the roster is full.</exception>
     public void Sign(RosterStatement statement, IPeerKey? recoveryKey = null) => Change(mayCreateKey: true, () =>
@@ -200,7 +207,8 @@ internal sealed class ManagedNetwork : IMessageKeys
     /// <summary>The hub's counts without the removed machines that it names. It has no roster, so it counts them while they run.</summary>
     public NetworkCountsData WithoutRemoved(NetworkCountsData counts)
     {
-        (ImmutableArray<PeerId> ids, ImmutableArray<PeerId> awayIds) = (counts.Ids.RemoveAll(IsRemoved), counts.AwayIds.RemoveAll(IsRemoved));
+        ImmutableArray<PeerId> ids = counts.Ids.RemoveAll(IsRemoved);
+        ImmutableArray<PeerId> awayIds = counts.AwayIds.RemoveAll(IsRemoved);
         return new(counts.Active - counts.Ids.Length + ids.Length, counts.Away - counts.AwayIds.Length + awayIds.Length)
         {
             Ids = ids, AwayIds = awayIds,
@@ -279,7 +287,8 @@ internal sealed class ManagedNetwork : IMessageKeys
         string? fault;
         lock (_gate)
         {
-            (before, fault) = (_snapshot, Fault);
+            before = _snapshot;
+            fault = Fault;
             change();
             Snapshot after = TakeSnapshot(before);
 

@@ -8,7 +8,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The content of <c>recovery.pending</c>: removals that the recovery key signs once the roster has been compared.</summary>
-/// <param name="Key">The recovery key.</param>
 /// <param name="Admins">The admins to remove.</param>
 internal sealed record PendingRecovery(IPeerKey Key, ImmutableArray<PeerId> Admins)
 {

@@ -65,7 +65,8 @@ internal sealed class RosterFiles(string directory) : IRosterStore
         if (all.Span.StartsWith(Magic[..^2]) && all.Length >= Magic.Length && all.Span[Magic.Length - 2] is > (byte)'1' and <= (byte)'9')
             throw new InvalidDataException($"'{_log}' was written by a later version; upgrade this peer");
         List<ReadOnlyMemory<byte>> records = Split(all, out int position);
-        (_length, _uncopied) = (position, all[position..]);
+        _length = position;
+        _uncopied = all[position..];
         if (_uncopied.IsEmpty)
         {
             // The profile keeps its invitation until the log has the admission.

@@ -15,7 +15,8 @@ internal sealed class RosterJournal
     /// <summary>Loads the store. Its signatures were verified when they arrived.</summary>
     public RosterJournal(IRosterStore store)
     {
-        (_store, Keys) = (store, new(Graph));
+        _store = store;
+        Keys = new(Graph);
         foreach (ReadOnlyMemory<byte> record in store.ReadLog())
             Load((RecordKind)record.Span[0], record[1..]);
     }

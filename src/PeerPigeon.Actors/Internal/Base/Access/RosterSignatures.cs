@@ -8,17 +8,14 @@ namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Verifies the signatures of one managed network.</summary>
 /// <param name="root">The id of its recovery key.</param>
-/// <param name="verifier">Verifies one signature.</param>
 internal sealed class RosterSignatures(PeerId root, ISignatureVerifier verifier)
 {
-    /// <param name="statement">The statement.</param>
     /// <param name="grant">The statement that it names as its grant; null if that is unknown, or it names none.</param>
     public bool IsSigned(RosterStatement statement, RosterStatement? grant) => statement.Grant is null
         ? IsSignedBy(root, Base64Url.EncodeToString(statement.RootKey.Span), statement.SignedBytes(root), statement.Signature)
         : grant is { IsGrant: true } && grant.Id == statement.Grant
             && verifier.Verify(grant.SubjectKeyText, statement.SignedBytes(root), statement.Signature);
 
-    /// <param name="key">The message key.</param>
     /// <param name="admission">A statement with the public key of its creator.</param>
     public bool IsSigned(SignedKey key, RosterStatement admission) => verifier.Verify(admission.SubjectKeyText, key.SignedBytes(root), key.Signature);
 

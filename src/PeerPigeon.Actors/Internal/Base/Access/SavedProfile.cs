@@ -7,7 +7,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The content of <c>network.json</c>.</summary>
-/// <param name="Profile">The network.</param>
 /// <param name="Invitation">The invitation, until it has been redeemed.</param>
 internal sealed record SavedProfile(NetworkProfile Profile, Invitation? Invitation)
 {

@@ -43,7 +43,8 @@ internal sealed class MeshShutdown
     /// <param name="time">The clock of the <see cref="CallLimits"/>.</param>
     public void Begin(Func<bool> isAlone, TimeProvider time)
     {
-        (_isAlone, _time) = (isAlone, time);
+        _isAlone = isAlone;
+        _time = time;
         _begun.Cancel();
     }
 
@@ -63,7 +64,6 @@ internal sealed class MeshShutdown
 
     /// <summary>Creates the cancellation scope of a call, which combines the caller's token with shutdown.</summary>
     /// <param name="limits">Null for a call that ends only with the mesh.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
     public CallScope CreateScope(CallLimits? limits, CancellationToken cancellationToken)
     {
         if (limits is null && !cancellationToken.CanBeCanceled)
@@ -108,7 +108,9 @@ internal sealed class MeshShutdown
 
         public Watchdog(MeshShutdown shutdown, CallLimits limits, CancellationTokenSource call)
         {
-            (_shutdown, _limits, _call) = (shutdown, limits, call);
+            _shutdown = shutdown;
+            _limits = limits;
+            _call = call;
             _starting = shutdown._begun.Token.UnsafeRegister(static watchdog => ((Watchdog)watchdog!).Start(), this);
         }
 

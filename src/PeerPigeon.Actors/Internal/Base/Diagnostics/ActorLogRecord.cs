@@ -22,7 +22,7 @@ internal static class ActorLogRecord
         }
 
         if (logged.Message is LogMessage { Format: var template })
-            state.Add(new("{OriginalFormat}", template));
+            state.Add(new KeyValuePair<string, object?>("{OriginalFormat}", template));
         loggers.CreateLogger(logged.LogClass?.FullName ?? "Akka").Log(
             LevelOf(logged.LogLevel()), IdOf(logged), state, logged.Cause, (_, _) => $"{logged.Message}");
     }

@@ -16,7 +16,6 @@ public sealed record LogLine(EventId Id, LogLevel Level, string Template)
     internal const string IdProperty = "EventId", NameProperty = "EventName";
 
     /// <summary>Logs the event if its level is enabled.</summary>
-    /// <param name="log">The log.</param>
     /// <param name="cause">The exception, if any.</param>
     /// <param name="arguments">One for each placeholder, in order.</param>
     internal void To(ILoggingAdapter log, Exception? cause, params object?[] arguments)

@@ -1,8 +1,6 @@
 namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The tags that identify the mesh on every span.</summary>
-/// <param name="Peer">Its id.</param>
-/// <param name="Network">The active network.</param>
 /// <param name="Home">The home network.</param>
 internal readonly record struct SpanTags(string Peer, string Network, string Home)
 {

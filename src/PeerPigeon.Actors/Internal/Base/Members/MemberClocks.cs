@@ -15,9 +15,7 @@ internal sealed class MemberClocks(int capacity)
 
     public int Count => _readings.Count;
 
-    /// <param name="member">The member.</param>
     /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
-    /// <param name="clock">The clock of this peer.</param>
     public void Add(PeerId member, long time, IMeshClock clock)
     {
         long offset = Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - clock.ElapsedMilliseconds;

@@ -22,7 +22,8 @@ internal sealed class MemberTable
     {
         if (MemberTableFile.Parse(saved) is var (network, records))
             _current = new(network, _current.Records.SetItems(records.Select(record => KeyValuePair.Create((PeerIdentity)record.Id, record))));
-        (_saved, _save) = (_current, save);
+        _saved = _current;
+        _save = save;
     }
 
     public bool HasUnsavedChanges => _save is not null && !ReferenceEquals(_saved, _current);

@@ -47,14 +47,14 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
             text.Split('-', 5), part => ulong.TryParse(part, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong n) ? n : 0);
         if (numbers is not [< MaxNumber, _, < MaxNumber, < MaxNumber])
             return null;
-        DurableId id = new((long)numbers[0], new(numbers[1], (long)numbers[2]), (long)numbers[3]);
+        DurableId id = new((long)numbers[0], new Dot(numbers[1], (long)numbers[2]), (long)numbers[3]);
         return id.ToString() == text ? id : null;
     }
 
     public static DurableId Read(ref BinaryFieldReader fields)
     {
         const long Max = (long)MaxNumber - 1;
-        return new(fields.ReadNumber(Max), new(fields.ReadFixed(), fields.ReadNumber(Max)), fields.ReadNumber(Max));
+        return new(fields.ReadNumber(Max), new Dot(fields.ReadFixed(), fields.ReadNumber(Max)), fields.ReadNumber(Max));
     }
 
     public void Write(ArrayBufferWriter<byte> output)
@@ -65,5 +65,6 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
         output.WriteNumber(Expires);
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Sequence:x}-{Origin.Replica:x}-{Origin.Number:x}-{Expires:x}");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Sequence:x}-{Origin.Replica:x}-{Origin.Number:x}-{Expires:x}");
 }

@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Base.Runtime;
 /// It begins at the latest date that has been proved, and advances with the running time. It follows an earlier wall clock at once. It follows a
 /// later one after a delay, and only if that clock has been steady for the last hour.
 /// </remarks>
-/// <param name="clock">The clock of the mesh.</param>
 /// <param name="delay">How long the wall clock must be ahead before it is believed.</param>
 internal sealed class ErasureTime(IMeshClock clock, TimeSpan delay)
 {

@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Internal.Base.Runtime;
 /// </summary>
 /// <param name="limit">The bytes that the heap may have.</param>
 /// <param name="measure">Returns the memory that the heap occupies; with true, the size of its live objects after a collection.</param>
-/// <param name="time">The clock.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore holds no handle unless its wait handle is requested.")]
 internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvider time)
 {

@@ -110,7 +110,8 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     {
         if (_isRunning || _timers.First is not { } first || (first.Due >= _alarmAt && now - _alarmSetAt < MaxAlarmAge.Ticks))
             return;
-        (_alarmAt, _alarmSetAt) = (first.Due, now);
+        _alarmAt = first.Due;
+        _alarmSetAt = now;
         var sleep = new TimeSpan(Math.Clamp(first.Due - now, 0, MaxSleep.Ticks));
         _alarm.Change(TimeSpan.FromMilliseconds(Math.Ceiling(sleep.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
     }

@@ -121,7 +121,6 @@ internal sealed class TimerHeap
     /// <summary>Holds the sort key inline, so that comparisons do not dereference the work items.</summary>
     /// <param name="Due">The due time in ticks.</param>
     /// <param name="Sequence">Breaks ties in the order of scheduling.</param>
-    /// <param name="Work">The work to run.</param>
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Entry(long Due, long Sequence, ScheduledWork Work)
     {

@@ -30,7 +30,7 @@ internal static class UnansweredCalls
     public static void Refuse(object message, IActorRef asker, string code, string reason)
     {
         if (message is IHasPromise call)
-            call.Fail(new(code, reason));
+            call.Fail(new MeshException(code, reason));
         else if (message is (MeshProtocol.ICommand and not INotification) or IAwaitsReply { IsCall: true })
             asker.Tell(new MeshProtocol.Refused(code, reason), ActorRefs.NoSender);
     }

@@ -85,7 +85,8 @@ internal sealed class LinkQueues
     {
         lock (_gate)
         {
-            (_clock, _isOnDemand[link]) = (clock, isOnDemand);
+            _clock = clock;
+            _isOnDemand[link] = isOnDemand;
             if (!_byPeer.TryAdd(link.Remote, [link]))
                 _byPeer[link.Remote].Add(link);
         }
@@ -141,7 +142,8 @@ internal sealed class LinkQueues
         foreach ((ILink link, bool isOnDemand) in _isOnDemand)
         {
             bool counts = isSo(link);
-            (count, links) = (count + (counts ? 1 : 0), links + (counts || !isOnDemand ? 1 : 0));
+            count = count + (counts ? 1 : 0);
+            links = links + (counts || !isOnDemand ? 1 : 0);
         }
 
         return (count, links);
@@ -152,7 +154,9 @@ internal sealed class LinkQueues
         TimeSpan now = Now;
         if (now - _sampledAt < Interval)
             return;
-        (_sampledAt, _isLineQueued, _delayed) = (now, null, null);
+        _sampledAt = now;
+        _isLineQueued = null;
+        _delayed = null;
         foreach ((ILink link, Sample sample) in _samples)
         {
             long unsent = link.UnsentBytes, moved = link.BytesOut - unsent - sample.Sent;
@@ -164,7 +168,10 @@ internal sealed class LinkQueues
             sample.IsLong = moved > 0 ? (now - sample.At).TotalSeconds * unsent / moved > LongQueue.TotalSeconds : null;
             sample.IsStanding = sample.IsLong == true && unsent >= MinStandingBytes;
             if (moved > 0)
-                (sample.Sent, sample.At) = (sample.Sent + moved, now);
+            {
+                sample.Sent = sample.Sent + moved;
+                sample.At = now;
+            }
         }
     }
 

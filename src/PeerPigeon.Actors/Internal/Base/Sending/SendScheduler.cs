@@ -119,7 +119,12 @@ internal sealed class SendScheduler
             if (_rechecker == ticket)
                 _granted = Math.Min(_granted, _sending.Count);
             if (_sending.Count + _waiting.Count == 0)
-                (_granted, _queueVotes, _queueDelay) = (0, 0, TimeSpan.Zero);
+            {
+                _granted = 0;
+                _queueVotes = 0;
+                _queueDelay = TimeSpan.Zero;
+            }
+
             Admit();
         }
     }
@@ -179,11 +184,15 @@ internal sealed class SendScheduler
             if (_prober != ticket)
                 return;
             if (isClear && _queueVotes > 0)
-                (_queueVotes, isClear) = (_queueVotes - 1, false);
+            {
+                _queueVotes = _queueVotes - 1;
+                isClear = false;
+            }
 
             // The next link in the queue tries after a failure, because this one may only be far away or dead.
             _prober = isClear || _waiting.Count == 0 ? null : _waiting[(_waiting.IndexOf(ticket) + 1) % _waiting.Count];
-            (_granted, _rechecker) = (isClear ? NextGrant : _granted / 2, null);
+            _granted = isClear ? NextGrant : _granted / 2;
+            _rechecker = null;
             if (isClear)
                 Admit();
             else
@@ -198,7 +207,8 @@ internal sealed class SendScheduler
             return;
         double rate = _countedBytes / elapsed.TotalSeconds;
         _bytesPerSecond = rate + ((_bytesPerSecond - rate) / Math.Pow(2, elapsed / RateInterval));
-        (_countedSince, _countedBytes) = (now, 0);
+        _countedSince = now;
+        _countedBytes = 0;
 
         // A grant that is not used says nothing about the line later on.
         _granted = Math.Min(_granted, NextGrant);

@@ -15,7 +15,6 @@ internal static class ApplicationJson
     private static readonly ConditionalWeakTable<PayloadSerializer, object> WritesJson = [];
 
     /// <summary>Converts a value to JSON.</summary>
-    /// <param name="value">The application's value.</param>
     /// <param name="serializer">The mesh's serializer; null for the default one.</param>
     /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
     public static JToken ToToken(object? value, PayloadSerializer? serializer = null) =>

@@ -31,8 +31,11 @@ internal sealed partial class DeclaredTypeBinder : ISerializationBinder
     public Type BindToType(string? assemblyName, string typeName) =>
         _allowed[AssemblyDetails().Replace(typeName, "")].FirstOrDefault(typeof(object));
 
-    public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
-        (assemblyName, typeName) = (serializedType.Assembly.FullName, serializedType.FullName);
+    public void BindToName(Type serializedType, out string? assemblyName, out string? typeName)
+    {
+        assemblyName = serializedType.Assembly.FullName;
+        typeName = serializedType.FullName;
+    }
 
     private static IEnumerable<Type> LoadableTypes(Assembly assembly)
     {

@@ -98,13 +98,15 @@ internal ref struct JsonChildren
             if (_next == _distinct.Count)
                 return false;
             KeyValuePair<string, RawJson> next = _distinct.GetAt(_next++);
-            (RawName, Value) = (RawJson.FromString(next.Key), next.Value);
+            RawName = RawJson.FromString(next.Key);
+            Value = next.Value;
             return true;
         }
 
         JsonSlice name = default;
         _hasEnded = !(_json.Kind == RawJsonKind.Object ? _scanner.TryNextField(out name, out JsonSlice value) : _scanner.TryNextElement(out value));
-        (RawName, Value) = (_json.At(name), _json.At(value));
+        RawName = _json.At(name);
+        Value = _json.At(value);
         return !_hasEnded;
     }
 

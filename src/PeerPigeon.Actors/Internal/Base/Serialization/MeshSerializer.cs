@@ -35,7 +35,7 @@ internal sealed class MeshSerializer : PayloadSerializer
         new(options.Serializer ?? NewtonsoftJson, new Warnings { ReadsBack = options.CheckSerialization == true });
 
     /// <summary>Wraps a serializer, or the default one for null.</summary>
-    public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new());
+    public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new Warnings());
 
     /// <summary>The serializer that a call or an endpoint has chosen, or else this one.</summary>
     public MeshSerializer Or(PayloadSerializer? chosen)

@@ -28,7 +28,6 @@ internal sealed class NamedFields(Type owner)
     }
 
     /// <summary>Sets the fields of a value whose other members have been read.</summary>
-    /// <param name="target">The value.</param>
     /// <param name="isAllData">Whether the type has no other way to receive data, so that a failure refuses the value.</param>
     public void Restore(object target, bool isAllData)
     {

@@ -59,7 +59,8 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
         if (!DeclaredTypeBinder.UsesMetadata(declared))
             return _json;
         JsonSerializer json = Create(contracts, configure);
-        (json.MetadataPropertyHandling, json.SerializationBinder) = (MetadataPropertyHandling.Default, new DeclaredTypeBinder(declared));
+        json.MetadataPropertyHandling = MetadataPropertyHandling.Default;
+        json.SerializationBinder = new DeclaredTypeBinder(declared);
         return json;
     }
 }

@@ -41,7 +41,12 @@ internal sealed class NumberConverter : ReadingConverter
     private readonly Parser _parse;
     private readonly bool _isEnum;
 
-    private NumberConverter(Type type, Parser parse) => (_type, _parse, _isEnum) = (type, parse, type.IsEnum);
+    private NumberConverter(Type type, Parser parse)
+    {
+        _type = type;
+        _parse = parse;
+        _isEnum = type.IsEnum;
+    }
 
     /// <returns>The value, or null if the type cannot hold it.</returns>
     private delegate object? Parser(ReadOnlySpan<byte> text);

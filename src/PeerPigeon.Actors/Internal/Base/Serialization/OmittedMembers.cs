@@ -29,7 +29,6 @@ internal sealed class OmittedMembers
     public static bool ShouldWrite(JsonMember member, IJsonContracts contracts) => _selection?.Invoke(member, contracts) == true;
 
     /// <summary>Converts the value of a document or record, and notes its omitted members on the token.</summary>
-    /// <param name="value">The application's value.</param>
     /// <param name="serializer">The mesh's serializer; null for the default one.</param>
     /// <param name="convert">A conversion of <see cref="ApplicationJson"/>.</param>
     public static JToken Track(object? value, PayloadSerializer? serializer, Func<object?, PayloadSerializer?, JToken> convert)

@@ -90,7 +90,8 @@ internal sealed class PayloadReader(RawJson json) : JsonReader
     private void ReadScalar(ReadOnlySpan<byte> utf8)
     {
         new JsonScanner(utf8[_start..], maxDepth: 1).TryValue(depth: 0, out JsonSlice scalar);
-        (_end, _isEscaped) = (_start + scalar.Length, scalar.Escaped);
+        _end = _start + scalar.Length;
+        _isEscaped = scalar.Escaped;
         switch (scalar.Kind)
         {
             case RawJsonKind.String when utf8[_end..].TrimStart(" \t\r\n"u8) is [(byte)':', ..]:

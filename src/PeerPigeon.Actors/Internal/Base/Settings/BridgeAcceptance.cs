@@ -29,7 +29,8 @@ public sealed class BridgeAcceptance
 
     internal static BridgeAcceptance Read(SettingsReader read) => new(read);
 
-    internal BridgeAdmission Admission(PeerId self, MonotonicTime now) => new(Accept, Secrets, self, new(_remembered, _rememberedFor, now.ToCore()));
+    internal BridgeAdmission Admission(PeerId self, MonotonicTime now) =>
+        new(Accept, Secrets, self, new SeenFrames(_remembered, _rememberedFor, now.ToCore()));
 
     private static ImmutableSortedDictionary<NetworkName, string> ReadSecrets(SettingsReader read)
     {

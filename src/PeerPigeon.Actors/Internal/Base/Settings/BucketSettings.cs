@@ -30,7 +30,6 @@ internal sealed record BucketSettings(ImmutableArray<BucketName> Names, bool Kee
             ? $"{count} buckets are listed, and the limit is {AnnouncedBuckets.MaxCount}; list fewer, or keep all with '*'"
             : null);
 
-    /// <param name="read">The settings.</param>
     /// <param name="chosen">The buckets of the mesh's options, which override the setting.</param>
     public static BucketSettings Read(SettingsReader read, IReadOnlyList<string>? chosen)
     {

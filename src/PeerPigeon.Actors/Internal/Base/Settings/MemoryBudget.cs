@@ -37,7 +37,6 @@ internal sealed record MemoryBudget(long Bytes)
     public bool LimitsDocuments { get; private init; }
 
     /// <summary>Reads the setting.</summary>
-    /// <param name="read">The configuration.</param>
     /// <param name="processBytes">The value of <c>auto</c>, which also caps a configured size.</param>
     public static MemoryBudget Read(SettingsReader read, long processBytes) => new(Math.Clamp(
         processBytes, MinBytes,
@@ -50,7 +49,7 @@ internal sealed record MemoryBudget(long Bytes)
     {
         if (Bytes >= AmpleBytes)
             return settings;
-        MeshSettings usual = MeshSettings.Parse(MeshSettings.Reference, new());
+        MeshSettings usual = MeshSettings.Parse(MeshSettings.Reference, new MeshOptions());
         StoreBounds records = settings.Dht.Store with { MaxBytes = Fit(of => of.Dht.Store.MaxBytes * of.Dht.Shards, 8) / settings.Dht.Shards };
         StoreBounds documents = new(
             (int)Fit(of => of.Documents.Store.MaxRecords, 4 * EntryBytes),

@@ -150,10 +150,10 @@ public sealed record MeshSettings(
         SettingsReader.AtLeast("signaling.reconnect-cap", reconnect.Cap, "signaling.reconnect-base", reconnect.Base);
         return new(
             rules,
-            new(read.Time("topology.tick"), read.Time("topology.gather")),
+            new TopologyTimes(read.Time("topology.tick"), read.Time("topology.gather")),
             router,
             link,
-            new(reconnect, read.Time("signaling.announce-after"), read.Time("signaling.settle-after-close"))
+            new SignalingSettings(reconnect, read.Time("signaling.announce-after"), read.Time("signaling.settle-after-close"))
             {
                 PreferEvery = read.Time("signaling.prefer-every"),
             },

@@ -33,7 +33,7 @@ internal sealed record ForwardRule(IPEndPoint Listen, To Member, string Service)
             || !IPAddress.TryParse(host is null or "localhost" ? "127.0.0.1" : host, out IPAddress? address))
             throw new FormatException($"{Labels.Quote(text)} must be [IP:]PORT=MEMBER/SERVICE with a port up to 65535, such as 2222=shop-31/ssh");
         (To member, string service) = ParseTarget(target);
-        return new(new(address, port), member, service);
+        return new(new IPEndPoint(address, port), member, service);
     }
 
     /// <summary>Parses <c>MEMBER/SERVICE</c>.</summary>
@@ -41,7 +41,8 @@ internal sealed record ForwardRule(IPEndPoint Listen, To Member, string Service)
     public static (To Member, string Service) ParseTarget(string text)
     {
         int slash = text.LastIndexOf('/');
-        (string member, string service) = (text[..Math.Max(slash, 0)], text[(slash + 1)..]);
+        string member = text[..Math.Max(slash, 0)];
+        string service = text[(slash + 1)..];
         string? error = slash < 1 ? $"{Labels.Quote(text)} must be MEMBER/SERVICE, such as shop-31/ssh"
             : (PeerId.TryParse(member, out _) ? null : Labels.ValidateName(member)) ?? ServiceNames.Validate(service);
         return error is null ? (To.Parse(member), service) : throw new FormatException(error);

@@ -10,7 +10,7 @@ internal sealed record ServiceSettings(int StreamsPerMember, int Streams, long B
     // Keep-alives must come before a server drops an idle session.
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(30);
 
-    public static ServiceSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(read => Read(read, new()));
+    public static ServiceSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(read => Read(read, new MeshOptions()));
 
     public ImmutableArray<ExposeRule> Expose { get; private init; } = [];
 
@@ -21,7 +21,8 @@ internal sealed record ServiceSettings(int StreamsPerMember, int Streams, long B
     {
         ServiceSettings settings = new(
             read.Count("services.streams-per-member", 1, 8192), read.Count("services.streams", 1, 1_000_000),
-            read.Size("services.buffer-bytes-per-member", 0, 1L << 40), read.Size("services.buffer-bytes", 0, 1L << 40), read.Time("services.timeout"))
+            read.Size("services.buffer-bytes-per-member", 0, 1L << 40), read.Size("services.buffer-bytes", 0, 1L << 40),
+            read.Time("services.timeout"))
         {
             // The host's ports belong to its declared meshes. A room's members must not reach them.
             Expose = options.IsRoom ? [] : [.. Parse(read, "services.expose", ExposeRule.Parse), .. options.Expose],

@@ -39,7 +39,9 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
             MaxAttempts = read.Count("webrtc.attempts", 1, 1_000_000),
         };
         return new(
-            stack, links, new(UsesRelay: relay != RelayUse.Off, UsesIceServers: read.Switch("webrtc.hub-ice-servers"), IsRelayOnly: stack.RelayOnly));
+            stack, links,
+            new NatTraversalOptions(
+                UsesRelay: relay != RelayUse.Off, UsesIceServers: read.Switch("webrtc.hub-ice-servers"), IsRelayOnly: stack.RelayOnly));
     }
 
     private static ImmutableArray<RtcIceServer> IceServers(SettingsReader read) =>

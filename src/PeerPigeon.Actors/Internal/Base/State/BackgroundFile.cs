@@ -12,7 +12,6 @@ internal sealed class BackgroundFile
     private readonly string _path;
     private readonly Task _writing;
 
-    /// <param name="path">The file.</param>
     /// <param name="maxBytes">A larger file is ignored.</param>
     /// <param name="onFailed">Called when a write fails after one that did not.</param>
     public BackgroundFile(string path, long maxBytes, Action<Exception> onFailed)
@@ -45,14 +44,16 @@ internal sealed class BackgroundFile
 
     private async Task WriteAsync(Action<Exception> onFailed)
     {
-        (string? written, bool isFailing) = (Content, false);
+        string? written = Content;
+        bool isFailing = false;
         await foreach (string text in _pending.Reader.ReadAllAsync())
         {
             try
             {
                 if (text != written)
                     StateFiles.Write(_path, Encoding.UTF8.GetBytes(text), replace: true);
-                (written, isFailing) = (text, false);
+                written = text;
+                isFailing = false;
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {

@@ -5,9 +5,7 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// <summary>Puts a backup into a private file. An existing file is overwritten only by a complete backup that supersedes it.</summary>
 internal static class BackupTarget
 {
-    /// <param name="path">The full path.</param>
     /// <param name="write">Writes the backup to a stream.</param>
-    /// <param name="stop">Cancels it.</param>
     /// <exception cref="IOException">The file cannot be written, or what was written is not an intact backup.</exception>
     public static async Task<MeshBackup> WriteAsync(string path, Func<Stream, Task> write, CancellationToken stop)
     {

@@ -17,7 +17,6 @@ internal static class EncryptionKeyFile
     private const long MaxMilliseconds = 253_402_300_799_999;
 
     /// <summary>Loads the keys into a cipher that also saves new keys to the directory.</summary>
-    /// <param name="directory">The state directory.</param>
     /// <param name="monotonic">Measures the running time.</param>
     /// <param name="onWriteFailed">Called when a new key cannot be saved. The key is still used, but is lost when the process exits.</param>
     /// <param name="warning">A warning if a damaged file was set aside; otherwise null.</param>

@@ -33,7 +33,7 @@ internal static class LanFile
         }
 
         static RememberedListener Listener(JToken one) => new(
-            new(
+            new LanInstance(
                 ulong.Parse((string)one["name"]!, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
                 Math.Clamp((int)one["rank"]!, 0, LanInstance.MaxRank), (ushort)one["port"]!),
             [.. ((JArray?)one["addresses"] ?? throw new FormatException()).Select(address => IPAddress.Parse((string)address!))]);

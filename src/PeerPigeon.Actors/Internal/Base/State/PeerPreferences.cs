@@ -61,7 +61,7 @@ public sealed record PeerPreferences
         // The directory must not reveal the name of a private network, which cannot be joined without its key anyway.
         Networks = network.IsPrivate
             ? [.. Networks.Where(old => old.Name.Value != network.Value)]
-            : Newest(new(network, now), Networks.Where(old => old.Name != network), MostNetworks),
+            : Newest(new PreferredNetwork(network, now), Networks.Where(old => old.Name != network), MostNetworks),
         Hubs = hub is null ? Hubs : Newest(hub, Hubs.Where(old => old != hub), MostHubs),
     };
 

@@ -222,7 +222,8 @@ public sealed class PeerState : IDisposable
 
         if (damage is null)
             return;
-        (Preferences, HasLostPreferences) = (PeerPreferences.Empty.WithFallback(allow: false), true);
+        Preferences = PeerPreferences.Empty.WithFallback(allow: false);
+        HasLostPreferences = true;
         Warning = $"'{_preferencesFile}' {damage}: the saved networks, hubs and fallback choice are lost, "
             + (hadKey ? "but the key is kept; " : $"and so is {KeyFileName}, so this peer has a new id; ")
             + "fallback is disabled until AllowGlobalFallback, SetAllowGlobalFallback or /fallback on enables it";

@@ -88,7 +88,8 @@ internal sealed class StateStores(
     // Only a record that is still being appended may be left out. Damage found at the start counts until a member has supplied the rest.
     private async Task<byte[]?> ReadRosterAsync(ManagedNetwork network, CancellationToken stop)
     {
-        (long stored, bool lacksRecords) = (roster.StoredLength, roster.Warning is not null && !network.HasCompared);
+        long stored = roster.StoredLength;
+        bool lacksRecords = roster.Warning is not null && !network.HasCompared;
         byte[]? log = await ReadAsync(RosterFiles.LogName, stop);
         int intact = RosterFiles.IntactLength(log);
         if (intact >= stored && !lacksRecords)

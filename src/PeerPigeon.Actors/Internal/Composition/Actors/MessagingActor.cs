@@ -34,7 +34,8 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     private MessagingActor(MeshContext mesh, MeshView view, SortedDictionary<NetworkName, NetworkStarted> started)
     {
-        (_view, _started) = (view, started);
+        _view = view;
+        _started = started;
         _context = new(mesh, mesh.ClockOf(Context), Context.System.Scheduler, mesh.LogOf(Context));
         view.Endpoints.Start(_context);
         _clock = new(this, mesh.ClockOf(Context));
@@ -131,14 +132,15 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             _view.Endpoints.Resume();       // after DisconnectAsync
         Context.Watch(started.Router);
         if (Find(started.Network) is not { } network)
-            _networks.Add(network = new(new(_context, _view.Endpoints, started, NewSessions(started), _clock), _view));
+            _networks.Add(network = new(new NetworkContext(_context, _view.Endpoints, started, NewSessions(started), _clock), _view));
         network.Start();
         INetworkCall[] calls = [.. _early];
         _early.Clear();
         Array.ForEach(calls, OnCall);
     }
 
-    private SessionTable NewSessions(NetworkStarted started) => new(new(_context.Mesh, started.Network, started.Router, started.Owner, Self)
+    private SessionTable NewSessions(NetworkStarted started) => new(new SessionTransport(
+        _context.Mesh, started.Network, started.Router, started.Owner, Self)
     {
         Clock = _clock,
         Scheduler = new(_clock),
@@ -198,7 +200,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         foreach (Publication publication in dropped)
             _view.Endpoints.JournalOf(publication.Network, _random).Add(publication.Payload.Topic, _context.Now);
         foreach (INetworkCall call in _early)
-            call.Fail(new(MeshErrors.NotConnected, $"the mesh is not in network '{call.Network}'; connect first"));
+            call.Fail(new MeshException(MeshErrors.NotConnected, $"the mesh is not in network '{call.Network}'; connect first"));
         _early.Clear();
     }
 

@@ -69,7 +69,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         ArgumentNullException.ThrowIfNull(mesh);
         _log = mesh.LogOf(Context);
-        (_mesh, _network, _meshActor) = (mesh = mesh.WithOwnFaultFlag(), network, application);
+        _mesh = mesh = mesh.WithOwnFaultFlag();
+        _network = network;
+        _meshActor = application;
         _random = mesh.Ports.NewRandom();
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));
         _members = Context.ActorOf(MembersActor.Props(mesh, network, _router, application), "members");
@@ -100,7 +102,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
         _hubReports = new(_topology, _members, mesh.ManagedIn(network));
-        (_watch, _topology.IsWaiting) = (RosterWatch.Start(mesh.ManagedIn(network), Self), mesh.ManagedIn(network)?.Admission.IsWaiting == true);
+        _watch = RosterWatch.Start(mesh.ManagedIn(network), Self);
+        _topology.IsWaiting = mesh.ManagedIn(network)?.Admission.IsWaiting == true;
         if (mesh is { Ports.Lan: not null, IsFallbackNetwork: false })
             _lan = new(network, _topology, _signals, _newcomers, Context.ActorOf(LanActor.Props(mesh, network, application), LanActorName));
         if (!mesh.IsFallbackNetwork && (mesh.Settings.NodeType != NodeType.Member || mesh.ManagedIn(network) is not null))
@@ -231,7 +234,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         if (_peers.FindByActor(actor) is not { } remote)
             return;
         if (_links.Table.Contains(remote.Id))
-            OnLinkClosed(new(remote.Id, "", LinkReasons.InternalFault, OnPurpose: false, LeftNetwork: false));
+            OnLinkClosed(new RemotePeerProtocol.LinkClosed(remote.Id, "", LinkReasons.InternalFault, OnPurpose: false, LeftNetwork: false));
         _topology.Failed(remote.Id, LinkReasons.InternalFault, []);
         Retire(remote.Id);
     }
@@ -319,7 +322,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         {
             if (!remote.IsNative)
                 remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.AdvertisedLinks));
-            (remote.Capabilities, remote.Agent) = (hello.Capabilities, hello.Agent);
+            remote.Capabilities = hello.Capabilities;
+            remote.Agent = hello.Agent;
             _links.Identify(remote, hello.Agent);
             _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent) { Links = _links.Table });
         }

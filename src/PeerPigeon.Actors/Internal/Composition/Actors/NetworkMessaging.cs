@@ -29,7 +29,8 @@ internal sealed class NetworkMessaging
 
     public NetworkMessaging(NetworkContext network, MeshView view)
     {
-        (_network, _view) = (network, view);
+        _network = network;
+        _view = view;
         _directory = new(network, view.Overlay);
         _endpoints = new(network, view.Messaging, _directory);
         Queues = new(network, _directory, view.Queue);

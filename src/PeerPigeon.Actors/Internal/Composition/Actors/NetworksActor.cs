@@ -33,14 +33,16 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     private SpareHubs _spares = SpareHubs.None;
 
     /// <summary>Starts in no network.</summary>
-    public NetworksActor(MeshContext mesh, IActorRef signaling) : this(mesh, signaling, new())
+    public NetworksActor(MeshContext mesh, IActorRef signaling) : this(mesh, signaling, new NetworkMemories())
     {
     }
 
     private NetworksActor(MeshContext mesh, IActorRef signaling, NetworkMemories memories)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        (_mesh, _signaling, _memories) = (mesh, signaling, memories);
+        _mesh = mesh;
+        _signaling = signaling;
+        _memories = memories;
     }
 
     /// <inheritdoc />
@@ -75,7 +77,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
-    public static Props Props(MeshContext mesh, IActorRef signaling) => Props(mesh, signaling, new());
+    public static Props Props(MeshContext mesh, IActorRef signaling) => Props(mesh, signaling, new NetworkMemories());
 
     internal static Props Props(MeshContext mesh, IActorRef signaling, NetworkMemories memories) =>
         ActorFactory<NetworksActor>.Props(() => new NetworksActor(mesh, signaling, memories));
@@ -130,7 +132,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     // Announce again, for peers that forgot this one or gave up on it in the meantime.
     private void OnRejoin(NetworkName network)
     {
-        OnJoin(new(network));
+        OnJoin(new JoinNetwork(network));
         _signaling.Tell(new SignalingProtocol.AnnounceAgain(network));
     }
 
@@ -155,7 +157,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         _leaver = Sender;
         Timers.CancelAll();
         foreach (NetworkName network in _networks.Keys.ToArray())
-            OnLeave(new(network));
+            OnLeave(new LeaveNetwork(network));
         foreach ((NetworkName network, Leaving leaving) in _leaving.ToArray())
             _leaving[network] = leaving with { Rejoin = false };
         ReportAllLeft();
@@ -179,7 +181,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         if (isFault)
             RejoinSoon(network);
         else if (_leaving.Remove(network, out Leaving? leaving) && leaving.Rejoin)
-            OnJoin(new(network));
+            OnJoin(new JoinNetwork(network));
         ReportAllLeft();
     }
 

@@ -55,7 +55,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, mesh.ClockOf(Context)), mesh.Ports.NewRandom(), Self,
             mesh.LogOf(Context));
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
-        (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
+        _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
+        _keysAtStart = mesh.Ports.Managed?.KeyCount;
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
         Documents = new(_context, memory.Home);
         _visitors = new(_context, (member, probe) => Documents.Default.Sync.Send(member, probe), OnMembers);
@@ -109,7 +110,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (_context.Mesh.Ports.DocumentsClosing.IsCancellationRequested)
         {
             MeshException ended = MeshShutdown.HasEnded();
-            RefuseStashed(new(ended.Code, ended.Message));
+            RefuseStashed(new MeshProtocol.Refused(ended.Code, ended.Message));
             UnansweredCalls.Refuse(message, Sender, ended.Code, ended.Message);
             return;
         }
@@ -258,7 +259,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         // A peer that only receives makes no call that would try again.
         _context.Clock.Once(nameof(Load), LoadRetryDelay, Load);
-        RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+        RefuseStashed(new MeshProtocol.Refused(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
         return false;
     }
 
@@ -267,7 +268,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (home == Documents.Network)
             return;
         MeshException changed = NetworkRules.Changed(Documents.Network);
-        RefuseStashed(new(changed.Code, changed.Message));
+        RefuseStashed(new MeshProtocol.Refused(changed.Code, changed.Message));
         Documents.ResetFeeds();
         _visitors.Clear();
         _context.Clock.Cancel(nameof(LegacyGracePeriod));
@@ -306,7 +307,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (_context.Clock.IsRunning(nameof(AwaitKeys)))
             return;
         _context.Clock.Once(nameof(AwaitKeys), KeysTimeout, () => IfLoaded(() => RefuseStashed(
-            new(MeshErrors.NotConnected, $"waiting for a member of '{Documents.Network}' to send the keys of the documents"))));
+            new MeshProtocol.Refused(MeshErrors.NotConnected, $"waiting for a member of '{Documents.Network}' to send the keys of the documents"))));
     }
 
     private void Reload(NetworkName home, string reason, MeshException? error = null)

@@ -28,7 +28,9 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
     private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router)
     {
         var clock = new ActorClock(this, mesh.ClockOf(Context));
-        (_mesh, _network, _router) = (mesh, network, router);
+        _mesh = mesh;
+        _network = network;
+        _router = router;
         _incoming = new(mesh, network, Self, application, clock);
         _links = new(mesh, network, Context, router, _incoming.Uses, clock);
         _streamLinks = new(mesh, network, _links, clock);

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Composition.Administration;
 /// <summary>Runs an admin's requests at this member: a fixed set of operations, none of which returns a message's content or erases one.</summary>
 /// <remarks><see cref="IncomingMessages"/> has checked that the caller is an admin.</remarks>
 internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
-    : RequestHandler(view.Endpoints, ServiceNames.Administration, new())
+    : RequestHandler(view.Endpoints, ServiceNames.Administration, new ReceiveOptions())
 {
     /// <summary>The most messages in one reply.</summary>
     public const int PageSize = 200;
@@ -48,7 +48,8 @@ internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
     // A change is not cancelled with its request, so that it never happens without its log entry.
     private async Task<RemoteReply> RunAsync(RemoteRequest request, CancellationToken cancel)
     {
-        (IMeshQueue queue, string id) = (mesh.Queue, request.MessageId ?? "");
+        IMeshQueue queue = mesh.Queue;
+        string id = request.MessageId ?? "";
         QueueQuery query = request.Query ?? new();
         switch (request.Operation)
         {

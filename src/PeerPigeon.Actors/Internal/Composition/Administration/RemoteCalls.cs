@@ -25,9 +25,9 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
         try
         {
             // The first request may have to open the session.
-            Answer first = await messaging.AskBuiltInAsync(member, ServiceNames.Ping, default, new(), cancellationToken);
+            Answer first = await messaging.AskBuiltInAsync(member, ServiceNames.Ping, default, new CallOptions(), cancellationToken);
             TimeSpan start = view.Endpoints.Context!.Now;
-            await messaging.AskBuiltInAsync(first.From, ServiceNames.Ping, default, new(), cancellationToken);
+            await messaging.AskBuiltInAsync(first.From, ServiceNames.Ping, default, new CallOptions(), cancellationToken);
             string path = first.From.SameBytes(view.Status.PeerId) ? MeshMembers.Entry.SelfPath
                 : LinkTo(first.From)?.Path ?? MeshMembers.Entry.ForwardedPath;
             return new(first.From, first.FromName, path, view.Endpoints.Context.Now - start);

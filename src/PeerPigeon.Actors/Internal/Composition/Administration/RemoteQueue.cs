@@ -13,7 +13,8 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
         do
         {
             QueueQuery next = query with { After = all.LastOrDefault()?.MessageId ?? query.After, Limit = query.Limit - all.Count };
-            all.AddRange(page = (await RunAsync(new(RemoteRequest.List) { Query = next }, cancellationToken)).Messages ?? throw Incomplete());
+            all.AddRange(
+                page = (await RunAsync(new RemoteRequest(RemoteRequest.List) { Query = next }, cancellationToken)).Messages ?? throw Incomplete());
         }
         while (page.Count == AdministrationHandler.PageSize && all.Count < query.Limit);
 
@@ -21,19 +22,21 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
     }
 
     public async Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default) =>
-        (await RunAsync(new(RemoteRequest.Get) { MessageId = messageId }, cancellationToken)).Messages is [var only] ? only : throw Incomplete();
+        (await RunAsync(new RemoteRequest(RemoteRequest.Get) { MessageId = messageId }, cancellationToken)).Messages is [var only]
+            ? only
+            : throw Incomplete();
 
     public async Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default) =>
-        (await RunAsync(new(RemoteRequest.Usage), cancellationToken)).Usage ?? throw Incomplete();
+        (await RunAsync(new RemoteRequest(RemoteRequest.Usage), cancellationToken)).Usage ?? throw Incomplete();
 
     public async Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default) =>
-        (await RunAsync(new(RemoteRequest.Cancel) { MessageId = messageId }, cancellationToken)).State ?? throw Incomplete();
+        (await RunAsync(new RemoteRequest(RemoteRequest.Cancel) { MessageId = messageId }, cancellationToken)).State ?? throw Incomplete();
 
     public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
-        RunAsync(new(RemoteRequest.Retry) { MessageId = messageId }, cancellationToken);
+        RunAsync(new RemoteRequest(RemoteRequest.Retry) { MessageId = messageId }, cancellationToken);
 
     public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
-        (await RunAsync(new(RemoteRequest.RetryAll) { Failed = query, ExpiresIn = expiresIn }, cancellationToken)).Count ?? throw Incomplete();
+        (await RunAsync(new RemoteRequest(RemoteRequest.RetryAll) { Failed = query, ExpiresIn = expiresIn }, cancellationToken)).Count ?? throw Incomplete();
 
     public Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) => Refuse<QueuedContent>("read");
 

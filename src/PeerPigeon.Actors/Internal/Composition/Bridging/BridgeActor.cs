@@ -17,7 +17,7 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
     public static async Task<BridgeSide> OfAsync(PeerPigeonMesh mesh)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        return new(new(mesh.OriginalNetworkName, mesh.PeerId), await mesh.Actor, mesh.View);
+        return new(new BridgeEnd(mesh.OriginalNetworkName, mesh.PeerId), await mesh.Actor, mesh.View);
     }
 }
 
@@ -52,7 +52,8 @@ public sealed class BridgeActor : UntypedActor
         _a = a;
         _b = b;
         _clock = new(Context.System.Scheduler, a.View.WallClock);
-        (_toA, _toB) = (new(a), new(b));
+        _toA = new(a);
+        _toB = new(b);
         _counters = counters;
         _maxPending = settings.Pending;
         (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, _clock.UtcNow);

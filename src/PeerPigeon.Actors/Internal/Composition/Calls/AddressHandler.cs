@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Answers a leaf that has a durable message for an offline member which it has never seen, with that member's public key.</summary>
-internal sealed class AddressHandler(MeshCalls calls, MeshView view) : RequestHandler(view.Endpoints, ServiceNames.Address, new())
+internal sealed class AddressHandler(MeshCalls calls, MeshView view) : RequestHandler(view.Endpoints, ServiceNames.Address, new ReceiveOptions())
 {
     private const int MaxQueryBytes = 4 * Labels.MaxNameLength;
 

@@ -28,7 +28,6 @@ internal sealed class MeshCalls(MeshView view)
     public Func<bool>? AreSendersQuick { get; set; }
 
     /// <summary>Sets the started actor and sends it the buffered commands.</summary>
-    /// <param name="actor">The mesh's actor.</param>
     /// <param name="maxInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
     public void Attach(IActorRef actor, int maxInFlight)
     {

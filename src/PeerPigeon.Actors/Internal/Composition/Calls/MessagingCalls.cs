@@ -29,7 +29,10 @@ internal sealed class MessagingCalls
 
     public MessagingCalls(MeshCalls calls, MeshView view, Func<bool> isConnecting)
     {
-        (_calls, _commands, _view, _isConnecting) = (calls, new(calls.Tell), view, isConnecting);
+        _calls = calls;
+        _commands = new(calls.Tell);
+        _view = view;
+        _isConnecting = isConnecting;
         _window = new(() => view.Budget);
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
@@ -233,19 +236,19 @@ internal sealed class MessagingCalls
             catch (MeshException error) when (error.Code == MeshErrors.NoHandler)
             {
                 if (!call.MatchedOnlySummary)
-                    outcomes.Writer.TryWrite(new(id, name, default!, DirectoryErrors.Withdrawn(error.Code, id, name, topic)));
+                    outcomes.Writer.TryWrite(new MemberReply<T>(id, name, default!, DirectoryErrors.Withdrawn(error.Code, id, name, topic)));
             }
             catch (Exception error) when (error is MeshException or OperationCanceledException)
             {
                 if (error is MeshException failure)
-                    outcomes.Writer.TryWrite(new(id, name, default!, failure));
+                    outcomes.Writer.TryWrite(new MemberReply<T>(id, name, default!, failure));
             }
         }
     }
 
     /// <summary>Sends one of the requests of <see cref="ServiceNames.IsBuiltIn"/>.</summary>
     public async Task<Answer> AskBuiltInAsync(To to, string topic, byte[]? body, CallOptions options, CancellationToken cancellationToken) =>
-        await CallAsync(new OutgoingCall(to, new(topic, body), options), options, cancellationToken);
+        await CallAsync(new OutgoingCall(to, new TopicPayload(topic, body), options), options, cancellationToken);
 
     public IAsyncDisposable Register(ServiceListener listener)
     {

@@ -114,7 +114,8 @@ public sealed partial class PeerPigeonMesh
         {
             try
             {
-                MessagingProtocol.Answer answer = await _messaging.AskBuiltInAsync(server.Id, ServiceNames.Address, query, new(), cancellationToken);
+                MessagingProtocol.Answer answer = await _messaging.AskBuiltInAsync(
+                    server.Id, ServiceNames.Address, query, new CallOptions(), cancellationToken);
                 MeshProtocol.UseStorage add = new(new AddressBook.AddKey(member, Encoding.UTF8.GetString(answer.Body.Span))) { Network = home };
                 if (!answer.Body.IsEmpty && await _calls.AskAsync<bool>(add, cancellationToken))
                     return true;

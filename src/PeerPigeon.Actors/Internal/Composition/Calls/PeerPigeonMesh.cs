@@ -435,7 +435,6 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     /// <param name="capacity">The size of the buffer.</param>
     /// <param name="endsEarly">Whether it ends soon after a stop has begun, because the host may be waiting for its loop.</param>
-    /// <param name="cancellationToken">Ends the loop.</param>
     internal async IAsyncEnumerable<MeshMessage> ReadAsync(int capacity, bool endsEarly, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var feed = new MessageFeed(capacity);

@@ -17,8 +17,12 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
     private ActorPath? _path;
     private object? _outcome;
 
-    private PendingAnswer(IActorRefProvider provider, LocalRunQueue queue, Func<bool> isQuick) =>
-        (Provider, _queue, _isQuick) = (provider, queue, isQuick);
+    private PendingAnswer(IActorRefProvider provider, LocalRunQueue queue, Func<bool> isQuick)
+    {
+        Provider = provider;
+        _queue = queue;
+        _isQuick = isQuick;
+    }
 
     /// <summary>Created on demand, for example for a log line.</summary>
     public override ActorPath Path => LazyInitializer.EnsureInitialized(ref _path, Provider.TempPath);
@@ -27,7 +31,6 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
 
     /// <summary>Sends a message to the actor and waits for the first reply.</summary>
     /// <param name="actor">An actor of this process.</param>
-    /// <param name="message">The message.</param>
     /// <param name="queue">The queue on which the caller resumes.</param>
     /// <param name="isQuick">Called when the reply arrives. If it returns false, the caller might block and resumes on the thread pool.</param>
     /// <param name="cancellationToken">Cancels the wait. The message is sent regardless.</param>

@@ -31,7 +31,7 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
         AskAsync<QueueState>(new CancelMessage(Required(messageId)), cancellationToken);
 
     public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
-        AskAsync<Total>(new RetryMessages(Required(messageId), new(), Lifetime: null), cancellationToken);
+        AskAsync<Total>(new RetryMessages(Required(messageId), new FailedQuery(), Lifetime: null), cancellationToken);
 
     public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default)
     {
@@ -40,10 +40,10 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
     }
 
     public Task PurgeAsync(string messageId, CancellationToken cancellationToken = default) =>
-        AskAsync<Total>(new PurgeMessages(Required(messageId), new()), cancellationToken);
+        AskAsync<Total>(new PurgeMessages(Required(messageId), new FailedQuery()), cancellationToken);
 
     public Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default) =>
-        PurgeFailedAsync(new() { To = to, State = QueueState.Dead }, cancellationToken);
+        PurgeFailedAsync(new FailedQuery { To = to, State = QueueState.Dead }, cancellationToken);
 
     public async Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) =>
         (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, query ?? new()), cancellationToken)).Value;

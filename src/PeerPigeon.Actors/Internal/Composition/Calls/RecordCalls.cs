@@ -11,7 +11,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements <see cref="IMeshDht"/>: turns each call into a command for the mesh actor, and encrypts and decrypts records.</summary>
-/// <param name="calls">Sends the commands.</param>
 /// <param name="view">The state of the mesh.</param>
 /// <param name="messaging">Fetches the keys of readers.</param>
 internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls messaging) : IMeshDht
@@ -31,7 +30,8 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         (string name, HiddenRecords? hidden) = target;
         bool isFrozen = options.Space == RecordSpace.Frozen || name.StartsWith('!');
         if (isFrozen && !options.Readers.IsDefaultOrEmpty)
-            throw new MeshException(MeshErrors.BadKey, "a frozen record cannot have readers: their keys expire, and it could not be re-encrypted; use an owned key");
+            throw new MeshException(
+                MeshErrors.BadKey, "a frozen record cannot have readers: their keys expire, and it could not be re-encrypted; use an owned key");
         if (hidden is not null || !options.Readers.IsDefaultOrEmpty)
             json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
@@ -134,7 +134,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         DhtGetOptions where = options.Space == RecordSpace.Frozen ? new() { Owner = view.Status.PeerId, Frozen = true } : DhtGetOptions.Default;
         DhtProtocol.Got got = await calls.PublishAsync<DhtProtocol.Got>(
             new MeshProtocol.UseDht(new DhtProtocol.Get(name, where), HomeOnly: true), stop);
-        return DhtValue.From(got.Record) is { } found && TryOpen(new(name, found), name, hidden, out DhtChange? kept)
+        return DhtValue.From(got.Record) is { } found && TryOpen(new DhtChange(name, found), name, hidden, out DhtChange? kept)
             && CanonicalJson.AreEqual(ApplicationJson.Write(kept.Value!.Json.Raw), json)
                 ? got.Record!.Record.Value
                 : null;

@@ -10,9 +10,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>The base class of the shared map, set and counter. It turns each call into a command for the storage actor.</summary>
-/// <param name="storage">Sends the commands.</param>
 /// <param name="kind">The kind of shared value.</param>
-/// <param name="name">Its name.</param>
 internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, string name) : ISharedValue<T>
 {
     public string Name => name;
@@ -49,7 +47,8 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         Func<T, IReadOnlyList<StorageProtocol.Item>, IReadOnlyList<StorageProtocol.Item>, T> apply, T empty)
     {
         Dictionary<ulong, StorageProtocol.Item> known = [];
-        (T value, bool isFirst) = (empty, true);
+        T value = empty;
+        bool isFirst = true;
         return async (places, stop) =>
         {
             places = isFirst ? null : places;

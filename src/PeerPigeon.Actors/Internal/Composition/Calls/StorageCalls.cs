@@ -8,7 +8,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements <see cref="IMeshStorage"/>: turns each call into a command for the storage actor.</summary>
-/// <param name="calls">Sends the commands.</param>
 /// <param name="view">Provides the home network and the storage status.</param>
 /// <param name="messaging">Fetches the keys of readers.</param>
 /// <param name="bucket">The bucket; null for the default one.</param>

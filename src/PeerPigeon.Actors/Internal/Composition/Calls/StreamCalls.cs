@@ -48,7 +48,8 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
 
             var sender = new TransferSender(
                 context, to, transfer, source, sent,
-                (network, again, stop) => OpenAsync(new(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
+                (network, again, stop) => OpenAsync(
+                    new MeshProtocol.SendStream(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
             sender.Flushed += slot.Dispose;
             _ = RunAsync(sender, link, sent.Limits, cancellationToken);
             return await sender.Result;
@@ -83,7 +84,8 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         }
     }
 
-    private static RemotePeerProtocol.OpenStream Describe(StreamOptions options) => new((id, now) => new(id, options.FileName is null ? "binary" : "file", now)
+    private static RemotePeerProtocol.OpenStream Describe(StreamOptions options) => new((id, now) => new(
+        id, options.FileName is null ? "binary" : "file", now)
     {
         FileName = options.FileName,
         MimeType = options.MimeType,

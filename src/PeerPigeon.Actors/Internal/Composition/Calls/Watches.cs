@@ -72,8 +72,8 @@ internal static class Watches
         try
         {
             (_, Document? document) = await UntilCaughtUpAsync(() => storage is StorageCalls own
-                ? own.ReadDocumentAsync(name, new() { Space = space }, admit: null, stop)
-                : storage.GetAsync(name, new() { Space = space }, stop));
+                ? own.ReadDocumentAsync(name, new DocumentOptions { Space = space }, admit: null, stop)
+                : storage.GetAsync(name, new DocumentOptions { Space = space }, stop));
             return document is null ? null : new(name, document, IsDeleted: false);
         }
         catch (MeshException refused) when (refused.Code == MeshErrors.NotReadable)

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors.Internal.Composition.Events;
 /// <param name="capacity">The number of buffered messages above which their links get backpressure.</param>
 internal sealed class MessageFeed(int capacity)
 {
-    private readonly Channel<(MeshMessage Message, FrameClaim? Claim)> _messages = Channel.CreateUnbounded<(MeshMessage, FrameClaim?)>(new()
+    private readonly Channel<(MeshMessage Message, FrameClaim? Claim)> _messages = Channel.CreateUnbounded<(MeshMessage, FrameClaim?)>(new UnboundedChannelOptions
     {
         SingleReader = true
     });

@@ -46,8 +46,10 @@ internal static class ManagedSetup
         MeshOptions effective = Apply(profile, options);
         ManagedNetwork network = new(profile, store, key, verifier, random) { HubToken = options.HubToken };
         network.Hubs.HasTokenOption = options.HubToken is not null || options.HubTokenProvider is not null;
-        (network.Hubs.Additional, network.Hubs.Reserve) = (addsHubs ? options.Hubs : [], [.. reserve]);
-        (effective.SignalingUrl, effective.SignalingUrls) = (network.Hubs.All.FirstOrDefault(), network.Hubs.All);
+        network.Hubs.Additional = addsHubs ? options.Hubs : [];
+        network.Hubs.Reserve = [.. reserve];
+        effective.SignalingUrl = network.Hubs.All.FirstOrDefault();
+        effective.SignalingUrls = network.Hubs.All;
         Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.HasUsed(key.Id, any.Statement) ? any : null;
         network.Admission.Invitation = pending;
         if (new SavedProfile(profile, pending) { Reserve = network.Hubs.Reserve }.ToJson() is var json && json != saved?.ToJson())
@@ -73,7 +75,6 @@ internal static class ManagedSetup
     /// <param name="store">An empty store.</param>
     /// <param name="keys">This peer's key, the recovery key and their verifier.</param>
     /// <param name="random">A cryptographically secure source.</param>
-    /// <param name="now">The time.</param>
     public static void Create(
         MeshOptions options, IRosterStore store, (IPeerKey Own, IPeerKey Recovery, ISignatureVerifier Verifier) keys, Random random,
         DateTimeOffset now)
@@ -143,7 +144,7 @@ internal static class ManagedSetup
         if (!RosterFiles.ExistIn(directory))
             throw new IOException($"'{directory}' is not the state directory of a managed network's member; check the path");
         using PeerState state = PeerState.Open(directory);
-        ManagedNetwork network = Open(new(), new RosterFiles(directory), state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
+        ManagedNetwork network = Open(new MeshOptions(), new RosterFiles(directory), state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
         T result = use(network);
         return network.Fault is { } fault ? throw new IOException(fault) : result;
     }
@@ -152,7 +153,8 @@ internal static class ManagedSetup
     public static bool Recover(ManagedNetwork network, IPeerKey recoveryKey, To? remove, string? lastValid, DateTimeOffset now, bool force = false)
     {
         if (recoveryKey.Id != network.Profile.Root)
-            throw new MeshException(MeshErrors.Forbidden, $"this is not the recovery key of '{network.Profile.Network}'; use the one that `pigeon init` wrote");
+            throw new MeshException(
+                MeshErrors.Forbidden, $"this is not the recovery key of '{network.Profile.Network}'; use the one that `pigeon init` wrote");
         RosterAdministration administration = new(network, now.ToUnixTimeMilliseconds);
         if (remove is null)
         {
@@ -229,8 +231,9 @@ internal static class ManagedSetup
         if (error is not null)
             throw new ValidationException(error);
         MeshOptions effective = options.Copy();
-        (effective.NetworkName, effective.Name, effective.NetworkKey) =
-            (profile.Network.Value, profile.Name, NetworkKey.ForRoster(profile.Meeting).ToText());
+        effective.NetworkName = profile.Network.Value;
+        effective.Name = profile.Name;
+        effective.NetworkKey = NetworkKey.ForRoster(profile.Meeting).ToText();
         effective.LanDiscovery ??= profile.Hubs.IsEmpty ? true : null;
         return effective;
     }

@@ -58,7 +58,7 @@ internal sealed partial class MeshHost
         _closed = new(LeaveAndReleaseAsync);
         HubUrlTokens tokens = new();
         Uri? hub = choices.Hub is null ? null : tokens.Remove(choices.Hub);
-        _view = new(new()
+        _view = new(new MeshStatus
         {
             PeerId = self,
             Name = options.Name,
@@ -201,7 +201,8 @@ internal sealed partial class MeshHost
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             long memory = network is null ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : MemoryBudget.AmpleBytes;
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options, memory);
-            (_view.Budget, _view.Heap) = (settings.Memory, HeapGuard.Of(memory));
+            _view.Budget = settings.Memory;
+            _view.Heap = HeapGuard.Of(memory);
             if (Room is not null)
                 _view.Heap?.RequireSpaceForRoom(Room);
             _view.Overlay.Publish(settings.Describe(_view.Status));
@@ -226,7 +227,7 @@ internal sealed partial class MeshHost
                 StateLocation.WarnIfExposed(directory, log);
                 _records = await SqliteRecordStorage.OpenAsync(
                     Path.Combine(directory, SqliteRecordStorage.FileName),
-                    new()
+                    new SqliteRecordOptions
                     {
                         Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true, MayOpenLater = true,
                         HasExisted = _state!.HadRecords,
@@ -237,7 +238,8 @@ internal sealed partial class MeshHost
                 await _keeper!.SaveHasRecordsAsync();
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
-                    new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
+                    new SqliteRecordOptions { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes },
+                    warning => MeshLog.RecordsDamaged.To(log, warning));
                 _documents.RefuseIndex = _view.Heap is { } heap ? heap.RefuseIndex : null;
                 _view.Stores = new(directory, _state, RosterFiles!, _view.Managed, _records, _documents, clock);
                 foreach (string loss in _view.Stores.Losses)
@@ -275,7 +277,7 @@ internal sealed partial class MeshHost
                 NewRandom = static () => new SecureRandom(),
                 WallClock = wallClock,
             };
-            MeshContext context = _context = new(Mesh.PeerId, ports, settings, new())
+            MeshContext context = _context = new(Mesh.PeerId, ports, settings, new MeshCounters())
             {
                 FormerIds = _state?.FormerIds(Mesh.PeerId) ?? [],
                 NetworkSecret = _options.NetworkSecret,

@@ -19,9 +19,6 @@ internal static class MisspeltOptions
     private static readonly string[] Secrets = [nameof(MeshOptions.NetworkKey), nameof(MeshOptions.NetworkSecret)];
 
     /// <summary>Checks the configuration sections of a mesh that is about to start without a key or a roster.</summary>
-    /// <param name="services">The host's services.</param>
-    /// <param name="name">The mesh's name.</param>
-    /// <param name="options">Its options.</param>
     /// <param name="usedSecrets">The secrets of all meshes in the host.</param>
     /// <returns>Warnings about the keys that may as well be the application's own.</returns>
     /// <exception cref="ValidationException">A key was evidently meant for the mesh.</exception>

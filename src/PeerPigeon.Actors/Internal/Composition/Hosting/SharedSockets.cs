@@ -33,7 +33,7 @@ internal sealed class SharedSockets : IExtension
     {
         _read = SettingsReader.Of(system.Settings.Config);
         _log = Logging.GetLogger(system, typeof(SharedSockets));
-        _rtc = system.Settings.Setup.Get<WebRtcSetup>().GetOrElse(new(static options => new RtcStack(options))).Create;
+        _rtc = system.Settings.Setup.Get<WebRtcSetup>().GetOrElse(new WebRtcSetup(static options => new RtcStack(options))).Create;
         Verifier = new EcdsaSignatureVerifier();
     }
 
@@ -54,7 +54,6 @@ internal sealed class SharedSockets : IExtension
     }
 
     /// <summary>Creates the NAT traversal that applies a hub's STUN servers and relay to the links of one mesh. The caller disposes it.</summary>
-    /// <param name="self">The peer id of the mesh.</param>
     /// <param name="links">The result of <see cref="LinksAsync"/>.</param>
     /// <param name="signaling">The result of <see cref="SignalingOf"/>.</param>
     public NatTraversal TraversalOf(PeerId self, ImmutableArray<ILinkTransport> links, ISignalingConnector signaling) => new(
@@ -95,7 +94,7 @@ internal sealed class SharedSockets : IExtension
             }
 
             var direct = new DirectLinkTransport(
-                new()
+                new DirectLinkOptions
                 {
                     Listen = _read.Urls("direct.listen").FirstOrDefault(),
                     Advertise = _read.Urls("direct.advertise"),

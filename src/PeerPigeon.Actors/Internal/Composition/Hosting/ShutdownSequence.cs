@@ -70,7 +70,6 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
 
     /// <summary>Stops the actor system as far as its user actors. The system actors, and so the meshes, stay for the remaining services.</summary>
     /// <param name="stop">Stops the whole actor system.</param>
-    /// <param name="timeout">The host's timeout.</param>
     public async Task StopActorsAsync(Func<Task> stop, CancellationToken timeout)
     {
         _waitsForServices = _isHostStopping && _system is not null;

@@ -10,6 +10,7 @@ using PeerPigeon.Actors.Internal.Composition.Actors;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Mesh;
 using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
@@ -65,7 +66,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="view">Exposes the status and raises the events.</param>
     /// <param name="unlisted">Whether hubs leave its home network out of their lists.</param>
-    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new())
+    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new RetainedState())
     {
     }
 
@@ -76,12 +77,15 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _log = mesh.LogOf(Context);
         _clock = mesh.ClockOf(Context);
         mesh = mesh.WithOwnFaultFlag();
-        (_view, _unlisted, _subscriptions, _hubs) = (view, unlisted, retained.Subscriptions, mesh.Hubs);
+        _view = view;
+        _unlisted = unlisted;
+        _subscriptions = retained.Subscriptions;
+        _hubs = mesh.Hubs;
         view.SetCounters(mesh.Counters);
         view.Documents.Settings = mesh.Settings.Documents;
         view.Serializer.Log.WriteTo(_log);
         view.IgnoredOptions.Log.WriteTo(_log);
-        view.Streams.TrySetResult(new(mesh, _clock, Context.System.Scheduler, _log));
+        view.Streams.TrySetResult(new StreamContext(mesh, _clock, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
         _report = new(view, _handlers, _log);
@@ -346,7 +350,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (_waitsWithLeaves != counted.WaitsWithLeaves)
             _fallback.Tell(counted);
         bool hasChanged = _view.Overlay.AwaitsServer != counted.AwaitsServer;
-        (_waitsWithLeaves, _view.Overlay.AwaitsServer) = (counted.WaitsWithLeaves, counted.AwaitsServer);
+        _waitsWithLeaves = counted.WaitsWithLeaves;
+        _view.Overlay.AwaitsServer = counted.AwaitsServer;
         if (hasChanged)
             _monitor.Tell(new MonitorProtocol.Review());
     }
@@ -401,10 +406,12 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             _storage.Tell(new StorageProtocol.Connecting());      // before the reply, so that the next read already waits
         }
 
-        (_view.Overlay.IsHubLost, _waitsWithLeaves) = (hub is null, _waitsWithLeaves && Status.IsActive);
+        _view.Overlay.IsHubLost = hub is null;
+        _waitsWithLeaves = _waitsWithLeaves && Status.IsActive;
         Watch(hub);
         _report.Change(
-            MeshStatusChange.Connecting, hub is null ? "looking for members in the LAN" : $"connecting to {WebSocketSignalingConnector.Describe(hub)}",
+            MeshStatusChange.Connecting,
+            hub is null ? "looking for members in the LAN" : $"connecting to {WebSocketSignalingConnector.Describe(hub)}",
             Status with { SignalingUrl = hub, IsActive = true, Connected = false });
         Sender.Tell(new Done());
     }
@@ -450,7 +457,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void JoinHome()
     {
-        (_view.Overlay.ExpectsLanPeers, _isAloneAtHub) = (_mesh.Ports.Lan is not null, false);
+        _view.Overlay.ExpectsLanPeers = _mesh.Ports.Lan is not null;
+        _isAloneAtHub = false;
         _onlyLegacyPeers = 0;
         _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
         _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));

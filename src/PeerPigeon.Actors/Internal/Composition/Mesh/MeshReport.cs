@@ -25,7 +25,6 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public MeshStatus Status { get; private set; } = view.Status;
 
     /// <summary>Publishes a new status.</summary>
-    /// <param name="change">What kind of change.</param>
     /// <param name="message">A human-readable description.</param>
     /// <param name="next">The new status. This method fills in the peer counts.</param>
     /// <param name="errorCode">One of <see cref="MeshErrors"/>, if something is wrong.</param>
@@ -52,13 +51,15 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     }
 
     public void On(SignalingProtocol.HubConnecting connecting) =>
-        Change(MeshStatusChange.Connecting, $"connecting to {Redact(connecting.Hub)}", Status with { Connected = false, SignalingUrl = connecting.Hub });
+        Change(
+            MeshStatusChange.Connecting, $"connecting to {Redact(connecting.Hub)}", Status with { Connected = false, SignalingUrl = connecting.Hub });
 
     public void On(SignalingProtocol.HubJoined joined)
     {
         view.Overlay.IsHubLost = false;
         string who = joined.Description is { } hub ? $"{hub.Name} {hub.Version}" : "hub";
-        Change(MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
+        Change(
+            MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
     }
 
     public void On(SignalingProtocol.HubLost lost)
@@ -118,11 +119,12 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         view.Overlay.Publish(links);
         foreach (LinkChange change in links.ChangesSince(before))
         {
-            (PeerId peer, string kind) = (change.Entry.Peer, change.Entry.Link!.Kind);
+            PeerId peer = change.Entry.Peer;
+            string kind = change.Entry.Link!.Kind;
             if (change is LinkChange.Opened)
-                OnLinked(new(peer, links.Network, kind));
+                OnLinked(new PeerLinked(peer, links.Network, kind));
             else if (change is LinkChange.Closed closed)
-                OnUnlinked(new(peer, links.Network, kind, closed.Closure.Reason));
+                OnUnlinked(new PeerUnlinked(peer, links.Network, kind, closed.Closure.Reason));
         }
     }
 
@@ -149,7 +151,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         {
             MeshLog.PeerUnreachable.To(log, view.Overlay.LabelOf(peer.PeerId), peer.NetworkName, peer.Cause, peer.Remedy);
             Change(
-                MeshStatusChange.Error, $"found {peer.PeerId.ToShortString()} in '{peer.NetworkName}', but cannot reach it: {peer.Cause}. To fix it, {peer.Remedy}",
+                MeshStatusChange.Error,
+                $"found {peer.PeerId.ToShortString()} in '{peer.NetworkName}', but cannot reach it: {peer.Cause}. To fix it, {peer.Remedy}",
                 Status, MeshErrors.PeerUnreachable);
         }
 
@@ -210,7 +213,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private void Unlink(NetworkName network, string reason)
     {
         foreach (PeerId peer in view.Overlay.LinksOf(network).Entries.Keys)
-            On(view.Overlay.LinksOf(network).Close(new(peer, reason)));
+            On(view.Overlay.LinksOf(network).Close(new LinkClosure(peer, reason)));
     }
 
     private void OnLinked(PeerLinked linked)

@@ -29,7 +29,7 @@ public sealed class MeshView
     private ImmutableArray<MessageFeed> _feeds = [];
 
     /// <summary>Creates the view of a mesh that has not started yet.</summary>
-    public MeshView(MeshStatus status) => Messaging = new(new(status));
+    public MeshView(MeshStatus status) => Messaging = new(new OverlayView(status));
 
     /// <summary>Raised when the status changes.</summary>
     public event Action<MeshStatusChanged>? StatusChanged;

@@ -38,7 +38,9 @@ internal sealed class NetworkDispatch(IActorRef networks, IActorRef mesh)
     /// <summary>Closes the direct path until the home network has handled everything that was sent to it so far.</summary>
     public void Synchronize(NetworkName home)
     {
-        (_home, _pending, _hasSentBehindPending) = (null, new(home), false);
+        _home = null;
+        _pending = new(home);
+        _hasSentBehindPending = false;
         networks.Tell(_pending, mesh);
     }
 
@@ -50,11 +52,18 @@ internal sealed class NetworkDispatch(IActorRef networks, IActorRef mesh)
         if (_hasSentBehindPending)
             Synchronize(located.Request.Network);
         else
-            (_home, _pending) = (located, null);
+        {
+            _home = located;
+            _pending = null;
+        }
     }
 
     /// <summary>Closes the direct path, because the home network's actors have stopped or are about to.</summary>
-    public void Close() => (_home, _pending) = (null, null);
+    public void Close()
+    {
+        _home = null;
+        _pending = null;
+    }
 
     private void SendThroughNetworks(NetworkName network, ICommand command, IActorRef? sender)
     {

@@ -14,7 +14,7 @@ internal sealed class RecordSubscriptions
     /// <returns>The command for its network; null if there are <paramref name="maxCount"/> subscriptions already.</returns>
     public ToDht? TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, NetworkName network, int maxCount)
     {
-        Subscription added = new(subscribe, homeOnly ? InFallback.StaysHome : InFallback.Follows, new(network, subscribe.Changed));
+        Subscription added = new(subscribe, homeOnly ? InFallback.StaysHome : InFallback.Follows, new RecordWatch(network, subscribe.Changed));
         return _all.Count < maxCount && _all.TryAdd(subscribe.Watch, added) ? added.Start : null;
     }
 

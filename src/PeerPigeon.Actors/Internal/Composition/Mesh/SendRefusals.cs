@@ -8,8 +8,6 @@ namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 internal static class SendRefusals
 {
     /// <summary>Returns the reason why a command cannot be sent, or null if it can.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="status">The status of the mesh.</param>
     /// <param name="isConnected">Whether the mesh is connected and not disconnecting.</param>
     public static Refused? Of(ICommand command, MeshStatus status, bool isConnected) => command switch
     {

@@ -44,7 +44,8 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshCloc
 
         MeshMembers.Entry Describe(PeerId id)
         {
-            (MemberRecord? record, RosterEntry? member) = (records.GetValueOrDefault(id), roster?.Find(id));
+            MemberRecord? record = records.GetValueOrDefault(id);
+            RosterEntry? member = roster?.Find(id);
             IEnumerable<string> codes = (record?.Profile?.Problems ?? []).Union(clones.Contains(id) ? [MeshStatus.Problem.Cloned] : []);
             return new(id)
             {

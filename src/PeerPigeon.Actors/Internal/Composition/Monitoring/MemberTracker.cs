@@ -52,7 +52,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         }
     });
 
-    public void OnLeft(NetworkName network) => OnMembers(new([], Estimate: 1) { Network = network });
+    public void OnLeft(NetworkName network) => OnMembers(new MembersProtocol.MembersChanged([], Estimate: 1) { Network = network });
 
     /// <summary>Removes the records that have become obsolete.</summary>
     public void Review() => Update(Home, static _ => { });

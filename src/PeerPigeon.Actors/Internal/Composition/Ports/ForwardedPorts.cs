@@ -27,7 +27,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
     {
         foreach (ExposeRule rule in settings.Expose)
         {
-            PortTraffic traffic = Add(new(rule.Service, rule.Address, Member: null));
+            PortTraffic traffic = Add(new MeshStatus.Port(rule.Service, rule.Address, Member: null));
             view.Endpoints.Add(new ServiceListener(view.Messaging, rule.Service, async (stream, caller, cancel) => Report(
                 rule.Service, MemberLabel.Of(caller.PeerId, caller.Name),
                 await traffic.CountAsync(() => ExposeAsync(rule, traffic, stream, cancel))))
@@ -39,7 +39,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         foreach (ForwardRule rule in settings.Forward)
         {
             Socket listener = Listen(rule);
-            PortTraffic traffic = Add(new(rule.Service, $"{listener.LocalEndPoint}", rule.Member.Label));
+            PortTraffic traffic = Add(new MeshStatus.Port(rule.Service, $"{listener.LocalEndPoint}", rule.Member.Label));
             PinnedMember member = _pins.Find(pin => pin.Named == rule.Member) ?? new(mesh, view, rule.Member);
             _pins.Add(member);
             _acceptLoops.Add(() => AcceptAsync(listener, socket => traffic.CountAsync(() => ForwardAsync(socket, member, rule, traffic)), rule));
@@ -96,14 +96,15 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
             // Windows and macOS let a specific address take the clients of a server that listens on all addresses. Linux refuses that itself.
             if (!Platform.UsesLinuxFeatures && OtherListeners().FirstOrDefault(other => Overlaps(rule.Listen, other)) is { } server)
                 throw new SocketException((int)SocketError.AddressAlreadyInUse, $"already in use by a server at {server}");
-            _listeners.Add(new(rule.Listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
+            _listeners.Add(new Socket(rule.Listen.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
             _listeners[^1].Bind(rule.Listen);
             _listeners[^1].Listen();
             return _listeners[^1];
         }
         catch (SocketException error)
         {
-            throw new IOException($"cannot forward {rule.Listen} to {rule.Member.Label}/{rule.Service} ({error.Message}); choose another port", error);
+            throw new IOException(
+                $"cannot forward {rule.Listen} to {rule.Member.Label}/{rule.Service} ({error.Message}); choose another port", error);
         }
     }
 
@@ -142,7 +143,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         async Task RunAsync(Socket socket) => Report(rule.Service, rule.Member.Label, await forward(socket));
     }
 
-    private PortTraffic Add(MeshStatus.Port port) => (_ports = _ports.Add(new(port)))[^1];
+    private PortTraffic Add(MeshStatus.Port port) => (_ports = _ports.Add(new PortTraffic(port)))[^1];
 
     private void Report(string service, string member, string? failure)
     {

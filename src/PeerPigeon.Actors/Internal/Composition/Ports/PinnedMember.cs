@@ -16,7 +16,8 @@ internal sealed class PinnedMember
 
     public PinnedMember(PeerPigeonMesh mesh, MeshView view, To named)
     {
-        (_mesh, Named) = (mesh, named);
+        _mesh = mesh;
+        Named = named;
         if (view.Managed is not null || named.MemberName is not { } name)
             return;
         _findStored = () => mesh.FindPinnedIdAsync(name);

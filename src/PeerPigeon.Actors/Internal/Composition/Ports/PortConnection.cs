@@ -24,7 +24,8 @@ internal sealed class PortConnection : IDisposable
     /// <summary>Takes over a socket. Until its stream has ended cleanly, closing it is a reset, also if this process is killed.</summary>
     public PortConnection(Socket socket, PortTraffic traffic)
     {
-        (_socket, _traffic) = (socket, traffic);
+        _socket = socket;
+        _traffic = traffic;
         Configure(resetsOnClose: true);
         EnableKeepAlive();
     }
@@ -62,13 +63,14 @@ internal sealed class PortConnection : IDisposable
     public void Dispose() => _socket.Dispose();
 
     private static void AbortForReset(ServiceStream stream) =>
-        stream.Tunnel.Abort(new(MeshErrors.Cancelled, "the program at its end has reset the connection"), sendsQueued: true);
+        stream.Tunnel.Abort(new MeshException(MeshErrors.Cancelled, "the program at its end has reset the connection"), sendsQueued: true);
 
     private void Configure(bool resetsOnClose)
     {
         try
         {
-            (_socket.LingerState, _socket.NoDelay) = (new(resetsOnClose, seconds: 0), true);
+            _socket.LingerState = new(resetsOnClose, seconds: 0);
+            _socket.NoDelay = true;
         }
         catch (SocketException)
         {

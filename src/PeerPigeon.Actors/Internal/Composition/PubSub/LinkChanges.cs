@@ -12,7 +12,6 @@ internal sealed class LinkChanges : IDisposable
     private readonly HashSet<(PeerId, NetworkName)> _open;
     private readonly List<object> _unread = [];
 
-    /// <param name="mesh">The mesh.</param>
     /// <param name="signal">Called after a change.</param>
     public LinkChanges(IPeerPigeonMesh mesh, Action signal)
     {

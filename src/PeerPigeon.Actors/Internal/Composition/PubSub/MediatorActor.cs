@@ -64,7 +64,7 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh, string? room) : Untype
     private void Start(IRegistration command)
     {
         Registration key = command.Key;
-        _watched.TryAdd(key.Actor, new());
+        _watched.TryAdd(key.Actor, new CancellationTokenSource());
         Context.Watch(key.Actor);
         var mailbox = new SubscriberMailbox(key.Actor, (ExtendedActorSystem)Context.System, _watched[key.Actor].Token);
         // The successor of a handler can register before the mediator has received Terminated.

@@ -26,7 +26,8 @@ internal sealed class SubscriberMailbox
     /// <exception cref="ArgumentException">The length of the actor's mailbox cannot be observed.</exception>
     public SubscriberMailbox(IActorRef actor, ExtendedActorSystem system, CancellationToken terminated)
     {
-        (_scheduler, _terminated) = (system.Scheduler, terminated);
+        _scheduler = system.Scheduler;
+        _terminated = terminated;
         // A test probe only wraps its actor.
         _actor = (actor as ActorRefWithCell ?? system.Provider.ResolveActorRef(actor.Path)) is
             ActorRefWithCell { Underlying.Props.RouterConfig: not Group } local
@@ -42,7 +43,6 @@ internal sealed class SubscriberMailbox
 
     /// <param name="messages">The messages for the actor.</param>
     /// <param name="durableOf">Returns the delivery of a durable message, whose receipt must wait for the actor; otherwise null.</param>
-    /// <param name="stop">Ends the forwarding.</param>
     public async Task ForwardAsync<T>(IAsyncEnumerable<T> messages, Func<T, Delivery?> durableOf, CancellationToken stop) where T : class
     {
         await foreach (T message in messages.WithCancellation(stop))
@@ -55,7 +55,8 @@ internal sealed class SubscriberMailbox
             if (durable is null)
                 _actor.Tell(message, ActorRefs.NoSender);
             else if (!await TryProcessAsync(message))
-                durable.Completion?.TrySetResult(new(0, ReplyStatus.Failed, Body: "the actor has stopped or restarted"u8.ToArray()));
+                durable.Completion?.TrySetResult(
+                    new SessionMessage.Reply(0, ReplyStatus.Failed, Body: "the actor has stopped or restarted"u8.ToArray()));
         }
     }
 

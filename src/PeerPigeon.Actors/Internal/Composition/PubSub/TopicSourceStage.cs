@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 /// <remarks><c>Source.From</c> resumes on the thread pool, which would take a test out of virtual time.</remarks>
 internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : GraphStage<SourceShape<TopicMessage<T>>>
 {
-    public override SourceShape<TopicMessage<T>> Shape { get; } = new(new("MeshTopic.out"));
+    public override SourceShape<TopicMessage<T>> Shape { get; } = new(new Outlet<TopicMessage<T>>("MeshTopic.out"));
 
     protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, messages);
 

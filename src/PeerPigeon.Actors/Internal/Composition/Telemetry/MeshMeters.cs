@@ -55,7 +55,9 @@ public static class MeshMeters
             Names<TrafficPurpose>(), isCounter: true, mesh => purpose => mesh.Counters.Traffic[(TrafficPurpose)purpose].Received);
         Mesh.CreateObservableGauge("peerpigeon.mesh.links.rtt", RoundTrips, "s", "Round-trip time of the slowest open link, by path");
         Gauge("peerpigeon.mesh.backlog", "By", "Broadcast bytes queued for slow neighbours", mesh => mesh.Counters.Gossip.BacklogBytes);
-        Gauge("peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened", mesh => mesh.Status.UnreachablePeers.Length);
+        Gauge(
+            "peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened",
+            mesh => mesh.Status.UnreachablePeers.Length);
         Gauge("peerpigeon.mesh.peers.discovered", "{peer}", "Peers discovered in the active network", mesh => mesh.Status.DiscoveredCount);
         Gauge("peerpigeon.mesh.members", "{peer}", "Estimated size of the active network, including this peer", mesh => mesh.Members);
         Gauge(
@@ -249,7 +251,7 @@ public static class MeshMeters
     // Not by peer: ids come and go, and each would leave a time series behind.
     private static IEnumerable<Measurement<double>> RoundTrips() => ByNetwork().SelectMany(network => Paths.Select(path => new Measurement<double>(
         (network.SelectMany(mesh => mesh.Peers).Where(peer => peer.Path == path).Max(peer => peer.RttMs) ?? 0) / 1000,
-        new("network", network.Key), new("path", path))));
+        new KeyValuePair<string, object?>("network", network.Key), new KeyValuePair<string, object?>("path", path))));
 
     private static string[] Names<T>() where T : struct, Enum => [.. Enum.GetNames<T>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 

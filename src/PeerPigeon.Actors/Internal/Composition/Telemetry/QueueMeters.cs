@@ -51,7 +51,7 @@ internal static class QueueMeters
             "peerpigeon.queue.blocked_topics",
             () => networks().SelectMany(network => Enum.GetValues<BlockedReason>().Select(reason => new Measurement<long>(
                 network.Sum(mesh => mesh.Queues.Blocked.Count(topic => topic.Reason == reason)),
-                new("network", network.Key), new("reason", NameOf(reason))))),
+                new KeyValuePair<string, object?>("network", network.Key), new KeyValuePair<string, object?>("reason", NameOf(reason))))),
             "{topic}", "Topics whose durable messages are not getting through at this peer");
         meter.CreateObservableUpDownCounter(
             "peerpigeon.queue.limit",

@@ -11,8 +11,13 @@ internal struct SendOperation
     private readonly string _name, _topic;
     private string? _errorType;
 
-    private SendOperation(string name, string spanName, ActivityKind kind, string topic, MeshView view) =>
-        (_name, _topic, _span, _started) = (name, topic, CallSpans.StartSender(spanName, kind, topic, view), MessagingMeters.StartOperation());
+    private SendOperation(string name, string spanName, ActivityKind kind, string topic, MeshView view)
+    {
+        _name = name;
+        _topic = topic;
+        _span = CallSpans.StartSender(spanName, kind, topic, view);
+        _started = MessagingMeters.StartOperation();
+    }
 
     public static SendOperation Publish(string topic, MeshView view) =>
         new("publish", "peerpigeon.topic.publish", ActivityKind.Producer, topic, view);

@@ -56,7 +56,10 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     public DhtActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef? members)
     {
         _log = mesh.LogOf(Context);
-        (_mesh, _network, _router, _membership) = (mesh, network, router, members);
+        _mesh = mesh;
+        _network = network;
+        _router = router;
+        _membership = members;
         DhtSettings settings = mesh.Settings.Dht;
         Random random = mesh.Ports.NewRandom();
         var clock = new ActorClock(this, mesh.ClockOf(Context));
@@ -75,7 +78,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var received = new ReceivedRecords(checks, _shards);
         var spreading = new RecordSpreading(requests, _shards, checks, received);
         var own = new OwnRecords(mesh, _shards);
-        _renewals = new(mesh, own, _background, spreading, new(mesh, network, members, clock), clock);
+        _renewals = new(mesh, own, _background, spreading, new RecordRekeying(mesh, network, members, clock), clock);
         _replication = new(mesh, _members, _shards, batcher, random, clock);
         _transfers = new(mesh, _shards, requests, received, _renewals, clock, ticks);
 

@@ -17,7 +17,6 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// </remarks>
 /// <param name="members">Provides the capabilities of each member.</param>
 /// <param name="counters">Count bytes.</param>
-/// <param name="router">Sends the frames.</param>
 /// <param name="clock">Limits the delay, and runs a callback after the messages already in the mailbox.</param>
 internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActorRef router, IActorClock clock)
 {
@@ -36,8 +35,6 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
     public void Tell(PeerId to, RecordMessage message) => Send(to, message.Encode(), message.IsAnswer);
 
     /// <summary>Sends a member a message in a frame of its own.</summary>
-    /// <param name="to">The member.</param>
-    /// <param name="message">The message.</param>
     /// <param name="attempt">0: over the best next hop; greater: over another one, for a retry.</param>
     public void SendUnbatched(PeerId to, RawJson message, int attempt = 0)
     {
@@ -46,7 +43,6 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
     }
 
     /// <summary>Handles the arrival of a frame from a member.</summary>
-    /// <param name="from">The member.</param>
     /// <param name="requests">The number of requests in the frame that need a response.</param>
     public void OnFrame(PeerId from, int requests)
     {
@@ -186,7 +182,13 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         public void Clear(MonotonicTime now)
         {
             if (_requests > 0)
-                (IsAwaited, AskedAt, _lastRequests, _requests) = (true, now, _requests, 0);
+            {
+                IsAwaited = true;
+                AskedAt = now;
+                _lastRequests = _requests;
+                _requests = 0;
+            }
+
             Messages.Clear();
             Bytes = 0;
         }

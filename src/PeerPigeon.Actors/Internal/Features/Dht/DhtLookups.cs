@@ -22,8 +22,6 @@ internal sealed class DhtLookups(
     public bool IsWaiting => _searches.Count > 0;
 
     /// <summary>Starts a lookup for the application or a legacy neighbour; returns false if too many are running.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="within">The timeout.</param>
     /// <param name="done">Receives the result.</param>
     /// <param name="includeUnreachable">Whether to also query members that recently failed to respond.</param>
     public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable = false)

@@ -75,7 +75,8 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
         bool isServed = links().Entries.Values.Any(link => link.Role == LinkRole.Uplink);
         if (_others.SequenceEqual(others) && isServed == _isServed)
             return;
-        (_others, _isServed) = (others, isServed);
+        _others = others;
+        _isServed = isServed;
         _holders = null;
         HoldersChanged?.Invoke();
     }

@@ -27,23 +27,25 @@ internal sealed class DhtRequests : IDhtWork
     private int _inTime;        // sent requests that have not timed out yet
 
     /// <summary>Creates an empty request table.</summary>
-    /// <param name="mesh">The context of the local mesh.</param>
     /// <param name="batcher">Sends the requests.</param>
     /// <param name="membership">Is notified of unresponsive members; may be null.</param>
     /// <param name="random">Generates request numbers.</param>
-    /// <param name="clock">The clock.</param>
     /// <param name="ticks">Triggers timeout checks.</param>
     public DhtRequests(MeshContext mesh, DhtBatcher batcher, IActorRef? membership, Random random, IActorClock clock, DhtTicks ticks)
     {
-        (_settings, _counters) = (mesh.Settings.Dht, mesh.Counters.Dht);
-        (_batcher, _membership, _random, _clock, _ticks) = (batcher, membership, random, clock, ticks);
+        _settings = mesh.Settings.Dht;
+        _counters = mesh.Counters.Dht;
+        _batcher = batcher;
+        _membership = membership;
+        _random = random;
+        _clock = clock;
+        _ticks = ticks;
         _window = new(_settings.Requests, _settings.RequestTimeout);
     }
 
     public bool IsWaiting => _sent.Count > 0 || _deferred.Count > 0;
 
     /// <summary>Sends a request to a member, or queues it until the window has room.</summary>
-    /// <param name="to">The member.</param>
     /// <param name="request">Creates the request from its number.</param>
     /// <param name="answered">Receives the response.</param>
     /// <param name="failed">Called when no response will arrive.</param>
@@ -53,7 +55,7 @@ internal sealed class DhtRequests : IDhtWork
         PeerId to, Func<long, RecordMessage> request, Action<DhtResponse> answered, Action failed, Action? slowed = null,
             Func<bool>? isObsolete = null)
     {
-        _waiting.Add(new(to, request, answered, failed, slowed, isObsolete) { Until = _clock.Now + _settings.LookupTimeout });
+        _waiting.Add(new Request(to, request, answered, failed, slowed, isObsolete) { Until = _clock.Now + _settings.LookupTimeout });
         if (_inTime >= _window.Size)
             _counters.CountDeferred();
         SendWaiting();
@@ -156,7 +158,9 @@ internal sealed class DhtRequests : IDhtWork
             number = _random.NextInt64(1, 1L << 53);
         while (_sent.ContainsKey(number));
 
-        (request.Content, request.Tries, request.Due) = (request.Make(number).Encode(), 1, _clock.Now + _settings.RequestTimeout);
+        request.Content = request.Make(number).Encode();
+        request.Tries = 1;
+        request.Due = _clock.Now + _settings.RequestTimeout;
         _sent.Add(number, request);
         _inTime++;
         _batcher.Ask(request.To, request.Content);

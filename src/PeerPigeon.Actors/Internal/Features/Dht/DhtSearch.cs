@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// <param name="key">The key being looked up.</param>
 /// <param name="lookup">Selects the members to query next.</param>
 /// <param name="started">The start time.</param>
-/// <param name="until">The deadline.</param>
 /// <param name="isInBackground">Whether no application call waits for it.</param>
 /// <param name="done">Called when it completes.</param>
 internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started, MonotonicTime until, bool isInBackground, Action<DhtSearch> done)
@@ -63,13 +62,15 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started
     public void Observe(ProvenRecord? record) => Best = RecordValidator.Better(Best, record);
 
     /// <summary>Adds a member's record to the result.</summary>
-    /// <param name="peer">The member.</param>
-    /// <param name="json">Its record.</param>
     /// <param name="validate">Validates the record. Skipped if the previous record had the same bytes, to avoid verifying the signature again.</param>
     public void Observe(PeerId peer, RawJson json, Func<RawJson, ProvenRecord?> validate)
     {
         if (_lastRead != json)
-            (_lastRead, _last) = (json, validate(json));
+        {
+            _lastRead = json;
+            _last = validate(json);
+        }
+
         if (_last is not { } record)
             return;
         Seen[peer] = record.Mark;

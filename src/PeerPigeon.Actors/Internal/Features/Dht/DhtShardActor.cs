@@ -73,7 +73,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             ? disk.OpenWithinBoundsAsync(rules, bounds, _slice, _settings.Shards)
             : _mesh.Ports.Records.OpenAsync(rules, bounds, DateTimeOffset.UnixEpoch, _slice, _settings.Shards);
         if (opening.IsCompletedSuccessfully)
-            OnOpened(new(opening.Result));
+            OnOpened(new Opened(opening.Result));
         else
             opening.AsTask().PipeTo(Self, useConfigureAwait: true, success: store => new Opened(store), failure: error => new OpenFailed(error));
     }

@@ -107,7 +107,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
         if (Find(key.Position) is { } shard)
             Ask(shard, new Compare(key, entry, holder), then);
         else
-            then(new(Number: 0, IsHeld: false, Better: null));
+            then(new Compared(Number: 0, IsHeld: false, Better: null));
     }
 
     /// <summary>Registers a member for change notifications on a key until the given time.</summary>

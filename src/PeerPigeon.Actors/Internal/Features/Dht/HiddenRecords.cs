@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// The name is replaced by its HMAC. The owner stays visible, because every holder checks it. The encrypted value is bound to the name, and cannot be
 /// decrypted under another.
 /// </remarks>
-/// <param name="cipher">The network's cipher.</param>
 /// <param name="network">The network's display name.</param>
 internal sealed class HiddenRecords(NetworkCipher cipher, NetworkName network)
 {

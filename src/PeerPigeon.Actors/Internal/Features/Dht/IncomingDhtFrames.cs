@@ -122,7 +122,7 @@ internal sealed class IncomingDhtFrames(
         foreach (RecordMessage message in messages)
         {
             if (message.IsAnswer)
-                requests.OnAnswer(new(message, originator));
+                requests.OnAnswer(new DhtResponse(message, originator));
             else if (message is RecordMessage.Changed changed)
                 NotifyWatched(changed, originator);
             else

@@ -18,8 +18,6 @@ internal sealed class MemberRequests(
     IActorClock clock)
 {
     /// <summary>Answers a request.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="from">The requester.</param>
     /// <param name="originator">The peer to penalize if the request is invalid.</param>
     public void Serve(RecordMessage request, PeerId from, PeerId? originator)
     {

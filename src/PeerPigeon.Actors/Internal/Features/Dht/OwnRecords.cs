@@ -14,7 +14,6 @@ internal sealed class OwnRecords(MeshContext mesh, DhtShards shards)
         && held.Record.Expires - held.Record.Timestamp == DhtRecord.LifetimeMs;
 
     /// <summary>Signs a record, if this peer has a key, and stores it locally.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="then">Receives the signed record and the result of the write.</param>
     public void Write(DhtRecord record, Action<DhtRecord, DhtShardProtocol.Written> then)
     {

@@ -26,8 +26,6 @@ internal sealed class ReceivedRecords(RecordValidator checks, DhtShards shards)
     }
 
     /// <summary>Stores the records that a member returned as newer than the ones we sent or offered.</summary>
-    /// <param name="records">The member's records.</param>
-    /// <param name="from">The member.</param>
     /// <param name="originator">The peer to penalize if one is forged.</param>
     /// <param name="beaten">Called for each record that turns out to lose, together with our record.</param>
     public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? originator, Action<DhtRecord, ProvenRecord?>? beaten = null)

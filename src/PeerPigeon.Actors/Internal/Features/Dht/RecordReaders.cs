@@ -12,7 +12,6 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// <summary>Encrypts records for selected readers: the value is encrypted once, and its key is wrapped for each reader with HPKE.</summary>
 /// <remarks><c>{"readers":{ID:{"sealed":…},…},"value":…}</c>. The value has a key of its own, so that its nonce is never used twice.</remarks>
 /// <param name="mesh">Has the keys that other peers have announced.</param>
-/// <param name="clock">The time.</param>
 internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
 {
     private const int KeyBytes = 32, NonceBytes = 12, TagBytes = 16;

@@ -28,7 +28,7 @@ internal sealed class RecordReads(
     public void Get(Get get, IActorRef replyTo)
     {
         if (keys.TryFind(get.Name, get.Options, out DhtKey? key, out MeshProtocol.Refused? refused))
-            calls.Begin(replyTo, call => TryLookUp(new(key, call, clock.Now + settings.LookupTimeout), AskLegacy));
+            calls.Begin(replyTo, call => TryLookUp(new PendingRead(key, call, clock.Now + settings.LookupTimeout), AskLegacy));
         else
             replyTo.Tell(refused);
     }

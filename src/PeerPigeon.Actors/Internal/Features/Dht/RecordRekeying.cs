@@ -5,8 +5,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Keeps this peer's records readable for their readers, who erase each encryption key after three weeks.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="network">The network of the records.</param>
 /// <param name="membership">Fetches the announcements of readers; may be null.</param>
 /// <param name="clock">Selects this peer's current key.</param>
 internal sealed class RecordRekeying(MeshContext mesh, NetworkName network, IActorRef? membership, IActorClock clock)
@@ -17,7 +15,7 @@ internal sealed class RecordRekeying(MeshContext mesh, NetworkName network, IAct
     public void FetchKeys(DhtRecord record)
     {
         foreach (PeerId reader in RecordReaders.ReadersOf(ContentOf(record)).Where(reader => !reader.SameBytes(mesh.Self)))
-            membership?.Tell(new MembersProtocol.Need(new() { Id = reader }));
+            membership?.Tell(new MembersProtocol.Need(new MemberSelector { Id = reader }));
     }
 
     /// <summary>Returns an unsigned renewal with its value encrypted for the current keys of its readers, if it has any.</summary>

@@ -14,7 +14,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
 
     /// <summary>Sends the record to these members until enough hold it, none are left, or another publisher's later record is found.</summary>
     public void Spread(DhtRecord record, ImmutableArray<PeerId> nearest, Action<SpreadResult> done) =>
-        Advance(new(record, record.Encode(), nearest, done));
+        Advance(new Round(record, record.Encode(), nearest, done));
 
     private void Advance(Round round)
     {
@@ -42,7 +42,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
         }
 
         if (round.Asked == 0)
-            round.Done(new(round.Held, round.Ahead, round.Later, round.Shortfall));
+            round.Done(new SpreadResult(round.Held, round.Ahead, round.Later, round.Shortfall));
     }
 
     private void OnAnswer(Round round, PeerId peer, DhtResponse answer)

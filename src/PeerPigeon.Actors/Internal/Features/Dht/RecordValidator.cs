@@ -52,7 +52,6 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     }
 
     /// <summary>Verifies a record's signature and applies the record rules.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="held">The current record, which it must win over.</param>
     /// <param name="originator">The peer responsible for it, if known.</param>
     /// <returns>The record, or null if it is rejected.</returns>

@@ -20,9 +20,11 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
         lock (_gate)
         {
             ProvenRecord? former = _last;
-            (Network, _last, _hasBaseline) = (next, null, true);
+            Network = next;
+            _last = null;
+            _hasBaseline = true;
             if (former is { Record.IsTombstone: false })
-                changed(new(former.Record.Key.Name, Value: null));
+                changed(new DhtChange(former.Record.Key.Name, Value: null));
         }
     }
 
@@ -40,7 +42,7 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
 
             // The name in a record does not show whether its network is private.
             if (!isBaseline && !isSame)
-                changed(new(record.Record.Key.Name, DhtValue.From(record) is { } value ? value with { NetworkName = Network } : null));
+                changed(new DhtChange(record.Record.Key.Name, DhtValue.From(record) is { } value ? value with { NetworkName = Network } : null));
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class RecordWrites(
             else if (first is not null && first.Value != put.Value)
                 calls.Answer(call, RefusedAs(RecordVerdict.Frozen, key));
             else
-                Publish(new(call, search.Lookup, (timestamp, version) => Make(put, key, timestamp, version, first?.Created)), best);
+                Publish(new PendingWrite(call, search.Lookup, (timestamp, version) => Make(put, key, timestamp, version, first?.Created)), best);
         }));
     }
 
@@ -53,7 +53,8 @@ internal sealed class RecordWrites(
         }
 
         calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search => Publish(
-            new(call, search.Lookup, (timestamp, version) => DhtRecord.Tombstone(key, mesh.Self, timestamp, version)), search.Best?.Record)));
+            new PendingWrite(call, search.Lookup, (timestamp, version) => DhtRecord.Tombstone(key, mesh.Self, timestamp, version)),
+            search.Best?.Record)));
     }
 
     private Refused? Revise(ref Put put, DhtKey key, ProvenRecord? current)

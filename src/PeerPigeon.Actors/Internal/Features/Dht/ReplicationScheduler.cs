@@ -16,15 +16,19 @@ internal sealed class ReplicationScheduler
     private bool _mayHaveLostRecords;
 
     /// <summary>Subscribes to changes of the holders.</summary>
-    /// <param name="mesh">The context of the local mesh.</param>
     /// <param name="members">Provides the holders.</param>
     /// <param name="shards">Run the scans.</param>
     /// <param name="batcher">Notifies other members when we may have lost records.</param>
     /// <param name="random">Adds jitter, so that members do not scan at the same time.</param>
-    /// <param name="clock">Runs the timers.</param>
     public ReplicationScheduler(MeshContext mesh, DhtMembers members, DhtShards shards, DhtBatcher batcher, Random random, IActorClock clock)
     {
-        (_mesh, _members, _shards, _batcher, _random, _clock, _settle) = (mesh, members, shards, batcher, random, clock, mesh.Settings.Dht.Settle);
+        _mesh = mesh;
+        _members = members;
+        _shards = shards;
+        _batcher = batcher;
+        _random = random;
+        _clock = clock;
+        _settle = mesh.Settings.Dht.Settle;
         members.HoldersChanged += ScheduleScan;
         members.MemberStarted += OnMemberStarted;
     }

@@ -7,7 +7,6 @@ using static PeerPigeon.Actors.Internal.Features.Dht.DhtShardProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Group commit for one shard's store. Replies to writes wait for the commit that covers them, and one commit covers many writes.</summary>
-/// <param name="store">The store.</param>
 /// <param name="shard">Receives <see cref="Committed"/> when a commit completes asynchronously.</param>
 /// <param name="dht">Receives the replies.</param>
 internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRef dht)
@@ -59,7 +58,7 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
         _changed.Clear();
         if (commit.IsCompletedSuccessfully)
         {
-            OnCommitted(new(commit.Result, covered));
+            OnCommitted(new Committed(commit.Result, covered));
             return;
         }
 

@@ -41,9 +41,14 @@ internal sealed class BucketStore
     public BucketStore(StorageContext context, SharedByBuckets shared, Capacity capacity, BlockedOwners? blocked)
     {
         RunClock run = shared.Run;
-        (_context, _run, _publishCounts, Network) = (context, run, shared.PublishCounts, context.Bucket.KeyNetwork);
-        (MeshContext mesh, IActorClock clock, NetworkName network) = (context.Mesh, context.Clock, Network);
-        _table = new(mesh, context.Bucket, capacity, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, shared.Cache, OnLost));
+        _context = context;
+        _run = run;
+        _publishCounts = shared.PublishCounts;
+        Network = context.Bucket.KeyNetwork;
+        MeshContext mesh = context.Mesh;
+        IActorClock clock = context.Clock;
+        NetworkName network = Network;
+        _table = new(mesh, context.Bucket, capacity, new EntryCache(mesh.Ports.Documents as IIndexedDocumentStorage, network, shared.Cache, OnLost));
         (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
         EntryIndex index = new(_table.Encryption);
         _commits = new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self, mesh.Settings.Memory);
@@ -53,11 +58,12 @@ internal sealed class BucketStore
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, agreed, HasV020Members);
-        Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
+        Writers writers = Writers = new(run, entries, removals, new OwnVersions(_table, entries, removals, run));
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock, mesh.Ports.Managed?.Admission);
         _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
-        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, expiryClock, clock));
+        Blocked = new(mesh, _table, writers, blocked);
+        _expiry = new(mesh, _table, writers, agreed, expiryClock, clock);
         _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(
             context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, agreed, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
@@ -66,7 +72,7 @@ internal sealed class BucketStore
         _counterBackups = new(mesh, _table, _names, writers, _counters, exclusive);
         _retiredShares = new(mesh, _table, writers, _counters, exclusive, _counterBackups, _pending.Contains);
         _counterUpkeep = new(
-            _table, _commits, _counters, _retiredShares, new(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
+            _table, _commits, _counters, _retiredShares, new GraceTimers(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
             mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
         Sync.Compared += _ => _counterUpkeep.OnCompared();
         Sync.Compared += _ =>
@@ -80,9 +86,12 @@ internal sealed class BucketStore
             if (Bucket.IsKept && Access?.MayWrite(mesh.Self) != false)
                 _horizon.RenewUnsent();
         };
-        (_retired, _nameNote) = (new(context, _table, writers, agreed), new(context, _table, writers));
+        _retired = new(context, _table, writers, agreed);
+        _nameNote = new(context, _table, writers);
         _retired.Ended += Sync.Resync;
-        Pruning = new(mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares, new(_table, _names, writers, _writes, _shared));
+        Pruning = new(
+            mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares,
+            new UnreadableEntries(_table, _names, writers, _writes, _shared));
         Dropped = Bucket.IsKept ? null : new(context, _table, Sync);
         if (Dropped is { } dropped)
         {
@@ -172,7 +181,8 @@ internal sealed class BucketStore
         _expiry.PurgeQueues();
         _horizon.OnLoaded();
         Sync.OnLoaded();
-        (_suppressEvents, IsLoaded) = (false, true);
+        _suppressEvents = false;
+        IsLoaded = true;
         if (rows.Count > 0)
             _context.Clock.Once(this, FirstCheckAfter, CheckRows);
     }
@@ -240,7 +250,8 @@ internal sealed class BucketStore
     /// <param name="refused">The reply to the calls that only wait.</param>
     public void End(string reason, MeshProtocol.Refused refused)
     {
-        (_isStopped, _suppressEvents) = (true, true);
+        _isStopped = true;
+        _suppressEvents = true;
         _context.Documents.Feeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();
@@ -316,7 +327,7 @@ internal sealed class BucketStore
     private void Leave()
     {
         Memory.Clear();
-        Sync.End(new(MeshErrors.BucketNotKept, $"bucket '{Bucket}' is no longer kept, and has been erased"));
+        Sync.End(new MeshProtocol.Refused(MeshErrors.BucketNotKept, $"bucket '{Bucket}' is no longer kept, and has been erased"));
     }
 
     private Stale FindStale(int branch)

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Queues the rows that must be written to disk or erased, oldest first. The rows of one document stay together, so that the disk always has a
 /// complete version.
 /// </summary>
-/// <param name="network">The network.</param>
 internal sealed class CommitBacklog(NetworkName network)
 {
     private readonly Dictionary<ulong, LinkedListNode<Group>> _groups = [];
@@ -59,7 +58,8 @@ internal sealed class CommitBacklog(NetworkName network)
             foreach (Row row in node.Value.Rows)
             {
                 taken.Add((row.Head, row.IsKept));
-                (Bytes, bytes) = (Bytes - row.Bytes, bytes - (row.IsKept ? row.Head.Size : 0));
+                Bytes = Bytes - row.Bytes;
+                bytes = bytes - (row.IsKept ? row.Head.Size : 0);
             }
         }
 

@@ -70,7 +70,8 @@ internal sealed class DocumentCatalogue(DocumentTable table)
 
     private DocumentInfo InfoOf(EntryHead head)
     {
-        (long bytes, int parts) = (head.Description.Number, table.PartsOf(head).Count());
+        long bytes = head.Description.Number;
+        int parts = table.PartsOf(head).Count();
         bool isReadable = head.Description.IsReadable && parts == head.Parts;
         return new(head.DisplayName!, DocumentMapper.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, isReadable)
         {

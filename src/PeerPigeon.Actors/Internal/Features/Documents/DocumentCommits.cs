@@ -13,11 +13,9 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// once it is durable, and is refused if its commit fails. After a failure each write is committed separately, so that a deletion does not fail
 /// because other entries do not fit.
 /// </remarks>
-/// <param name="storage">The persistent storage.</param>
 /// <param name="table">Provides the entries.</param>
 /// <param name="index">Encodes the index that is read at startup.</param>
 /// <param name="isPending">Whether no other member is known to have an entry.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
 /// <param name="memory">Limits the backlog and each commit.</param>
 internal sealed class DocumentCommits(
@@ -87,10 +85,12 @@ internal sealed class DocumentCommits(
     public void End(string reason)
     {
         LocalWrite[] waiting = [.. _completing?.Writes ?? [], .. _inFlight?.Writes ?? [], .. _writes];
-        (_completing, _inFlight, _isStopped) = (null, null, true);
+        _completing = null;
+        _inFlight = null;
+        _isStopped = true;
         _writes.Clear();
         foreach (LocalWrite write in waiting)
-            write.Then(new(MeshErrors.Internal, reason));
+            write.Then(new MeshProtocol.Refused(MeshErrors.Internal, reason));
     }
 
     /// <summary>A commit has ended.</summary>
@@ -104,7 +104,8 @@ internal sealed class DocumentCommits(
 
     private void Finish(Committed commit)
     {
-        (_inFlight, _completing) = (null, commit);
+        _inFlight = null;
+        _completing = commit;
         if (commit.Error is null)
             OnWritten(commit);
         else
@@ -147,7 +148,8 @@ internal sealed class DocumentCommits(
 
     private void OnFailed(Committed commit, string error)
     {
-        (_isFailing, _recoveryBatch) = (true, MinRecoveryBatch);
+        _isFailing = true;
+        _recoveryBatch = MinRecoveryBatch;
         if (clock.Now - _reportedAt >= ReportEvery)
         {
             _reportedAt = clock.Now;
@@ -158,7 +160,7 @@ internal sealed class DocumentCommits(
             table.Cache.OnDisk(head);
         _backlog.Return(commit.Backlog);
         if (commit.Writes.Count == 1 && commit.Backlog.Count == 0)
-            commit.Writes.Dequeue().Then(new(MeshErrors.StoreFull, error));
+            commit.Writes.Dequeue().Then(new MeshProtocol.Refused(MeshErrors.StoreFull, error));
         else if (commit.Writes.Count == 0)
             Pause();
         foreach (LocalWrite write in commit.Writes.Reverse())
@@ -215,7 +217,7 @@ internal sealed class DocumentCommits(
                     commit.WereOnDisk.Add(head);
                 head.IsOnDisk = false;
                 places.Add(head.DocumentPlaceIn(table.Network));
-                rows.TryAdd(head.SlotIn(table.Network), new(head.SlotIn(table.Network), Entry: null, IsPending: false));
+                rows.TryAdd(head.SlotIn(table.Network), new StoredEntry(head.SlotIn(table.Network), Entry: null, IsPending: false));
             }
 
             foreach (EntryHead head in write.Entries)

@@ -30,7 +30,8 @@ internal sealed class DocumentEncryption
         _readers = mesh.Ports.Key is { } key ? new(key, mesh.Ports.NewRandom()) : null;
         _self = mesh.Ports.Key?.Id;
         MayGetKeys = mesh.Ports.Managed is not null;
-        KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
+        KeysId = BinaryPrimitives.ReadUInt64BigEndian(
+            SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
     }
 
     /// <summary>Null in a network without a key, whose links compress whole messages instead.</summary>
@@ -126,11 +127,10 @@ internal sealed class DocumentEncryption
         }
 
         output.Close('}');
-        return _cipher.Seal(JsonNormalizer.Normalize(new(output.ToArray())), ContextOf(key.Stored));
+        return _cipher.Seal(JsonNormalizer.Normalize(new RawJson(output.ToArray())), ContextOf(key.Stored));
     }
 
     /// <summary>Decrypts an entry.</summary>
-    /// <param name="entry">The entry.</param>
     /// <param name="join">Reassembles a value from its parts; returns an absent value while parts are missing.</param>
     /// <returns>Null if this peer cannot decrypt the entry.</returns>
     public OpenedEntry? Open(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)

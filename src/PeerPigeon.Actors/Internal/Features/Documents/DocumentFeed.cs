@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// After a switch, the subscriber first takes a deletion for each document of the former network, and then lists the new network, so that it never
 /// has documents of both.
 /// </remarks>
-/// <param name="bucket">The bucket.</param>
 /// <param name="prefix">The name prefix to match, without the owner.</param>
 /// <param name="budget">The budget, which is known once the mesh has started.</param>
 internal sealed class DocumentFeed(BucketName bucket, string prefix, Func<MemoryBudget> budget) : IDocumentFeed
@@ -98,7 +97,10 @@ internal sealed class DocumentFeed(BucketName bucket, string prefix, Func<Memory
             else if (_needsListing)
                 _needsListing = false;
             else if (_order.TryDequeue(out string? name) && _waiting.Remove(name, out var taken))
-                (change, _bytes) = (taken.Change, _bytes - taken.Bytes);
+            {
+                change = taken.Change;
+                _bytes = _bytes - taken.Bytes;
+            }
             else
                 return false;
             return true;
@@ -115,7 +117,11 @@ internal sealed class DocumentFeed(BucketName bucket, string prefix, Func<Memory
                 _order.Enqueue(change.Name);
             long bytes = change.Document?.Conflicts.Add(change.Document).Sum(version => (long)version.Json.Bytes) ?? 0;
             if (bytes > 0 && _bytes - replaced.Bytes + bytes > budget().BufferBytes)
-                (change, bytes) = (change with { Document = change.Document! with { Value = Omitted, Conflicts = [] } }, 0);
+            {
+                change = change with { Document = change.Document! with { Value = Omitted, Conflicts = [] } };
+                bytes = 0;
+            }
+
             _waiting[change.Name] = (change, bytes);
             _bytes += bytes - replaced.Bytes;
             _changed.Writer.TryWrite(true);

@@ -15,7 +15,8 @@ internal sealed class DocumentFeeds : IEnumerable<IDocumentFeed>
 
     /// <summary>Registers a feed by weak reference.</summary>
     public void Add(IDocumentFeed feed) => ImmutableInterlocked.Update(
-        ref _feeds, static (feeds, feed) => feeds.RemoveAll(static known => !known.TryGetTarget(out _)).Add(new(feed)), feed);
+        ref _feeds, static (feeds, feed) => feeds.RemoveAll(static known => !known.TryGetTarget(out _)).Add(new WeakReference<IDocumentFeed>(feed)),
+        feed);
 
     /// <summary>Keeps a feed alive until it is removed, and registers it again if necessary. Called when reading starts.</summary>
     public void Hold(IDocumentFeed feed)

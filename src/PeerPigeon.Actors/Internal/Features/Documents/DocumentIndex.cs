@@ -17,11 +17,11 @@ internal sealed class DocumentIndex
         if ((before ?? after)?.IsQueued == true)
             return;
         if (before?.Description.Label is { } former)
-            _names.Remove(new(former, before.DisplayName!, before.Place));
+            _names.Remove(new ListedName(former, before.DisplayName!, before.Place));
         else if (before is not null)
             _unreadable.Remove(before.Place);
         if (after?.Description.Label is { } label)
-            _names.Add(new(label, after.DisplayName!, after.Place));
+            _names.Add(new ListedName(label, after.DisplayName!, after.Place));
         else if (after is not null)
             _unreadable.Add(after.Place);
     }
@@ -41,6 +41,5 @@ internal sealed class DocumentIndex
 
 /// <summary>An entry of the document index.</summary>
 /// <param name="Label">The name without the owner, which is the sort key.</param>
-/// <param name="Name">The full name.</param>
 /// <param name="Place">The place of the document's versions.</param>
 internal readonly record struct ListedName(string Label, string Name, ulong Place);

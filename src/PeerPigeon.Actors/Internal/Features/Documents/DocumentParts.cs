@@ -17,7 +17,6 @@ internal static class DocumentParts
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };      // a setting bounds them
 
     /// <summary>The parts of a value, as base64url.</summary>
-    /// <param name="value">The value.</param>
     /// <param name="maxBytes">The maximum size of a part in bytes.</param>
     public static IReadOnlyList<RawJson> Split(RawJson value, int maxBytes)
     {
@@ -55,7 +54,6 @@ internal static class DocumentParts
     /// <summary>Reassembles a value from its parts.</summary>
     /// <param name="description">The result of <see cref="Describe"/>.</param>
     /// <param name="parts">All parts, in order.</param>
-    /// <param name="value">The value.</param>
     /// <returns>False if the parts do not match the descriptor.</returns>
     public static bool TryJoin(RawJson description, IReadOnlyList<RawJson> parts, out RawJson value)
     {

@@ -14,13 +14,13 @@ internal sealed class DocumentTable
     private readonly UnwantedParts _unwanted = new();
     private bool _isRestoring;
 
-    /// <param name="mesh">The context of the local mesh.</param>
-    /// <param name="bucket">The bucket.</param>
-    /// <param name="capacity">The limits.</param>
     /// <param name="cache">Provides the values.</param>
     public DocumentTable(MeshContext mesh, Bucket bucket, Capacity capacity, EntryCache cache)
     {
-        (Network, Home, Cache, Encryption) = (bucket.KeyNetwork, bucket.Home, cache, new(mesh, bucket.Home));
+        Network = bucket.KeyNetwork;
+        Home = bucket.Home;
+        Cache = cache;
+        Encryption = new(mesh, bucket.Home);
         Replica = new(capacity) { QueueLimit = head => QueueKey.LimitFor(head, mesh) };
         Replica.Changed += OnChanged;
     }
@@ -168,7 +168,8 @@ internal sealed class DocumentTable
     {
         foreach (ulong place in _arriving.Places)
         {
-            (EntryHead? before, string name) = (Shown(place), _arriving.At(place)[0].Name);
+            EntryHead? before = Shown(place);
+            string name = _arriving.At(place)[0].Name;
             int count = _arriving.At(place).Count;
             _arriving.Remove(place, head => isUnwanted(head) || Replica.Replaces(head) is null);
             if (_arriving.At(place).Count == count)

@@ -30,7 +30,8 @@ internal sealed class HomeDocuments
     {
         _clock = new(context.Clock);
         LateWrites? lateWrites = context.Mesh.Ports.Managed is { } managed ? new(managed, context.Memory, _clock) : null;
-        (_context, Network) = (context = context with { Transport = new(context, network), LateWrites = lateWrites }, network);
+        _context = context = context with { Transport = new(context, network), LateWrites = lateWrites };
+        Network = network;
         DocumentSettings settings = context.Mesh.Settings.Documents;
         _run = new(context.Clock, context.Random);
         context.Documents.Former = context.Documents.Former.MoveTo(network, context.Mesh.Ports.Documents);
@@ -143,7 +144,10 @@ internal sealed class HomeDocuments
     {
         if (_areCountsCurrent && _hasCaughtUp)
             return;
-        (int entries, int pending, ulong stored, bool isCatchingUp) = (0, 0, 0, false);
+        int entries = 0;
+        int pending = 0;
+        ulong stored = 0;
+        bool isCatchingUp = false;
         BucketStore? nearlyFull = null;
         foreach (BucketStore store in Buckets.All)
         {
@@ -205,7 +209,7 @@ internal sealed class HomeDocuments
 
         // With the name, the member sees for itself that the two may not share the bucket.
         if (claimed is null && bucket.Name is { } name && message.Step == DocumentStep.Compare)
-            _context.Transport.Send(from, new(DocumentStep.Close, [], [], []) { Bucket = bucket.Id, BucketName = name.Value });
+            _context.Transport.Send(from, new DocumentMessage(DocumentStep.Close, [], [], []) { Bucket = bucket.Id, BucketName = name.Value });
         return false;
     }
 

@@ -26,7 +26,6 @@ internal interface IDocumentFeed
     }
 
     /// <summary>An entry of a map, set or counter has changed.</summary>
-    /// <param name="kind">The kind of collection.</param>
     /// <param name="isNamed">Tests whether the collection has a given name.</param>
     /// <param name="place">The place of the entry.</param>
     void Notify(DocumentKind kind, Func<string, bool> isNamed, ulong place)

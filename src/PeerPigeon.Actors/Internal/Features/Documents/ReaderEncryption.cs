@@ -24,8 +24,6 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
 
     /// <summary>Encrypts a value for a set of readers that includes this peer.</summary>
     /// <param name="name">The document's stored key, to which the ciphertext is bound.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="grants">The readers.</param>
     /// <exception cref="MeshException">A reader's public key is invalid.</exception>
     public RawJson Seal(string name, RawJson value, Grants grants)
     {
@@ -104,12 +102,16 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
     private static bool TryRead(
         RawJson encrypted, [NotNullWhen(true)] out byte[]? salt, [NotNullWhen(true)] out JObject? readers, [NotNullWhen(true)] out byte[]? content)
     {
-        (salt, readers, content) = (null, null, null);
+        salt = null;
+        readers = null;
+        content = null;
         if (!encrypted.TryGetMember("readers", out RawJson list) || list.ToToken() is not JObject parts
             || encrypted.Base64UrlField("salt") is not { } salted || !encrypted.TryGetMember("value", out RawJson value)
             || value.Kind != RawJsonKind.String || !Base64Url.IsValid(DocumentParts.TextOf(value)))
             return false;
-        (salt, readers, content) = (salted, parts, Base64Url.DecodeFromUtf8(DocumentParts.TextOf(value)));
+        salt = salted;
+        readers = parts;
+        content = Base64Url.DecodeFromUtf8(DocumentParts.TextOf(value));
         return true;
     }
 

@@ -5,9 +5,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Collects the entries of a map, set or counter that have changed since its subscriber last read.</summary>
-/// <param name="bucket">The bucket.</param>
-/// <param name="kind">The kind of collection.</param>
-/// <param name="name">Its name.</param>
 internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string name) : IDocumentFeed
 {
     // A subscriber that is further behind reads all items again.
@@ -64,7 +61,8 @@ internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string na
         lock (_gate)
         {
             _changed.Reader.TryRead(out _);
-            (HashSet<ulong>? places, _places) = (_places, []);
+            HashSet<ulong>? places = _places;
+            _places = [];
             return places;
         }
     }

@@ -7,15 +7,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The dependencies that the storage actor passes to its components.</summary>
-/// <param name="Mesh">The context of the local mesh.</param>
 /// <param name="View">The status and members of the mesh.</param>
 /// <param name="Documents">Exposes the state, and holds the change subscribers.</param>
 /// <param name="Networks">The actor that forwards messages to the home network's router.</param>
 /// <param name="Memory">Links and members.</param>
-/// <param name="Clock">The clock.</param>
 /// <param name="Random">Generates replica ids and selects members.</param>
 /// <param name="Self">The storage actor, which receives the results of storage operations.</param>
-/// <param name="Log">The log.</param>
 internal sealed record StorageContext(
     MeshContext Mesh, OverlayView View, DocumentsView Documents, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random,
     IActorRef Self, ILoggingAdapter Log)

@@ -71,7 +71,8 @@ internal sealed class StorageMemory
     /// <returns>Whether a holder is new.</returns>
     public bool Set(MembersProtocol.MembersChanged changed)
     {
-        (Members, Directory) = (changed.Members, changed);
+        Members = changed.Members;
+        Directory = changed;
         WasComplete = !Members.IsEmpty
             && (changed.Directory == DirectoryState.Complete || (WasComplete && changed.Directory == DirectoryState.Pending));
         return Update();
@@ -79,7 +80,11 @@ internal sealed class StorageMemory
 
     public void Clear()
     {
-        (Members, Directory, Links, IsAlone, WasComplete) = ([], null, LinkTable.Empty, false, false);
+        Members = [];
+        Directory = null;
+        Links = LinkTable.Empty;
+        IsAlone = false;
+        WasComplete = false;
         OnDemandLinks = [];
         Update();
     }
@@ -93,7 +98,9 @@ internal sealed class StorageMemory
             .Where(peer => peer.IsCurrent || (!IgnoresV030 && peer.Capabilities.Contains(Capabilities.Documents)))];
         Holders = before.Clear().SetItems(
             holders.Select(peer => KeyValuePair.Create(peer.Id, peer.IsCurrent || peer.Capabilities.Contains(Capabilities.CausalDocuments))));
-        (HasV020Holder, HasV030Holder, _keepers) = (Holders.ContainsValue(false), Array.Exists(holders, peer => !peer.IsCurrent), null);
+        HasV020Holder = Holders.ContainsValue(false);
+        HasV030Holder = Array.Exists(holders, peer => !peer.IsCurrent);
+        _keepers = null;
         return Holders.Keys.Any(holder => !before.ContainsKey(holder));
     }
 

@@ -96,8 +96,6 @@ internal static class StorageProtocol
     public sealed record AwaitCopies(int Members, TimeSpan Within) : ICommand;
 
     /// <summary>Write an entry of a map or set; answered with <see cref="Changed"/>.</summary>
-    /// <param name="Kind">The kind of collection.</param>
-    /// <param name="Name">The collection's name.</param>
     /// <param name="Item">The field or element.</param>
     /// <param name="Value">Its value; absent: remove it.</param>
     public sealed record SetItem(DocumentKind Kind, string Name, string Item, RawJson Value) : IWrite

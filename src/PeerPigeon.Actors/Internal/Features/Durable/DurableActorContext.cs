@@ -7,14 +7,9 @@ using PeerPigeon.Actors.Internal.Overlay.Networks;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The dependencies that the durable actor passes to the queues of each home network.</summary>
-/// <param name="Mesh">The context of the local mesh.</param>
 /// <param name="View">The status of the mesh.</param>
 /// <param name="Documents">The state that the storage actor publishes.</param>
 /// <param name="Memory">The home network, its links and its members.</param>
-/// <param name="Clock">The clock.</param>
-/// <param name="Self">The durable actor.</param>
-/// <param name="Storage">The storage actor.</param>
-/// <param name="Log">The log.</param>
 internal sealed record DurableActorContext(
     MeshContext Mesh, OverlayView View, DocumentsView Documents, QueueMemory Memory, IActorClock Clock, IActorRef Self, IActorRef Storage,
     ILoggingAdapter Log);

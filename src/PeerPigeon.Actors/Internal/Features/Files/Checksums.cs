@@ -15,7 +15,6 @@ internal static class Checksums
     /// <param name="content">The stream to read.</param>
     /// <param name="count">The maximum number of bytes.</param>
     /// <param name="advanced">Called after each read.</param>
-    /// <param name="stop">Cancels it.</param>
     /// <returns>How many were added.</returns>
     public static async Task<long> AppendAsync(IncrementalHash hash, Stream content, long count, Action? advanced, CancellationToken stop)
     {

@@ -10,7 +10,6 @@ internal sealed class FileSlots(int limit)
     private readonly Dictionary<PeerIdentity, List<Slot>> _byReceiver = [];
 
     /// <summary>Joins the queue. Dispose the result when the file has been sent, or no longer waits.</summary>
-    /// <param name="receiver">The receiver.</param>
     /// <param name="mayWait">False to take a slot at once, which the link may then refuse.</param>
     public Slot Enter(PeerId receiver, bool mayWait)
     {

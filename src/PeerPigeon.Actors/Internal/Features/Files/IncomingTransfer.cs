@@ -39,12 +39,17 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     /// <summary>Binds the transfer to a link and sends its current state to the sender.</summary>
     public void Attach(IActorRef link)
     {
-        (Link, _acknowledged) = (link, 0);
+        Link = link;
+        _acknowledged = 0;
         if ((Result ?? (Received is { } offset ? new LinkControl.TransferAccept(stream.Id, offset, Sha256: null) : Accept)) is { } state)
             Send(state);
     }
 
-    public void Detach(MonotonicTime at) => (Link, ChangedAt) = (null, at);
+    public void Detach(MonotonicTime at)
+    {
+        Link = null;
+        ChangedAt = at;
+    }
 
     /// <summary>Applies a frame from the application's reader and forwards it to the sender.</summary>
     public void OnReader(LinkControl.Transfer frame, MonotonicTime at)
@@ -63,7 +68,8 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
                 Fail(abort.Reason, at);
                 return;
             default:
-                (Result, ChangedAt) = (frame, at);
+                Result = frame;
+                ChangedAt = at;
                 break;
         }
 
@@ -83,7 +89,9 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     public void Complete(string? sha256, MonotonicTime at)
     {
-        (IsComplete, ChangedAt, reader.Sha256) = (true, at, sha256);
+        IsComplete = true;
+        ChangedAt = at;
+        reader.Sha256 = sha256;
         stream.Complete();
     }
 
@@ -92,7 +100,8 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     {
         if (Result is not null)
             return;
-        (Result, ChangedAt) = (new LinkControl.TransferAbort(stream.Id, reason), at);
+        Result = new LinkControl.TransferAbort(stream.Id, reason);
+        ChangedAt = at;
         stream.Break(reason);
         stream.Abandon(reason);
         Send(Result);
@@ -109,7 +118,11 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
             ChangedAt = at;
         bool isWaiting = Accept is null || stream.BytesReceived > read;
         if (!isWaiting || read + reader.Activity != _activity)
-            (_activity, _activeAt) = (read + reader.Activity, at);
+        {
+            _activity = read + reader.Activity;
+            _activeAt = at;
+        }
+
         return at - _activeAt;
     }
 

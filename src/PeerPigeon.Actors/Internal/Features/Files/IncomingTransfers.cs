@@ -11,8 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// A chunk is released from the link's receive window immediately, so that a slow reader does not block messages; each transfer has its own window.
 /// Chunks stay in the link's window only while the total of unread data is over the buffer limit.
 /// </remarks>
-/// <param name="mesh">The limits.</param>
-/// <param name="network">The network.</param>
 /// <param name="self">Receives frames from readers, from any thread.</param>
 /// <param name="application">Gets new streams.</param>
 /// <param name="clock">Schedules acknowledgements and the check for unread transfers.</param>
@@ -153,7 +151,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         else
         {
             Interlocked.Add(ref _bufferedBytes, LinkCost.Of(length));
-            transfer.Stream.Add(new(bytes.Payload, isBinary: true, owner: this));
+            transfer.Stream.Add(new InboundFrame(bytes.Payload, isBinary: true, owner: this));
             bytes.Release();
         }
     }

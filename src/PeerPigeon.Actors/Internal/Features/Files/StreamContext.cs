@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// The settings, clock and rate limit shared by the outgoing streams of one mesh. It is thread-safe, because streams run in their callers' tasks.
 /// </summary>
 /// <param name="mesh">The settings, and the source of ids.</param>
-/// <param name="clock">The clock of the mesh.</param>
 /// <param name="scheduler">Runs delays, in virtual time in simulations.</param>
 /// <param name="log">Logs failures that no caller awaits any more.</param>
 internal sealed class StreamContext(MeshContext mesh, IMeshClock clock, IScheduler scheduler, ILoggingAdapter log)

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>How the application's read of an incoming stream ended.</summary>
-/// <param name="Stream">The stream.</param>
 /// <param name="Size">The bytes that the application has, including a resumed part.</param>
 /// <param name="Sha256">The checksum of the whole content; null if the read failed.</param>
 /// <param name="Error">Why the read failed, or null.</param>

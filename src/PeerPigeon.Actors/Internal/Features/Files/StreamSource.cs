@@ -16,7 +16,9 @@ internal sealed class StreamSource
 
     public StreamSource(Stream content, StreamOptions options, StreamContext context)
     {
-        (_content, _context, _declaredSize) = (content, context, options.TotalSize);
+        _content = content;
+        _context = context;
+        _declaredSize = options.TotalSize;
         _start = content.CanSeek ? content.Position : 0;
         Throttle?[] throttles = [context.Throttle, options.BytesPerSecond is { } rate ? new(rate) : null];
         _throttles = [.. throttles.OfType<Throttle>()];

@@ -73,7 +73,6 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
     }
 
     /// <summary>The application takes a chunk.</summary>
-    /// <param name="chunk">The chunk.</param>
     /// <param name="bytesRead">The total number of bytes read, including this chunk.</param>
     public void OnRead(ReadOnlySpan<byte> chunk, long bytesRead)
     {

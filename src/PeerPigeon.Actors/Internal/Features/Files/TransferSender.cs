@@ -14,9 +14,7 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// restarted. Unless the caller waits for the confirmation, its call completes when a link has taken everything, and the rest runs without it.
 /// </remarks>
 /// <param name="context">The clock and the limits.</param>
-/// <param name="to">The receiver.</param>
 /// <param name="open">Describes the transfer.</param>
-/// <param name="source">The content.</param>
 /// <param name="progress">Receives the number of bytes that the link has accepted.</param>
 /// <param name="reopen">Asks for a link in a network.</param>
 internal sealed class TransferSender(
@@ -71,7 +69,7 @@ internal sealed class TransferSender(
                 throw Failed(_status.Failure!);
             if (!_isExhausted || done.Sha256 != sha256)
                 throw Failed("the receiver confirmed content that differs from what was sent");
-            _result.TrySetResult(new(open.Id, _produced) { IsConfirmed = open.HasChecksum, Sha256 = sha256 });
+            _result.TrySetResult(new SentStream(open.Id, _produced) { IsConfirmed = open.HasChecksum, Sha256 = sha256 });
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -153,7 +151,8 @@ internal sealed class TransferSender(
         }
 
         _unread.Clear();
-        (_lastOffer, _isExhausted) = (offer.Sha256 is null ? null : offer, false);
+        _lastOffer = offer.Sha256 is null ? null : offer;
+        _isExhausted = false;
         return _produced = known;
     }
 
@@ -181,11 +180,11 @@ internal sealed class TransferSender(
         while (_unread.TryPeek(out (long Offset, ReadOnlyMemory<byte> Bytes) first) && first.Offset + first.Bytes.Length <= read)
             _unread.Dequeue();
         if (status.Taken > 0 && status.Taken != _reported && !Result.IsCompleted)
-            progress?.Report(new(_reported = status.Taken, open.Size));
+            progress?.Report(new StreamProgress(_reported = status.Taken, open.Size));
         if (status.IsFlushed)
             Flushed?.Invoke();
         if (status is { IsFlushed: true, Failure: null } && !open.HasChecksum)
-            _result.TrySetResult(new(open.Id, _produced));
+            _result.TrySetResult(new SentStream(open.Id, _produced));
     }
 
     private async Task<StreamTaken> ReopenAsync(NetworkName network, LinkEnding lost, CancellationToken stop)

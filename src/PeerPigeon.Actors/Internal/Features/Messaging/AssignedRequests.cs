@@ -81,7 +81,8 @@ internal sealed class AssignedRequests(NetworkContext network, MemberQueue membe
             }
 
             _sent.Add(request.Id, request);
-            (request.IsSent, request.SentTo) = (true, request.SentTo.Push(process));
+            request.IsSent = true;
+            request.SentTo = request.SentTo.Push(process);
             return new(request.Id, request.Deadline - network.Now, member.Readable(request.Call.Payload));
         }
 

@@ -44,7 +44,9 @@ internal sealed class ExpectedMembers(NetworkContext network)
     {
         if (_counts is null && counted.Counts is not null && (_hadCounts || network.Now - _startedAt > FirstCountsTimeout))
             ReconnectingUntil = network.Now + network.Context.Mesh.Settings.Signaling.Reconnect.Cap + LinkTime;
-        (_active, _counts, _hadCounts) = (counted.Members, counted.Counts, _hadCounts || counted.Counts is not null);
+        _active = counted.Members;
+        _counts = counted.Counts;
+        _hadCounts = _hadCounts || counted.Counts is not null;
         foreach (PeerId member in (_counts?.AwayIds ?? []).Where(member => !member.SameBytes(network.Self) || !AreAllKnown))
             _returning.TryAdd(member, network.Now + Rules.ReturnDwell + Rules.Drain);
         Review();

@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <summary>A publication on its way to one member of a subscription group.</summary>
 /// <param name="Id">Increases in the order of queueing.</param>
 /// <param name="Queue">The queue that owns it.</param>
-/// <param name="Publication">The publication.</param>
 internal sealed record GroupOffer(long Id, GroupQueue Queue, Publication Publication)
 {
     private ImmutableList<(MemberQueue Member, long Version)> _refusals = [];

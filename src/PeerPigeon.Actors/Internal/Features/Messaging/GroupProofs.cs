@@ -31,11 +31,13 @@ internal sealed class GroupProofs(NetworkContext network)
         var fields = new BinaryFieldReader(message.Proof);
         ReadOnlyMemory<byte> signature = fields.ReadBlock(), claims = fields.Remaining;
         string key = fields.ReadText(MaxTextBytes), name = fields.ReadText(MaxTextBytes);
-        (long journal, long time, long id) = (fields.ReadNumber(), fields.ReadNumber(), fields.ReadNumber());
+        long journal = fields.ReadNumber();
+        long time = fields.ReadNumber();
+        long id = fields.ReadNumber();
         if (fields.HasFailed || (name.Length > 0 && Labels.ValidateName(name) is not null) || !Ports.Verifier.TryGetId(key, out PeerId publisher)
             || !Ports.Verifier.Verify(key, SignedBytes(claims.Span, message.Group, message.Payload), signature.Span))
             return null;
-        Origin origin = new(new(publisher.ToLowerCase(), name.Length > 0 ? name : null, journal), time, id);
+        Origin origin = new(new RemotePublisher(publisher.ToLowerCase(), name.Length > 0 ? name : null, journal), time, id);
         if (_accepted.TryGetValue(origin, out _))
             return null;
         _accepted.Set(origin, true);

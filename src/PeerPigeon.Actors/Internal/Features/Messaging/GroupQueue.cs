@@ -71,7 +71,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         if (_outstanding > 0 && network.Now < _progressAt + StallTime && !offer.Publication.IsReleased)
         {
             offer.Publication.Hold();
-            (offer.IsHeld, _held) = (true, _held + 1);
+            offer.IsHeld = true;
+            _held = _held + 1;
         }
 
         Dispatch();
@@ -102,13 +103,15 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         {
             TimeSpan from = offer.SentAt - age > since ? offer.SentAt - age : since;
             long later = network.Journal.Count(pattern) - sequence;
-            (_gap, _account.Missed) = (null, _account.Missed + Math.Max(0, network.Journal.CountSince(pattern, from) - later - replayed));
+            _gap = null;
+            _account.Missed = _account.Missed + Math.Max(0, network.Journal.CountSince(pattern, from) - later - replayed);
         }
 
         _windows[member].Widen(receipt.Subscription?.Capacity);
         if (receipt.Outcome == GroupOutcome.Taken)
         {
-            (_progressAt, offer.Missed) = (network.Now, 0);
+            _progressAt = network.Now;
+            offer.Missed = 0;
             Settle(offer, member);
         }
         else
@@ -230,7 +233,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     // The count of lost messages is sent again unless the message that carried it was taken.
     private void Settle(GroupOffer offer, MemberQueue member)
     {
-        (_account.Missed, offer.Missed) = (_account.Missed + offer.Missed, 0);
+        _account.Missed = _account.Missed + offer.Missed;
+        offer.Missed = 0;
         _windows[member].Add(-1, -offer.Cost);
         _outstanding--;
     }
@@ -275,7 +279,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     {
         if (!offer.IsHeld)
             return;
-        (offer.IsHeld, _held) = (false, _held - 1);
+        offer.IsHeld = false;
+        _held = _held - 1;
         offer.Publication.Unhold();
     }
 
@@ -294,7 +299,11 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
         public bool HasRoom => Count < _size && _bytes < MaxBytes;
 
-        public void Add(int count, long bytes) => (Count, _bytes) = (Count + count, _bytes + bytes);
+        public void Add(int count, long bytes)
+        {
+            Count = Count + count;
+            _bytes = _bytes + bytes;
+        }
 
         public void Widen(long? capacity) => _size = Math.Clamp(Math.Min(_size + 1, capacity ?? MaxMessages), 1, MaxMessages);
     }

@@ -106,7 +106,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         switch (message)
         {
             case SessionMessage.Publish m when IsDenied(session.Peer, m.Payload.Topic):
-                endpoints.Subscriptions.OnSkipped(new(m.Payload.Topic, 1) { Scope = (m.After, m.Version, m.Age, m.Age) }, Publisher, sentAt);
+                endpoints.Subscriptions.OnSkipped(
+                    new SessionMessage.Skipped(m.Payload.Topic, 1) { Scope = (m.After, m.Version, m.Age, m.Age) }, Publisher, sentAt);
                 break;
             case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
             case SessionMessage.Request m: OnRequest(m, sentAt); break;
@@ -146,7 +147,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private void OnGreeting(SessionMessage.Greeting greeting)
     {
-        (_journal, _knownVersion) = (greeting.Publisher, Math.Max(greeting.KnownVersion, _knownVersion ?? 0));
+        _journal = greeting.Publisher;
+        _knownVersion = Math.Max(greeting.KnownVersion, _knownVersion ?? 0);
         if (!(greeting.KnownVersion >= _awaitedVersion))
             return;
         _awaitedVersion = null;
@@ -195,7 +197,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
 
         // The deadline here is late by the time that the request took, and the reply takes as long again.
-        Request request = new(this, message.Id, handler, new(message.Payload, session.Peer, session.ClientName, network.Name, network.Context))
+        Request request = new(
+            this, message.Id, handler, new Delivery(message.Payload, session.Peer, session.ClientName, network.Name, network.Context))
         {
             Outcomes = network.Outcomes,
             Timeout = timeout,
@@ -293,7 +296,6 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     /// <summary>To the messaging actor: a handler has finished, or a subscription has settled a message of its group.</summary>
-    /// <param name="Server">The session's server.</param>
     /// <param name="Outcome">The reply or receipt.</param>
     /// <param name="IsOrphaned">Whether the publisher had left, so that the subscription has already reported an unread message as lost.</param>
     public sealed record Handled(IncomingMessages Server, SessionMessage Outcome, bool IsOrphaned = false) : IDeadLetterSuppression;

@@ -5,7 +5,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A member whose publications arrive here.</summary>
-/// <param name="Id">The member.</param>
 /// <param name="Name">The name that it claims.</param>
 /// <param name="Journal">The id of its sequence numbers. Version 0.3.0 has none, and knows no groups.</param>
 internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal)
@@ -47,7 +46,7 @@ internal sealed class LocalSubscriptions
             foreach (Subscription subscription in twins)
             {
                 if (isAllowed)
-                    subscription.Add(new(payload, _network.Self, _network.OwnName, _network.Name, _network.Context));
+                    subscription.Add(new Delivery(payload, _network.Self, _network.OwnName, _network.Name, _network.Context));
                 else if (!Topics.HasWildcard(subscription.Pattern))
                     subscription.AddMissed(1);
             }
@@ -60,7 +59,7 @@ internal sealed class LocalSubscriptions
         Delivery delivery = new(message.Payload, from.Id, from.Name, _network.Name, _network.Context);
         foreach (Subscription[] twins in _twins[message.Payload.Topic])
         {
-            if (!TryAdvance(twins[0], from, (message.After, message.Version), new(publishedAt)))
+            if (!TryAdvance(twins[0], from, (message.After, message.Version), new TimedCount(publishedAt)))
                 continue;
             foreach (Subscription subscription in twins)
             {
@@ -78,8 +77,6 @@ internal sealed class LocalSubscriptions
         }
     }
 
-    /// <param name="message">The message.</param>
-    /// <param name="from">Its publisher.</param>
     /// <param name="sentAt">When it was sent.</param>
     /// <param name="report">Receives the receipt, on any thread.</param>
     /// <param name="unread">See <see cref="Delivery.Unread"/>.</param>
@@ -97,7 +94,7 @@ internal sealed class LocalSubscriptions
         }
 
         chosen.Add(
-            new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = Settle, Unread = unread }, message.Missed);
+            new Delivery(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = Settle, Unread = unread }, message.Missed);
         if (message.Missed > 0)
             _network.Context.ReportMissed(chosen.Pattern, message.Missed, $"{from.Label} could not pass them to a member of '{message.Group}'");
 
@@ -136,7 +133,8 @@ internal sealed class LocalSubscriptions
                 continue;
             foreach ((Subscription subscription, (_, long sinceOpened)) in twins)
                 ReportMissed(subscription, subscription.StartedAt <= own.Until ? gap : Math.Min(gap, sinceOpened), from);
-            (own.Sequence, own.Until) = (sequence, sentAt);
+            own.Sequence = sequence;
+            own.Until = sentAt;
         }
     }
 
@@ -147,7 +145,8 @@ internal sealed class LocalSubscriptions
         if (from.Journal is { } journal)
         {
             PublisherPositions.Position own = subscription.Positions.Of(from.Id, journal);
-            (own.Sequence, own.Until) = (own.Sequence + publications.Count, own.Until > publications.Last ? own.Until : publications.Last);
+            own.Sequence = own.Sequence + publications.Count;
+            own.Until = own.Until > publications.Last ? own.Until : publications.Last;
         }
 
         return true;

@@ -31,7 +31,8 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
 
     private bool TryAnswer(Waiting lookup)
     {
-        (Lookup call, TimeSpan startedAt) = (lookup.Call, lookup.StartedAt);
+        Lookup call = lookup.Call;
+        TimeSpan startedAt = lookup.StartedAt;
         MemberQueue[] found = directory.Select(call.To, call.Topic);
         bool isAmbiguous = directory.IsAmbiguous(call.To);
         DirectoryState state = directory.Learn(call.To, call.Topic);

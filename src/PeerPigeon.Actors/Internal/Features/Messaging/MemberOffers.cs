@@ -40,7 +40,9 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
         _sent.Add(offer.Id, offer);
         if (offer.Proof is null && member.Id != network.Self)
             _unsigned.Enqueue(offer.Id);
-        (offer.SentAt, offer.SentToVersion, offer.Missed) = (network.Now, member.Profile.Version, offer.Queue.TakeMissed());
+        offer.SentAt = network.Now;
+        offer.SentToVersion = member.Profile.Version;
+        offer.Missed = offer.Queue.TakeMissed();
         TimeSpan age = offer.IsReplay ? offer.SentAt - offer.Publication.PublishedAt : TimeSpan.Zero;
         return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Missed, age, offer.Publication.Payload) { Proof = offer.Proof };
     }

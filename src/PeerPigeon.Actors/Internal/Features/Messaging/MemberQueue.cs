@@ -210,7 +210,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public void OnClosed()
     {
-        (Session, _hasGreeted, _unconfirmedVersion) = (null, false, null);
+        Session = null;
+        _hasGreeted = false;
+        _unconfirmedVersion = null;
         Requests.OnSessionLost();
         Backlog.OnSessionLost();
         Interests.OnSessionLost();
@@ -280,7 +282,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         if (_unconfirmedVersion is not null || (!_hasGreeted && (hasMessages || _ownProfile.IsWanted)))
         {
             long known = _unconfirmedVersion ?? (HasStaleProfile ? 0 : Profile.Version);
-            (_hasGreeted, _unconfirmedVersion) = (true, null);
+            _hasGreeted = true;
+            _unconfirmedVersion = null;
             return new SessionMessage.Greeting(network.Journal.Id, known);
         }
 

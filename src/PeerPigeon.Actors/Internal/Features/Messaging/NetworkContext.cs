@@ -113,7 +113,12 @@ internal sealed class NetworkContext(
     /// <summary>Makes this peer link with these members, because no server carries its traffic.</summary>
     public void Want(MemberSelector members) => network.Owner.Tell(new NetworkProtocol.MembersWanted(members));
 
-    public void Stop() => (Tick, _armedFor, _isStopped) = (null, TimeSpan.MinValue, true);
+    public void Stop()
+    {
+        Tick = null;
+        _armedFor = TimeSpan.MinValue;
+        _isStopped = true;
+    }
 
     private void OnTimer()
     {

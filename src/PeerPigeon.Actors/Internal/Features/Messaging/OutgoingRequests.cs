@@ -55,7 +55,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             TimeSpan now = network.Now;
             request.Health?.OnSuccess(now - request.AssignedAt, now);
             network.Context.Count(MessagingEvent.Answered);
-            request.Call.Complete(new(member.Id, member.Profile.Name, reply.Body), now);
+            request.Call.Complete(new MessagingProtocol.Answer(member.Id, member.Profile.Name, reply.Body), now);
             return;
         }
 
@@ -73,13 +73,15 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         switch (reply.Status)
         {
             case ReplyStatus.Failed:
-                Fail(request, new(MeshErrors.HandlerFailed, $"{handler} threw {type}: {detail}") { RemoteType = type, RemoteMessage = detail });
+                Fail(
+                    request,
+                    new MeshException(MeshErrors.HandlerFailed, $"{handler} threw {type}: {detail}") { RemoteType = type, RemoteMessage = detail });
                 break;
             case ReplyStatus.BadContent:
-                Fail(request, new(MeshErrors.BadContent, $"{handler} refused the request: {detail}"));
+                Fail(request, new MeshException(MeshErrors.BadContent, $"{handler} refused the request: {detail}"));
                 break;
             case ReplyStatus.Forbidden:
-                Fail(request, new(MeshErrors.Forbidden, detail));
+                Fail(request, new MeshException(MeshErrors.Forbidden, detail));
                 break;
             case ReplyStatus.NoHandler:
                 request.Lacking = request.Lacking.Push(member);
@@ -100,7 +102,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         }
     }
 
-    public void OnLineBusy(PendingRequest request) => Fail(request, new(
+    public void OnLineBusy(PendingRequest request) => Fail(request, new MeshException(
         MeshErrors.Busy, $"the connection to {request.Member!.Label} carries fewer requests than are made; try again later, or send smaller ones"));
 
     public void FailAll()

@@ -49,7 +49,10 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public void AssignTo(MemberQueue member, TimeSpan now)
     {
-        (Tried, AssignedAt, AssignedVersion, IsSent) = (Tried.Push(member), now, member.Profile.Version, false);
+        Tried = Tried.Push(member);
+        AssignedAt = now;
+        AssignedVersion = member.Profile.Version;
+        IsSent = false;
         Health?.OnChosen(now);
         member.Requests.Add(this);
     }

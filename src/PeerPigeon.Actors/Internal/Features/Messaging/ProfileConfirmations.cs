@@ -29,7 +29,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         }
         else
         {
-            _waiting.Add(new(call, profile.Version, network.Now));
+            _waiting.Add(new Wait(call, profile.Version, network.Now));
             Review();
         }
     }
@@ -61,7 +61,11 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version, startedAt))];
         // Many members on slow lines take long, so the timeout starts again with each confirmation.
         if (selected.Length - unconfirmed.Length > waiting.Confirmed)
-            (waiting.Confirmed, waiting.ProgressAt) = (selected.Length - unconfirmed.Length, network.Now);
+        {
+            waiting.Confirmed = selected.Length - unconfirmed.Length;
+            waiting.ProgressAt = network.Now;
+        }
+
         bool isOverdue = network.IsDue(waiting.ProgressAt + call.Timeout);
         bool knowsAll = isComplete && (!directory.IsPartial || network.IsDue(startedAt + AnnouncementTime));
         if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : knowsAll))
@@ -110,7 +114,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         if (!member.Capabilities.Contains(Capabilities.Messaging2))
             return network.IsDue(startedAt + AnnouncementTime);
         if (directory.Find(member.Id) is not { IsPresent: true } queue && !_unlisted.TryGetValue(member.Id, out queue))
-            _unlisted[member.Id] = queue = new(network, member.Id.ToLowerCase(), new(Run: 0, Version: 0)) { HasMessaging2 = true };
+            _unlisted[member.Id] = queue = new(network, member.Id.ToLowerCase(), new MemberProfile(Run: 0, Version: 0)) { HasMessaging2 = true };
         return queue.Confirm(version);
     }
 

@@ -42,8 +42,13 @@ internal sealed class ProfileDelivery(NetworkContext network)
             return;
         if (IsWanted)
             network.WakeAt(network.Now);
-        (Confirmed, _inFlight) = (version, null);
+        Confirmed = version;
+        _inFlight = null;
     }
 
-    public void OnSessionLost() => (_sent, _inFlight) = (Confirmed, null);
+    public void OnSessionLost()
+    {
+        _sent = Confirmed;
+        _inFlight = null;
+    }
 }

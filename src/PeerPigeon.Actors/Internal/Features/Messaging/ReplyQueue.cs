@@ -34,7 +34,8 @@ internal sealed class ReplyQueue(Func<TimeSpan> clock)
     {
         if (_replies.Count == 0)
         {
-            (_sampleStart, _sampleBytes) = (clock(), 0);
+            _sampleStart = clock();
+            _sampleBytes = 0;
             _cancelled.Clear();
         }
 
@@ -64,7 +65,11 @@ internal sealed class ReplyQueue(Func<TimeSpan> clock)
                 continue;
             _sampleBytes += next.Reply.Body.Length + Overhead;
             if (now - _sampleStart > MaxSample)
-                (_sampleStart, _sampleBytes) = (now - ((now - _sampleStart) / 2), _sampleBytes / 2);
+            {
+                _sampleStart = now - ((now - _sampleStart) / 2);
+                _sampleBytes = _sampleBytes / 2;
+            }
+
             return next.Reply;
         }
 

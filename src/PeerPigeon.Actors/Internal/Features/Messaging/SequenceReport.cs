@@ -10,7 +10,6 @@ internal readonly record struct TopicScope(string Topic, long After, long Versio
 }
 
 /// <summary>Works out where each of a member's subscriptions stands in this peer's sequence of publications.</summary>
-/// <param name="list">The subscriptions.</param>
 /// <param name="askedAt">
 /// When the list was requested. Counting their ages from then makes them a little older, as the member's own filter does.
 /// </param>

@@ -138,7 +138,6 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     }
 
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
-    /// <param name="to">The selection.</param>
     /// <param name="topic">The topic, or null.</param>
     /// <param name="lacking">The members that have answered that they have no such handler.</param>
     public MemberQueue[] Select(To to, string? topic, IEnumerable<MemberQueue>? lacking = null)
@@ -199,8 +198,11 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     public void Update(MembersProtocol.MembersChanged changed)
     {
-        (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
-        (Estimate, IsPartial) = (changed.Estimate, changed.IsPartial || changed.Estimate > _facts.Length + 1);
+        _facts = changed.Members;
+        _state = changed.Directory;
+        _coverage = changed.Coverage;
+        Estimate = changed.Estimate;
+        IsPartial = changed.IsPartial || changed.Estimate > _facts.Length + 1;
         Expected.OnMembers(_facts);
         ApplyFacts();
     }
@@ -277,7 +279,9 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         MemberQueue? member = Find(id), displaced = member?.Displaced;
         if (member is { } former && former.Profile.Run != profile.Run)
         {
-            (member, displaced, former.Displaced) = (former.Displaced, former, null);
+            member = former.Displaced;
+            displaced = former;
+            former.Displaced = null;
             if (member?.Profile.Run != profile.Run)
             {
                 member?.Close(Restarted);
@@ -299,7 +303,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
                 .Concat(displaced.Withdrawn.Where(one => network.Now - one.At < network.Context.Settings.BacklogAge).Select(one => one.Pattern)));
         }
 
-        (member.Displaced, member.HasMessaging2) = (displaced, hasMessaging2);
+        member.Displaced = displaced;
+        member.HasMessaging2 = hasMessaging2;
         member.Incarnation = incarnation;
         if (before is null || !member.IsPresent)
             SetPresent(member, isPresent: true);
@@ -356,7 +361,13 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         member.Close(reason);
     }
 
-    private void Invalidate() => (_subscribers, _groups, _handlers, _names) = (null, null, null, null);
+    private void Invalidate()
+    {
+        _subscribers = null;
+        _groups = null;
+        _handlers = null;
+        _names = null;
+    }
 
     private (TopicInterest Interest, MemberQueue Member)[] AnnouncedGroupsOf(string topic) => (_groups ??= new(Runs.SelectMany(
         member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),

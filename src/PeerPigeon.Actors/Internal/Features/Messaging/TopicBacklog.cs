@@ -49,13 +49,14 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     public void Add(Publication publication, long after, bool isReplay, bool isForMonitor, bool pacesPublisher)
     {
-        Entry entry = new(publication, new(publication.Payload.Topic, after, member.Profile.Version), isReplay, isForMonitor);
+        Entry entry = new(publication, new TopicScope(publication.Payload.Topic, after, member.Profile.Version), isReplay, isForMonitor);
         _queue.Enqueue(entry);
         _bytes += publication.Payload.Cost;
         if (pacesPublisher && !isForMonitor && !publication.IsReleased)
         {
             publication.Hold();
-            (entry.IsHeld, _held) = (true, _held + 1);
+            entry.IsHeld = true;
+            _held = _held + 1;
         }
 
         // Messages that no other member has taken are bounded by the publish window, and the publisher is waiting for them.
@@ -64,7 +65,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     }
 
     /// <summary>Counts a publication that the policy keeps from the member. It learns the number only if the topic is allowed later.</summary>
-    public void AddDenied(Publication publication) => AddDenied(new(publication.Payload.Topic, 0, member.Profile.Version), publication);
+    public void AddDenied(Publication publication) => AddDenied(new TopicScope(publication.Payload.Topic, 0, member.Profile.Version), publication);
 
     /// <summary>Turns the denied publications whose topics the member may now read into missed ones.</summary>
     public void OnRosterChanged()
@@ -95,7 +96,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         TimeSpan now = network.Now;
         if (_report is { } report)
         {
-            (_report, _writing) = (null, (TopicScope.None, default));
+            _report = null;
+            _writing = (TopicScope.None, default);
             return report;
         }
 
@@ -105,7 +107,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             ReportSequences(after: 0);
         if (_reportAfter is { } after)
         {
-            (_query, _reportAfter) = ((new(after, member.Profile.Version), now), null);
+            _query = (new(after, member.Profile.Version), now);
+            _reportAfter = null;
             _isListIncomplete = false;
             network.WakeAt(now + QueryTimeout);
             return _query.Value.Query;
@@ -121,7 +124,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             return;
         SequenceReport report = new(list, askedAt);
         Entry[] entries = [.. _queue];
-        (_query, _queue) = (null, []);
+        _query = null;
+        _queue = [];
         foreach (Entry entry in entries)
         {
             if (entry.IsReplay && entry.Scope.After >= query.After && entry.Scope.Version <= query.Version
@@ -132,7 +136,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             }
 
             _queue.Enqueue(entry);
-            report.AddPending(entry.Scope, new(entry.Publication.PublishedAt));
+            report.AddPending(entry.Scope, new TimedCount(entry.Publication.PublishedAt));
         }
 
         if (query.After == 0)
@@ -180,7 +184,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
                 AddSkipped(lost.Scope, lost.Publications);
         }
 
-        (_query, _report) = (null, null);
+        _query = null;
+        _report = null;
     }
 
     /// <summary>Lets publishers continue, because the member does not respond.</summary>
@@ -199,7 +204,10 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         _unacknowledged.Clear();
         _skipped.Clear();
         _isListIncomplete = false;
-        (_bytes, _query, _report, _takenSinceUncounted) = (0, null, null, null);
+        _bytes = 0;
+        _query = null;
+        _report = null;
+        _takenSinceUncounted = null;
     }
 
     private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None);
@@ -249,7 +257,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     {
         Entry entry = _queue.Dequeue();
         Forget(entry);
-        AddSkipped(entry.Scope, new(entry.Publication.PublishedAt));
+        AddSkipped(entry.Scope, new TimedCount(entry.Publication.PublishedAt));
         Context.ReportDropped(member.Label, 1, reason);
     }
 
@@ -288,7 +296,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     {
         if (!entry.IsHeld)
             return;
-        (entry.IsHeld, _held) = (false, _held - 1);
+        entry.IsHeld = false;
+        _held = _held - 1;
         entry.Publication.Unhold();
     }
 

@@ -70,7 +70,8 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         network.Proofs.Release(message.Origin);
         directory.LearnSubscribers(message.Payload.Topic);
         GroupQueue queue = QueueOf(message.Group, pattern, passesOn: true);
-        queue.Add(new(++_lastOffer, queue, new(message.Payload, window: null) { PublishedAt = network.Now }) { Proof = message.Proof });
+        queue.Add(
+            new GroupOffer(++_lastOffer, queue, new Publication(message.Payload, window: null) { PublishedAt = network.Now }) { Proof = message.Proof });
     }
 
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
@@ -184,7 +185,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             return;
         publication.Groups = publication.Groups.Push(group);
         GroupQueue queue = QueueOf(group, interest.Pattern, isExact: isExact);
-        queue.Add(new(++_lastOffer, queue, publication) { IsReplay = isReplay });
+        queue.Add(new GroupOffer(++_lastOffer, queue, publication) { IsReplay = isReplay });
     }
 
     private GroupQueue QueueOf(string group, string pattern, bool passesOn = false, bool isExact = false) =>

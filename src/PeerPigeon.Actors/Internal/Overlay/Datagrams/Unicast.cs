@@ -9,9 +9,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 /// <summary>
 /// A datagram to one member, and the command that makes a router send it. It may be lost or reordered, so its protocol retransmits.
 /// </summary>
-/// <param name="To">The member.</param>
-/// <param name="Kind">The protocol.</param>
-/// <param name="Payload">Its message.</param>
 /// <param name="Attempt">0 for the best path. A retry passes a higher number to use another first hop.</param>
 internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int Attempt = 0) : NetworkRouterProtocol.ICommand
 {

@@ -42,7 +42,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     /// <param name="signaling">Its hub connection.</param>
     /// <param name="globalRouter">The actor to which the home router passes messages during a fallback.</param>
     public FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
-        : this(mesh, networks, signaling, globalRouter, new())
+        : this(mesh, networks, signaling, globalRouter, new FallbackMemory())
     {
     }
 
@@ -50,7 +50,11 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     {
         _log = mesh.LogOf(Context);
         _clock = mesh.ClockOf(Context);
-        (_mesh, _networks, _signaling, _globalRouter, _memory) = (mesh, networks, signaling, globalRouter, memory);
+        _mesh = mesh;
+        _networks = networks;
+        _signaling = signaling;
+        _globalRouter = globalRouter;
+        _memory = memory;
         _random = mesh.Ports.NewRandom();
         _facts = new(mesh, Home, memory, _clock.Now);
     }
@@ -183,7 +187,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     }
 
     private Assessed Assess(HomeCensus.Numbers numbers, MonotonicTime? check) => new(
-        new(_state!.Phase, numbers.IsKnown ? numbers.Home : null, DateOf(MonotonicTime.FromCore(_state.Since)), DateOf(check))
+        new FallbackStatus(_state!.Phase, numbers.IsKnown ? numbers.Home : null, DateOf(MonotonicTime.FromCore(_state.Since)), DateOf(check))
         {
             UnreachableHomePeers = _facts.CountUnreachable(_clock.Now),
         },

@@ -18,12 +18,12 @@ internal sealed class HomeFacts
 
     /// <summary>Starts with the currently linked neighbours as the only known peers.</summary>
     /// <param name="mesh">The identity and settings of the local peer.</param>
-    /// <param name="home">The network.</param>
     /// <param name="memory">Has the open links.</param>
-    /// <param name="now">The time.</param>
     public HomeFacts(MeshContext mesh, NetworkName home, FallbackMemory memory, MonotonicTime now)
     {
-        (_mesh, _home, _memory) = (mesh, home, memory);
+        _mesh = mesh;
+        _home = home;
+        _memory = memory;
         _rules = mesh.Settings.Fallback.Rules;
 
         // A leaf that has lost its server waits for it before it links with other leaves.
@@ -86,7 +86,6 @@ internal sealed class HomeFacts
     /// <summary>The links of a network changed.</summary>
     /// <param name="links">The new snapshot.</param>
     /// <param name="isAway">Whether our hub session is in the global network. In that case this peer left home, not the neighbour.</param>
-    /// <param name="now">The time.</param>
     public void On(LinkTable links, bool isAway, MonotonicTime now)
     {
         if (links.Network == _home)

@@ -21,12 +21,16 @@ public sealed class GlobalRouterActor : GuardedActor
     /// <summary>Creates the actor.</summary>
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
     /// <param name="networks">The actor that owns the mesh's networks.</param>
-    public GlobalRouterActor(MeshContext mesh, IActorRef networks) : this(mesh, networks, new(NetworkName.Global))
+    public GlobalRouterActor(MeshContext mesh, IActorRef networks) : this(mesh, networks, new StrongBox<NetworkName>(NetworkName.Global))
     {
     }
 
-    private GlobalRouterActor(MeshContext mesh, IActorRef networks, StrongBox<NetworkName> home) =>
-        (_mesh, _networks, _home) = (mesh, networks, home);
+    private GlobalRouterActor(MeshContext mesh, IActorRef networks, StrongBox<NetworkName> home)
+    {
+        _mesh = mesh;
+        _networks = networks;
+        _home = home;
+    }
 
     /// <inheritdoc />
     protected override void OnReceive(object message)

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
@@ -51,7 +52,9 @@ internal sealed class LanActor : GuardedActor, IWithTimers
     private LanActor(MeshContext mesh, NetworkName network, IActorRef meshActor)
     {
         _log = mesh.LogOf(Context);
-        (_mesh, _network, _meshActor) = (mesh, network, meshActor);
+        _mesh = mesh;
+        _network = network;
+        _meshActor = meshActor;
         _clock = new(this, mesh.ClockOf(Context));
         _credentials = new(LanKey.Of(network, mesh.Ports.Networks, mesh.NetworkSecret), mesh.Ports.Key!, mesh.Ports.Verifier);
         _callbacks = new(Self);
@@ -213,7 +216,8 @@ internal sealed class LanActor : GuardedActor, IWithTimers
 
     private void StartSession(LanConnection connection, LanListener? dialed)
     {
-        var channel = new LanSession(connection.Messages, dialed is not null, _credentials, new(_mesh.Self, _mesh.Capabilities, _discovery.Instance));
+        var channel = new LanSession(
+            connection.Messages, dialed is not null, _credentials, new LanHello(_mesh.Self, _mesh.Capabilities, _discovery.Instance));
         var entry = new LanSessionEntry(++_connections, channel, connection.Remote, dialed);
         _sessions.Add(entry);
         _clock.Once(entry, HandshakeTimeout, () => Close(entry, isLost: false));
@@ -300,7 +304,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
             _clock.Once("dial", TimeSpan.Zero, Dial);
     }
 
-    private void Remember() => _mesh.Ports.LanMemory.Update(new(_sockets.Port, _listeners.ToRemember()));
+    private void Remember() => _mesh.Ports.LanMemory.Update(new LanState(_sockets.Port, _listeners.ToRemember()));
 
     private void Report() => _meshActor.Tell(new LanProtocol.Counted(_sessions.PeerCount, _isSearching));
 

@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 /// <summary>Times the mDNS traffic of one peer: its announcements, its queries, and its responses (RFC 6762).</summary>
 /// <param name="sockets">Sends the datagrams.</param>
 /// <param name="newService">Creates the records of an instance with a new name.</param>
-/// <param name="clock">The timers.</param>
 /// <param name="random">Delays responses.</param>
 internal sealed class LanDiscovery(ILanEndpoint sockets, Func<LanService> newService, IActorClock clock, Random random)
 {

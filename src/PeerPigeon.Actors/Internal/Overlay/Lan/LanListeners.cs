@@ -67,12 +67,13 @@ internal sealed class LanListeners
         if (_all.Find(one => one.Instance.Name == advertisement.Instance.Name) is not { } known)
         {
             if (!advertisement.IsGoodbye && !advertisement.Addresses.IsEmpty)
-                Add(new(advertisement.Instance, advertisement.Addresses) { WaitingSince = now, IsInThisLan = true }, ownName);
+                Add(new LanListener(advertisement.Instance, advertisement.Addresses) { WaitingSince = now, IsInThisLan = true }, ownName);
         }
         else if (advertisement.IsGoodbye)
         {
             // The listener stays known, in case it returns at the same port while multicast is filtered.
-            (known.Failures, known.RetryAt) = (known.Failures + 1, now + LanBackoff.PromptCap);
+            known.Failures = known.Failures + 1;
+            known.RetryAt = now + LanBackoff.PromptCap;
             if (known.MetAt is null)
                 _all.Remove(known);
         }
@@ -93,7 +94,7 @@ internal sealed class LanListeners
         ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];
         _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name
             || (one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote)));
-        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = MonotonicTime.MaxValue, IsInThisLan = true }, ownName);
+        Add(new LanListener(hello.Instance, addresses) { Peer = hello.Peer, MetAt = MonotonicTime.MaxValue, IsInThisLan = true }, ownName);
     }
 
     /// <summary>Records that the last session with a member has closed.</summary>
@@ -101,7 +102,8 @@ internal sealed class LanListeners
     {
         if (_all.Find(one => one.Peer == peer) is not { } lost)
             return;
-        (lost.MetAt, lost.WaitingSince) = (now, now);
+        lost.MetAt = now;
+        lost.WaitingSince = now;
         if (lost.RetryAt < now + MinRetry)
             lost.RetryAt = now + MinRetry;
 

@@ -24,7 +24,9 @@ internal sealed class LanQuerier(LanInterface nic, ILanEndpoint sockets, IActorC
     /// <summary>Queries soon, and then at doubling intervals, up to those of <see cref="LanBackoff"/>.</summary>
     public void Restart()
     {
-        (_searchingSince, _interval, _duplicateAt) = (clock.Now, LanBackoff.MinInterval / 2, null);
+        _searchingSince = clock.Now;
+        _interval = LanBackoff.MinInterval / 2;
+        _duplicateAt = null;
         clock.Once(this, LanBackoff.Spaced(jitter(), clock.Now - _sentAt), OnDue);
     }
 

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>One LAN session, from its connection to its end.</summary>
 /// <param name="number">Identifies the events of its connection. A later session has a greater number.</param>
-/// <param name="channel">The encrypted channel.</param>
 /// <param name="remote">The address of the other end.</param>
 /// <param name="dialed">The listener that this peer has dialed; null for an accepted connection.</param>
 internal sealed class LanSessionEntry(int number, LanSession channel, IPAddress remote, LanListener? dialed)
@@ -58,7 +57,11 @@ internal sealed class LanSessions
     public void Add(LanSessionEntry entry) => _entries.Add(entry.Number, entry);
 
     /// <summary>Admits a session whose handshake is complete.</summary>
-    public void Open(LanSessionEntry entry, PeerId peer) => (entry.Peer, _byPeer[peer]) = (peer, [.. With(peer), entry]);
+    public void Open(LanSessionEntry entry, PeerId peer)
+    {
+        entry.Peer = peer;
+        _byPeer[peer] = [.. With(peer), entry];
+    }
 
     /// <returns>False if it was removed already.</returns>
     public bool Remove(LanSessionEntry entry)

@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// <summary>
 /// The link's side of the router's <see cref="NetworkRouter.Backlog"/>: signals when the router should queue broadcasts, and fetches them in batches.
 /// </summary>
-/// <param name="peer">The neighbour.</param>
 /// <param name="router">The router, which owns the backlog.</param>
 internal sealed class BacklogFeed(PeerId peer, IActorRef router)
 {
@@ -25,14 +24,15 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
 
     /// <summary>Reports the link as blocked, with its throughput, at most once per second while broadcasts are queued.</summary>
     /// <param name="sent">Bytes that the link has sent so far.</param>
-    /// <param name="now">The time.</param>
     public void OnWaiting(long sent, MonotonicTime now)
     {
         if (IsBlocked && now - _reportedAt < ReportInterval)
             return;
         if (!IsBlocked)
             _samples.Clear();
-        (IsBlocked, _hasReportedSinceFetch, _reportedAt) = (true, true, now);
+        IsBlocked = true;
+        _hasReportedSinceFetch = true;
+        _reportedAt = now;
         _samples.Enqueue((now, sent));
         (MonotonicTime since, long before) = _samples.Count > RateSeconds ? _samples.Dequeue() : _samples.Peek();
         long? rate = _samples.Count >= RateSeconds ? (long)((sent - before) / (now - since).TotalSeconds) : null;
@@ -47,7 +47,8 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
         long batch = Math.Max(MinBatchBytes, window);
         if (!IsBlocked || _isFetching || queued > batch)
             return;
-        (_isFetching, _hasReportedSinceFetch) = (true, false);
+        _isFetching = true;
+        _hasReportedSinceFetch = false;
         router.Tell(new FetchBacklog(peer, batch));
     }
 
@@ -57,7 +58,11 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
     /// then keep fetching, or they would never be sent.
     /// </remarks>
     /// <param name="isBlocked">Whether the router still kept broadcasts back when it answered.</param>
-    public void OnFetched(bool isBlocked) => (_isFetching, IsBlocked) = (false, IsBlocked && (isBlocked || _hasReportedSinceFetch));
+    public void OnFetched(bool isBlocked)
+    {
+        _isFetching = false;
+        IsBlocked = IsBlocked && (isBlocked || _hasReportedSinceFetch);
+    }
 
     public void Reset() => _isFetching = IsBlocked = false;
 }

@@ -9,11 +9,9 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Pairs each incoming binary frame with the header that preceded it, and dispatches it as a binary message or a stream chunk.</summary>
 /// <param name="mesh">Provides the limit on pending headers.</param>
-/// <param name="from">The neighbour.</param>
 /// <param name="streams">Receives the chunks of legacy streams.</param>
 /// <param name="transfers">Receives the chunks of transfers.</param>
 /// <param name="network">Receives the binary messages.</param>
-/// <param name="log">Logs size mismatches.</param>
 /// <param name="end">Closes the link.</param>
 internal sealed class BinaryFrames(
     MeshContext mesh, PeerId from, IncomingStreams streams, TransferFrames transfers, IActorRef network, ILoggingAdapter log, Action<LinkEnding> end)
@@ -23,7 +21,6 @@ internal sealed class BinaryFrames(
     public bool AwaitsFrame => _headers.Count > 0;
 
     /// <summary>A header arrived.</summary>
-    /// <param name="header">The header.</param>
     /// <param name="chunk">A <see cref="StreamFrame.Chunk"/> or a <see cref="LinkControl.TransferData"/>; null: the frame is a message.</param>
     public void OnHeader(BinaryHeader header, object? chunk)
     {
@@ -31,7 +28,7 @@ internal sealed class BinaryFrames(
         if (_headers.Count < max)
             _headers.Enqueue((header, chunk));
         else
-            end(new($"more than link.pending-headers ({max}) binary headers without a frame", OnPurpose: true));
+            end(new LinkEnding($"more than link.pending-headers ({max}) binary headers without a frame", OnPurpose: true));
     }
 
     /// <summary>A binary frame arrived.</summary>

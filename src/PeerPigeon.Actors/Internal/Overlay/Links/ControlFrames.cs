@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Handles the control frames that native peers exchange on a link: responds to them or dispatches them to the responsible actor.</summary>
 /// <param name="hasKey">Whether this peer signs its frames.</param>
-/// <param name="remote">The neighbour.</param>
 /// <param name="output">Sends pongs.</param>
 /// <param name="onPong">Receives the responses to this peer's pings.</param>
 /// <param name="router">Receives hop acknowledgements and gossip control frames.</param>
@@ -49,7 +48,7 @@ internal sealed class ControlFrames(
             case LinkControl.Goodbye goodbye:
                 if (goodbye.Reason == MeshErrors.KeyMissing && !hasKey)
                     network.Tell(new KeyMissed(remote.Id));
-                end(new(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
+                end(new LinkEnding(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
                 break;
             case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync
                 or LinkControl.Behind or LinkControl.Skipped or LinkControl.Wake or LinkControl.Zone:

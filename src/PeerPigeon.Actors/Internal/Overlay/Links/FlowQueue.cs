@@ -36,7 +36,8 @@ internal sealed class FlowQueue
     public Packet Remove()
     {
         Packet packet = _packets.Dequeue();
-        (Bytes, Offset) = (Bytes - packet.Bytes.Length, 0);
+        Bytes = Bytes - packet.Bytes.Length;
+        Offset = 0;
         _interactive -= packet.Classes.HasFlag(TrafficClasses.Interactive) ? 1 : 0;
         return packet;
     }
@@ -46,13 +47,13 @@ internal sealed class FlowQueue
     {
         if (!IsInteractive)
             return false;
-        (_credit, _creditedAt) = (Math.Min(_credit + ((now - _creditedAt).TotalSeconds * SparseBytesPerSecond), SparseBurstBytes), now);
+        _credit = Math.Min(_credit + ((now - _creditedAt).TotalSeconds * SparseBytesPerSecond), SparseBurstBytes);
+        _creditedAt = now;
         return _credit > 0;
     }
 
     public void OnSentAhead(int bytes) => _credit -= bytes;
 
-    /// <param name="Bytes">The frame.</param>
     /// <param name="Classes">What it carries.</param>
     /// <param name="Sender">The sender that waits for room, if any.</param>
     public readonly record struct Packet(ReadOnlyMemory<byte> Bytes, TrafficClasses Classes, SendFlow? Sender);

@@ -27,7 +27,8 @@ internal sealed class FrameFragments(MeshCounters counters)
     public static byte[] Encode(byte number, ReadOnlySpan<byte> frame, int offset, int length)
     {
         var fragment = new byte[HeaderBytes + length];
-        (fragment[0], fragment[1]) = (Marker, number);
+        fragment[0] = Marker;
+        fragment[1] = number;
         BinaryPrimitives.WriteInt32BigEndian(fragment.AsSpan(2), frame.Length);
         BinaryPrimitives.WriteInt32BigEndian(fragment.AsSpan(6), offset);
         frame.Slice(offset, length).CopyTo(fragment.AsSpan(HeaderBytes));
@@ -70,7 +71,12 @@ internal sealed class FrameFragments(MeshCounters counters)
         int length = BinaryPrimitives.ReadInt32BigEndian(fragment[2..]), offset = BinaryPrimitives.ReadInt32BigEndian(fragment[6..]);
         ReadOnlySpan<byte> bytes = fragment[HeaderBytes..];
         if (offset == 0 && length >= bytes.Length && length <= maxFrameBytes && Volatile.Read(ref _unreleased) <= MaxUnreleasedBytes)
-            (_frame, _number, _received) = (GC.AllocateUninitializedArray<byte>(length), fragment[1], 0);
+        {
+            _frame = GC.AllocateUninitializedArray<byte>(length);
+            _number = fragment[1];
+            _received = 0;
+        }
+
         if (_frame?.Length != length || fragment[1] != _number || offset != _received || bytes.Length > length - offset)
         {
             counters.Drop(DropReason.InvalidContent);

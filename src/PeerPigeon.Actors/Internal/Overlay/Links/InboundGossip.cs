@@ -12,9 +12,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// receive window. When the window is full, the link is no longer read, which slows the sender down.
 /// </remarks>
 /// <param name="mesh">Provides the rate limit.</param>
-/// <param name="from">The neighbour.</param>
 /// <param name="router">Receives the frames.</param>
-/// <param name="clock">Schedules the delayed frames.</param>
 internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef router, IActorClock clock)
 {
     private readonly RateLimit _rate = new(mesh.Settings.Scoring.FramesPerSecond, mesh.Settings.Scoring.FrameBurst);
@@ -28,7 +26,8 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
         Take(new NetworkRouterProtocol.LinkRecordsReceived(from, records.Content, inbound));
 
     /// <summary>Passes on a session packet from a binary frame. It is not counted: sessions have flow control, and nothing is forwarded.</summary>
-    public void TakePacket(InboundFrame inbound) => router.Tell(new NetworkRouterProtocol.LinkRecordsReceived(from, new(inbound.Payload), inbound));
+    public void TakePacket(InboundFrame inbound) =>
+        router.Tell(new NetworkRouterProtocol.LinkRecordsReceived(from, new RawJson(inbound.Payload), inbound));
 
     private void Take(NetworkRouterProtocol.ICommand arrived)
     {

@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// link's turn. Files keep their own queues, and send when the writer asks them to.
 /// </remarks>
 /// <param name="writer">Knows the link's windows.</param>
-/// <param name="turn">The link's turn.</param>
-/// <param name="clock">The time.</param>
 internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorClock clock)
 {
     // Bounds what the flows catch up after a burst of broadcasts.
@@ -114,7 +112,8 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
 
         _round.Clear();
         ReleaseHeld();
-        (_owed, IsBlocked) = (0, false);
+        _owed = 0;
+        IsBlocked = false;
     }
 
     // A flow keeps its debt while it is empty, or it could exceed its share with one large packet at a time.
@@ -155,7 +154,8 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
         // Files send nothing on a link that is being closed, and must not keep the other flows from emptying.
         if (writer.IsLeaving)
             return _round.Remove(_files);
-        (_isServingFiles, _areFilesWaiting) = (true, false);
+        _isServingFiles = true;
+        _areFilesWaiting = false;
         bool wasServed = writer.TryServeFiles();
         _isServingFiles = false;
         if (wasServed && !_areFilesWaiting)

@@ -10,7 +10,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Runs the offer/answer handshake with the remote peer. At most one is in progress; a new one supersedes it.</summary>
 /// <param name="mesh">Provides the local identity and the link transports.</param>
-/// <param name="remote">The remote peer.</param>
 /// <param name="self">Receives the handshake's events through <see cref="LinkCallbacks"/>.</param>
 /// <param name="network">Receives outgoing signals and handshake failures.</param>
 /// <param name="log">Logs why a handshake failed.</param>
@@ -169,8 +168,6 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
     /// <summary>A handshake in progress.</summary>
     /// <param name="Number">The attempt number that tags its callbacks.</param>
-    /// <param name="Kind">The kind of link.</param>
-    /// <param name="Attempt">The transport's connection attempt.</param>
     /// <param name="RemoteOffer">The remote offer being answered, or null if this peer made the offer.</param>
     private sealed record Handshake(int Number, string Kind, ILinkAttempt Attempt, RawJson? RemoteOffer)
     {

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// much longer than the minimum round trip shows that frames are queuing on the path.
 /// </summary>
 /// <param name="ping">Sends a ping behind all frames that were sent before.</param>
-/// <param name="clock">The time.</param>
 /// <param name="behind">Called when the neighbour falls behind or catches up.</param>
 internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock clock, Action<bool> behind)
 {
@@ -42,7 +41,7 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
             return;
         _bytes = 0;
         _pendingPings.Enqueue((++_nonce, clock.Now));
-        ping(new(_nonce));
+        ping(new LinkControl.Ping(_nonce));
         Check();
     }
 
@@ -64,7 +63,8 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
     {
         clock.Cancel("pace");
         _pendingPings.Clear();
-        (_fastest, _bytes) = (null, 0);
+        _fastest = null;
+        _bytes = 0;
         SetBehind(isBehind: false);
     }
 
@@ -72,11 +72,19 @@ internal sealed class LinkLagDetector(Action<LinkControl.Ping> ping, IActorClock
     private void Measure(TimeSpan took)
     {
         if (_fastest is null)
-            (_fastestOfPeriod, _periodStart) = (took, clock.Now);
+        {
+            _fastestOfPeriod = took;
+            _periodStart = clock.Now;
+        }
+
         _fastestOfPeriod = took < _fastestOfPeriod ? took : _fastestOfPeriod;
         _fastest = _fastest < took ? _fastest : took;
         if (clock.Now - _periodStart >= Period)
-            (_fastest, _fastestOfPeriod, _periodStart) = (_fastestOfPeriod, TimeSpan.MaxValue, clock.Now);
+        {
+            _fastest = _fastestOfPeriod;
+            _fastestOfPeriod = TimeSpan.MaxValue;
+            _periodStart = clock.Now;
+        }
     }
 
     private void Check()

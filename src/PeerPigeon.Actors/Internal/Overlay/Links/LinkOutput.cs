@@ -74,7 +74,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return false;
         SendQueue queue = isControl ? _controls : _routed;
         SendOutcome outcome = _controls.IsEmpty && queue.IsEmpty && (isControl || HasRoom(link, RoutedHeadroom))
-            ? Write(link, new(null, utf8), isControl)
+            ? Write(link, new OutgoingFrame(null, utf8), isControl)
             : SendOutcome.Full;
         if (outcome != SendOutcome.Full)
             return outcome == SendOutcome.Sent;
@@ -123,7 +123,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         bool isSmall = _datagrams.IsEmpty && utf8.Length <= SmallDatagramBytes;
         if (!isSmall)
             Windows.OnBulk();
-        Flows.Add(_datagrams, new(utf8, isSmall ? TrafficClasses.Interactive : TrafficClasses.Bulk, Sender: null));
+        Flows.Add(_datagrams, new FlowQueue.Packet(utf8, isSmall ? TrafficClasses.Interactive : TrafficClasses.Bulk, Sender: null));
         DrainFlows(link);
     }
 
@@ -131,7 +131,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     public void SendBroadcast(ReadOnlyMemory<byte> utf8)
     {
         if (LinkFor(utf8) is { } link)
-            SendMessage(link, new(null, utf8));
+            SendMessage(link, new OutgoingFrame(null, utf8));
     }
 
     /// <summary>Sends or queues a binary message: a header and its binary frame.</summary>
@@ -217,7 +217,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <summary>Sends the last frame of a link, bypassing the queues.</summary>
     public void SendLast(byte[] utf8)
     {
-        if (remote.Link?.TrySend(new(utf8, IsBinary: false)) == SendOutcome.Sent)
+        if (remote.Link?.TrySend(new LinkFrame(utf8, IsBinary: false)) == SendOutcome.Sent)
             mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, utf8.Length);
     }
 
@@ -259,7 +259,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         bool needsFragments = flow.Offset > 0 || length > ChunkBytes;
         if (canFragment && needsFragments)
             frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
-        if (Write(link, new(null, frame), isControl: false, whole) == SendOutcome.Full)
+        if (Write(link, new OutgoingFrame(null, frame), isControl: false, whole) == SendOutcome.Full)
             return 0;
         Windows.OnFlowWritten(frame.Length);
         flow.Offset += length;
@@ -377,7 +377,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         TimeSpan limit = mesh.Settings.Link.StallTimeout;
         if (now - Windows.ProgressAt >= limit)
         {
-            end(new($"the peer accepted no data for {limit.TotalSeconds} s (link.stall-timeout)"));
+            end(new LinkEnding($"the peer accepted no data for {limit.TotalSeconds} s (link.stall-timeout)"));
             return;
         }
 
@@ -414,7 +414,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (!queue.TryPeek(out ReadOnlyMemory<byte> utf8))
             return false;
-        if (Write(link, new(null, utf8), isControl) == SendOutcome.Full)
+        if (Write(link, new OutgoingFrame(null, utf8), isControl) == SendOutcome.Full)
             return false;
         queue.Remove();
         return true;
@@ -432,7 +432,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     private void SendGoodbyeAndClose()
     {
         SendGoodbye(LinkReasons.LeftNetwork);
-        end(new(LinkReasons.LeftNetwork, OnPurpose: true));
+        end(new LinkEnding(LinkReasons.LeftNetwork, OnPurpose: true));
     }
 
     private void StopPolling()
@@ -445,7 +445,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     private void SetCongestion(bool isFull, bool isBehind)
     {
         bool wasCongested = _isFull || _isBehind;
-        (_isFull, _isBehind) = (isFull, isBehind);
+        _isFull = isFull;
+        _isBehind = isBehind;
         if ((isFull || isBehind) == wasCongested)
             return;
         router.Tell(wasCongested ? new NetworkRouterProtocol.LinkClear(remote.Id) : new NetworkRouterProtocol.LinkCongested(remote.Id));

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// <param name="timeout">How long to wait for any frame from the neighbour.</param>
 /// <param name="remote">The neighbour. It is not probed while there is no link.</param>
 /// <param name="output">Sends the pings.</param>
-/// <param name="clock">Schedules the timeout.</param>
 /// <param name="end">Closes the link.</param>
 internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput output, IActorClock clock, Action<LinkEnding> end)
 {
@@ -85,7 +84,9 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     private void Start()
     {
-        (_isProbing, _hasReceived, _timeoutsLeft) = (true, false, SlowLineTimeouts);
+        _isProbing = true;
+        _hasReceived = false;
+        _timeoutsLeft = SlowLineTimeouts;
         _sentAt = clock.Now;
         output.SendControl(new LinkControl.Ping(++_nonce));
         Wait();
@@ -133,7 +134,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
         }
         else
         {
-            end(new("no answer to a probe"));
+            end(new LinkEnding("no answer to a probe"));
         }
     }
 }

@@ -37,13 +37,15 @@ internal sealed class LinkTurn
     private TimeSpan? _probedAt, _measuredAt, _baseRoundTrip;
     private long _writtenUpTo, _nonce = FirstNonce, _baseNonce;
 
-    /// <param name="scheduler">The scheduler of the mesh.</param>
     /// <param name="clock">The clock of the link's actor.</param>
     /// <param name="ping">Sends a ping, if the peer answers them.</param>
     /// <param name="onStarted">Called when a turn starts after a wait.</param>
     public LinkTurn(SendScheduler scheduler, IActorClock clock, Action<LinkControl.Ping> ping, Action onStarted)
     {
-        (_scheduler, _clock, _ping, _onStarted) = (scheduler, clock, ping, onStarted);
+        _scheduler = scheduler;
+        _clock = clock;
+        _ping = ping;
+        _onStarted = onStarted;
         _ticket = new(() => clock.Next(OnNotified));
     }
 
@@ -68,11 +70,13 @@ internal sealed class LinkTurn
         TimeSpan now = _clock.Elapsed;
         if (now - _startedAt > BaseLifetime)
             _measuredAt = _baseRoundTrip = null;
-        (_state, _startedAt) = (_scheduler.Enter(_ticket, now) ? State.Sending : State.Waiting, now);
+        _state = _scheduler.Enter(_ticket, now) ? State.Sending : State.Waiting;
+        _startedAt = now;
         if (_state == State.Waiting && _measuredAt is null)
         {
-            (_measuredAt, _baseNonce) = (now, _baseNonce + 1);
-            _ping(new(FirstNonce + BaseNonces + _baseNonce));
+            _measuredAt = now;
+            _baseNonce = _baseNonce + 1;
+            _ping(new LinkControl.Ping(FirstNonce + BaseNonces + _baseNonce));
         }
 
         return _state == State.Sending;
@@ -116,7 +120,8 @@ internal sealed class LinkTurn
     {
         if (_state != State.Idle)
             _scheduler.Leave(_ticket);
-        (_state, _writtenUpTo) = (State.Idle, 0);
+        _state = State.Idle;
+        _writtenUpTo = 0;
         StopProbe();
     }
 
@@ -131,12 +136,13 @@ internal sealed class LinkTurn
         {
             _probedAt = _clock.Elapsed;
             _clock.Once(this, ProbeLimit + ClearRoundTrip, () => Report(isClear: false));
-            _ping(new(++_nonce));
+            _ping(new LinkControl.Ping(++_nonce));
         }
 
         if (hasTurn && _state == State.Waiting)
         {
-            (_state, _startedAt) = (State.Sending, _clock.Elapsed);
+            _state = State.Sending;
+            _startedAt = _clock.Elapsed;
             _onStarted();
         }
     }

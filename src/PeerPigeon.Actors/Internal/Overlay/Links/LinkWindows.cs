@@ -10,7 +10,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// smaller <see cref="StreamWindow"/>. The rate is measured only while data waits, between <see cref="Begin"/> and <see cref="End"/>.
 /// </remarks>
 /// <param name="remote">Holds the link.</param>
-/// <param name="clock">The time.</param>
 /// <param name="onRoom">Called when the link has room for bulk data again.</param>
 internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<ILink> onRoom)
 {
@@ -75,11 +74,18 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     }
 
     /// <summary>Forgets the measurements of a link that has closed.</summary>
-    public void Reset() => (_window, _streamWindow, _unsent, _awaitsLowWater) = (new(), new(), 0, false);
+    public void Reset()
+    {
+        _window = new();
+        _streamWindow = new();
+        _unsent = 0;
+        _awaitsLowWater = false;
+    }
 
     public void Begin()
     {
-        (IsMeasuring, ProgressAt) = (true, clock.Now);
+        IsMeasuring = true;
+        ProgressAt = clock.Now;
         _window.Begin(Progress, ProgressAt);
         _streamWindow.Begin(Progress, ProgressAt);
     }
@@ -87,7 +93,6 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     public void End() => IsMeasuring = false;
 
     /// <summary>Adjusts the window to what the link has sent since the last call.</summary>
-    /// <param name="link">The link.</param>
     /// <param name="isOnlyFlows">Whether only flows wait, which hand over one small frame at a time.</param>
     public void Update(ILink link, bool isOnlyFlows)
     {
@@ -118,7 +123,11 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     {
         long unsent = link.UnsentBytes;
         if (unsent < _unsent && IsMeasuring)
-            (Progress, ProgressAt) = (Progress + _unsent - unsent, clock.Now);
+        {
+            Progress = Progress + _unsent - unsent;
+            ProgressAt = clock.Now;
+        }
+
         return _unsent = unsent;
     }
 }

@@ -6,21 +6,18 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>A frame to write to a link, or a pair of a text header and its binary frame.</summary>
 /// <param name="Header">The header of a pair, or null.</param>
-/// <param name="Bytes">The frame.</param>
 internal readonly record struct OutgoingFrame(byte[]? Header, ReadOnlyMemory<byte> Bytes)
 {
     /// <summary>What it takes of the link's send limit.</summary>
     public long Cost => LinkCost.Of(Bytes.Length) + (Header is null ? 0 : LinkCost.Of(Header.Length));
 
     /// <summary>Writes the frame, and counts its traffic.</summary>
-    /// <param name="link">The link.</param>
-    /// <param name="counters">The mesh's counters.</param>
     /// <param name="packet">The packet of a flow that this frame is, or is a fragment of.</param>
     public SendOutcome WriteTo(ILink link, MeshCounters counters, ReadOnlyMemory<byte>? packet)
     {
         ReadOnlySpan<byte> bytes = Bytes.Span;
         SendOutcome outcome = Header is null
-            ? link.TrySend(new(Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes) || PackedFrames.IsPacked(bytes)))
+            ? link.TrySend(new LinkFrame(Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes) || PackedFrames.IsPacked(bytes)))
             : WritePair(link, Header);
         if (outcome != SendOutcome.Sent)
             return outcome;
@@ -34,8 +31,8 @@ internal readonly record struct OutgoingFrame(byte[]? Header, ReadOnlyMemory<byt
 
     private SendOutcome WritePair(ILink link, byte[] header)
     {
-        SendOutcome outcome = link.PendingBytes > link.SendLimit - Cost ? SendOutcome.Full : link.TrySend(new(header, IsBinary: false));
-        if (outcome != SendOutcome.Sent || link.TrySend(new(Bytes, IsBinary: true)) == SendOutcome.Sent)
+        SendOutcome outcome = link.PendingBytes > link.SendLimit - Cost ? SendOutcome.Full : link.TrySend(new LinkFrame(header, IsBinary: false));
+        if (outcome != SendOutcome.Sent || link.TrySend(new LinkFrame(Bytes, IsBinary: true)) == SendOutcome.Sent)
             return outcome;
         // A header without its frame would pair the next frame with the wrong header. The link reports its end later, when no queue is in use.
         link.Close("send queue filled between a binary header and its frame");

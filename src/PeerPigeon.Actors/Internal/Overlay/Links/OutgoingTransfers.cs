@@ -10,7 +10,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Sends the transfers (resumable streams) of one link, interleaving their chunks round-robin.</summary>
 /// <param name="settings">How many may go out at once.</param>
-/// <param name="remote">The receiver.</param>
 /// <param name="output">Takes the frames.</param>
 /// <param name="self">Takes the blocks of a transfer.</param>
 /// <param name="clock">Schedules the check for stalled transfers.</param>
@@ -151,7 +150,8 @@ internal sealed class OutgoingTransfers(
     {
         if (status == transfer.Status)
             return;
-        (transfer.Status, transfer.ChangedAt) = (status, clock.Now);
+        transfer.Status = status;
+        transfer.ChangedAt = clock.Now;
         transfer.Updates.Writer.TryWrite(status);
         if (!status.IsOver)
             return;

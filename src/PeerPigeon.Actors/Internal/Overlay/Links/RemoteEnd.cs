@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// <summary>
 /// The state shared by the parts of a <see cref="RemotePeerActor"/>: the remote peer's id and capabilities, and the open link, if any.
 /// </summary>
-/// <param name="id">Its id.</param>
 /// <param name="network">The network of every link to it.</param>
 internal sealed class RemoteEnd(PeerId id, NetworkName network)
 {
@@ -38,7 +37,15 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
         Features = PeerFeatures.Of(capabilities);
     }
 
-    public void Attach(int number, ILink link) => (LinkNumber, Link) = (number, link);
+    public void Attach(int number, ILink link)
+    {
+        LinkNumber = number;
+        Link = link;
+    }
 
-    public void Detach() => (LinkNumber, Link) = (0, null);
+    public void Detach()
+    {
+        LinkNumber = 0;
+        Link = null;
+    }
 }

@@ -79,7 +79,10 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _output.Writable += _outgoing.Pump;
         _output.Writable += _transfers.Pump;
         if (mesh.ManagedIn(network) is { } managed)
-            (_gate, _watch) = (new(mesh, managed, _remote, _handshakes, _output, clock, Attach, EndLink), RosterWatch.Start(managed, self));
+        {
+            _gate = new(mesh, managed, _remote, _handshakes, _output, clock, Attach, EndLink);
+            _watch = RosterWatch.Start(managed, self);
+        }
     }
 
     /// <inheritdoc />
@@ -149,7 +152,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _output.LeaveScheduler();
         // A neighbour forgets a peer that says it left. After a fault this peer is still a member and wants to reconnect, so it sends no goodbye.
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
-        EndTraffic(new(reason));
+        EndTraffic(new LinkEnding(reason));
         if (reason == LinkReasons.LeftNetwork)
             _output.SendGoodbye(reason);
         _remote.Link?.Close(reason);
@@ -174,7 +177,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         bool isOutgoing = _handshakes.Complete();
         if (_remote.Link is not null)
-            Detach(new(LinkReasons.Replaced), isReplaced: true);
+            Detach(new LinkEnding(LinkReasons.Replaced), isReplaced: true);
         _remote.Attach(opened.Attempt, opened.Link);
         _output.OnLinkOpened(_isOnDemand);
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
@@ -187,7 +190,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         _gate?.OnClosed(closed);
         if (closed.Attempt == _remote.LinkNumber)
-            EndLink(new(closed.Reason, LeftNetwork: closed.Reason == LinkReasons.LeftNetwork));
+            EndLink(new LinkEnding(closed.Reason, LeftNetwork: closed.Reason == LinkReasons.LeftNetwork));
     }
 
     private void OnCloseLink(CloseLink command)
@@ -198,7 +201,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             _output.SendLast(new EvictionNotice(_mesh.Self, command.Reason).Encode());
         else
             _output.SendGoodbye(command.Reason);
-        EndLink(new(command.Reason, OnPurpose: true));
+        EndLink(new LinkEnding(command.Reason, OnPurpose: true));
     }
 
     private void EndLink(LinkEnding end)
@@ -335,7 +338,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
                 _controls.Take(frame.Control!);
                 break;
             case DataFrameKind.Eviction:
-                EndLink(new("evicted", OnPurpose: true));
+                EndLink(new LinkEnding("evicted", OnPurpose: true));
                 break;
             case DataFrameKind.Signaling or DataFrameKind.RenegotiationOffer:
                 _media.Take(frame.Signal);

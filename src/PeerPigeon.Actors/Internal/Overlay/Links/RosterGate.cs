@@ -32,7 +32,14 @@ internal sealed class RosterGate
         MeshContext mesh, ManagedNetwork network, RemoteEnd remote, LinkHandshakes handshakes, LinkOutput output, IActorClock clock,
         Action<LinkCallbacks.Opened> open, Action<LinkEnding> end)
     {
-        (_mesh, _network, _remote, _handshakes, _output, _clock, _open, _end) = (mesh, network, remote, handshakes, output, clock, open, end);
+        _mesh = mesh;
+        _network = network;
+        _remote = remote;
+        _handshakes = handshakes;
+        _output = output;
+        _clock = clock;
+        _open = open;
+        _end = end;
         handshakes.Stopped += () => Close("handshake was abandoned");
         output.ControlShed += () => clock.Next(() => End("roster changes may have been dropped from its queue"));
     }
@@ -43,7 +50,8 @@ internal sealed class RosterGate
     public void Begin(LinkCallbacks.Opened opened)
     {
         RosterExchange exchange = new(_network, _remote.Id, message => Send(opened.Link, message));
-        (_pending, _isOverdue) = ((opened, exchange), false);
+        _pending = (opened, exchange);
+        _isOverdue = false;
         if (opened.Link.IsSealed)
             exchange.Start();
         else
@@ -105,7 +113,8 @@ internal sealed class RosterGate
         else if (exchange.IsComplete)
         {
             _clock.Cancel(this);
-            (_pending, _exchange) = (null, exchange);
+            _pending = null;
+            _exchange = exchange;
             _open(opened);
             _network.OnCompared();
         }
@@ -142,7 +151,7 @@ internal sealed class RosterGate
     private void Write(ILink link, LinkControl frame)
     {
         byte[] utf8 = frame.Encode();
-        if (link.TrySend(new(utf8, IsBinary: false)) == SendOutcome.Sent)
+        if (link.TrySend(new LinkFrame(utf8, IsBinary: false)) == SendOutcome.Sent)
             _mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, utf8.Length);
         else
             link.Close("the roster could not be sent");
@@ -164,6 +173,6 @@ internal sealed class RosterGate
         if (_remote.Link is null)
             return;
         _output.SendGoodbye(reason);
-        _end(new(reason, OnPurpose: true));
+        _end(new LinkEnding(reason, OnPurpose: true));
     }
 }

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Links;
 /// <summary>Measures the round trip of a direct link with pings. A WebRTC link measures its own.</summary>
 /// <remarks>It pings when the link opens and then only along with other traffic, so an idle link sends nothing and needs no timer.</remarks>
 /// <param name="output">Sends the pings.</param>
-/// <param name="clock">The time.</param>
 internal sealed class RoundTripMeter(LinkOutput output, IActorClock clock)
 {
     // Above the nonces of probes, and below those of LinkLagDetector, which takes a pong as the answer to all of its lower nonces.

@@ -65,7 +65,10 @@ internal sealed class SendFlow(Action wake)
         lock (_gate)
         {
             Count(-bytes, classes, packets: -1);
-            (_packetBytes, _allowance, _awaitsTurn, _isInBulk) = (packetBytes, allowance, false, classes.HasFlag(TrafficClasses.Bulk));
+            _packetBytes = packetBytes;
+            _allowance = allowance;
+            _awaitsTurn = false;
+            _isInBulk = classes.HasFlag(TrafficClasses.Bulk);
             WakeIfRoom();
         }
     }

@@ -30,26 +30,37 @@ internal sealed class SendWindow
     public void Restart() => Bytes = MinBytes;
 
     /// <summary>Bulk data does not get the initial window, which it would fill at once, and which takes half a second at 256 kbit/s.</summary>
-    public void OnBulk() => (Bytes, _hasCarriedBulk) = (_hasCarriedBulk || Bytes != InitialBytes ? Bytes : MinBytes, true);
+    public void OnBulk()
+    {
+        Bytes = _hasCarriedBulk || Bytes != InitialBytes ? Bytes : MinBytes;
+        _hasCarriedBulk = true;
+    }
 
     /// <summary>Counts data that did not have to wait. A link that never queues is not measured, but should still get large frames.</summary>
     public void OnAccepted(int bytes, TimeSpan now)
     {
         if (now - _burstStart > MaxQueue)
-            (_burstStart, _burstBytes) = (now, 0);
+        {
+            _burstStart = now;
+            _burstBytes = 0;
+        }
+
         _burstBytes += bytes;
         if (_burstBytes >= 8 * Bytes && ChunkBytes < StreamFrame.MaxChunkBytes)
             Bytes *= 2;
     }
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
-    public void Begin(long sent, MonotonicTime now) => (_sentBefore, _measuredAt) = (sent, now);
+    public void Begin(long sent, MonotonicTime now)
+    {
+        _sentBefore = sent;
+        _measuredAt = now;
+    }
 
     /// <summary>Adjusts the window to the measured throughput, before queued data is written.</summary>
     /// <param name="sent">Bytes that it has sent so far.</param>
     /// <param name="ranDry">Whether it has nothing left to send.</param>
     /// <param name="roundTrip">Its round-trip time, if known.</param>
-    /// <param name="now">The time.</param>
     public void Update(long sent, bool ranDry, TimeSpan? roundTrip, MonotonicTime now)
     {
         TimeSpan elapsed = now - _measuredAt;

@@ -28,7 +28,11 @@ internal sealed class StreamWindow
     public int ChunkBytes => 1 << (int)long.Log2(Math.Clamp(Bytes, StreamFrame.MinChunkBytes, StreamFrame.MaxChunkBytes));
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
-    public void Begin(long sent, MonotonicTime now) => (_sentBefore, _measuredAt) = (sent, now);
+    public void Begin(long sent, MonotonicTime now)
+    {
+        _sentBefore = sent;
+        _measuredAt = now;
+    }
 
     /// <inheritdoc cref="SendWindow.Restart" />
     public void Restart() => Bytes = MinBytes;

@@ -5,7 +5,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Dispatches received transfer frames to an outgoing transfer of this link, or to the actor that owns the incoming transfers.</summary>
-/// <param name="remote">The neighbour.</param>
 /// <param name="outgoing">The transfers to the neighbour.</param>
 /// <param name="streams">The network's <see cref="StreamsActor"/>.</param>
 /// <param name="self">The link's actor, which receives the replies.</param>
@@ -13,7 +12,6 @@ internal sealed class TransferFrames(RemoteEnd remote, OutgoingTransfers outgoin
 {
     private bool _hasIncoming;
 
-    /// <param name="frame">The frame.</param>
     /// <param name="bytes">The binary frame that it announced, if any.</param>
     public void Take(LinkControl.Transfer frame, InboundFrame? bytes = null)
     {

@@ -17,9 +17,7 @@ internal static class TransferProtocol
     public sealed record Reply(LinkControl.Transfer Frame) : IDeadLetterSuppression;
 
     /// <summary>From the actor of a link: a frame of an incoming transfer arrived.</summary>
-    /// <param name="Peer">The sender.</param>
     /// <param name="IsProven">Whether it proved its id on that link.</param>
-    /// <param name="Frame">The frame.</param>
     /// <param name="Bytes">The binary frame of <see cref="LinkControl.TransferData"/>.</param>
     public sealed record FrameReceived(PeerId Peer, bool IsProven, LinkControl.Transfer Frame, InboundFrame? Bytes) : IDeadLetterSuppression;
 
@@ -30,7 +28,6 @@ internal static class TransferProtocol
     public sealed record Released : IDeadLetterSuppression;
 
     /// <summary>From the reader of an incoming transfer.</summary>
-    /// <param name="Peer">The sender.</param>
     /// <param name="Frame">The frame to send to the sender.</param>
     public sealed record FromReader(PeerId Peer, LinkControl.Transfer Frame) : IDeadLetterSuppression;
 }

@@ -15,11 +15,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 /// down, every change travels this way.
 /// </remarks>
 /// <param name="mesh">Has this peer's node type.</param>
-/// <param name="network">The roster.</param>
 /// <param name="view">Has the links.</param>
-/// <param name="send">Sends a signal.</param>
 /// <param name="suggest">Offers a leaf other uplinks, because the hub introduces it to no member while a removed server is connected.</param>
-/// <param name="clock">The time.</param>
 internal sealed class HubUpdates(
     MeshContext mesh, ManagedNetwork network, OverlayView view, Action<RosterProtocol.Signal> send,
     Action<RosterProtocol.SuggestUplinks> suggest, IActorClock clock)
@@ -52,16 +49,18 @@ internal sealed class HubUpdates(
     public void OnChanged()
     {
         GreetAdmins();
-        (Roster? before, Roster roster) = (_roster, _roster = network.Roster);
+        Roster? before = _roster;
+        Roster roster = _roster = network.Roster;
         bool isNewEpoch = before is null || !before.EpochBytes.AsSpan().SequenceEqual(roster.EpochBytes);
         if (isNewEpoch && IsLeaf && roster.HasRevocations)
-            clock.Once(nameof(suggest), MinPause, () => suggest(new([.. OtherAdmins])));
+            clock.Once(nameof(suggest), MinPause, () => suggest(new RosterProtocol.SuggestUplinks([.. OtherAdmins])));
         if (before == roster || !IsResponsible)
             return;
         if (isNewEpoch || view.AwaitsServer)
         {
             _confirmed.Clear();
-            (_revision, _changedAt) = (roster.Revision, clock.Elapsed);
+            _revision = roster.Revision;
+            _changedAt = clock.Elapsed;
         }
         else if (before!.IsAdmin(network.Self) && roster.Members.All(member => before.IsMember(member.Id) || IsNewcomer(member)))
         {
@@ -77,7 +76,7 @@ internal sealed class HubUpdates(
     public void OnDiscovered(PeerId peer)
     {
         if (IsAwaited(peer) && _replies.TryTake(clock.Now))
-            send(new(peer, network.CreatePoll(), ThroughMesh: false));
+            send(new RosterProtocol.Signal(peer, network.CreatePoll(), ThroughMesh: false));
     }
 
     public void OnSeen(PeerId from, RosterMessage.Seen seen)
@@ -95,7 +94,7 @@ internal sealed class HubUpdates(
             return;
         Reply(from, poll.Heads.All(network.Has) ? new RosterMessage.Seen(poll.Revision) : Behind(next: 0));
         if (IsLeaf && network.Roster.IsAdmin(from))
-            suggest(new([from]));
+            suggest(new RosterProtocol.SuggestUplinks([from]));
     }
 
     public void OnBehind(PeerId from, RosterMessage.Behind behind)
@@ -144,7 +143,7 @@ internal sealed class HubUpdates(
 
     private RosterMessage.Behind Behind(int next) => new(network.Read(journal => journal.Graph.Locator()), next);
 
-    private void Reply(PeerId to, RosterMessage message) => send(new(to, message, ThroughMesh: false));
+    private void Reply(PeerId to, RosterMessage message) => send(new RosterProtocol.Signal(to, message, ThroughMesh: false));
 
     // The hub's own encryption uses the meeting secret, which removed members know.
     private NetworkCipher? CipherFor(string? publicKey) => publicKey is not null && network.Key.TryAgree(publicKey, out byte[]? secret)

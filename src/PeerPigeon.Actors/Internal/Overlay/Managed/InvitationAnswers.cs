@@ -7,11 +7,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>A member's side of a redemption: decides on the invitations that it has issued, and passes other requests to their issuers.</summary>
-/// <param name="network">The roster.</param>
 /// <param name="administration">Signs admissions.</param>
-/// <param name="send">Sends a signal.</param>
 /// <param name="isCurrent">Whether the roster is unlikely to be an old backup's.</param>
-/// <param name="clock">The time.</param>
 internal sealed class InvitationAnswers(
     ManagedNetwork network, RosterAdministration administration, Action<RosterProtocol.Signal> send, Func<bool> isCurrent,
     IActorClock clock)
@@ -32,7 +29,7 @@ internal sealed class InvitationAnswers(
         else if (issuer == network.Self)
         {
             if (IsGenuine(request, newcomer) && Decide(invite, newcomer, request.Key) is { } outcome)
-                send(signal with { Message = Sign(new(newcomer, outcome), request.Invitation) });
+                send(signal with { Message = Sign(new RosterMessage.Verdict(newcomer, outcome), request.Invitation) });
         }
         else if (!signal.ThroughMesh && FindRevocation(issuer) is { } revocation && _forwarded.TryTake(clock.Now))
         {
@@ -41,7 +38,7 @@ internal sealed class InvitationAnswers(
         else if (!signal.ThroughMesh && network.Roster.IsMember(issuer) && _forwarded.TryTake(clock.Now))
         {
             _issuers.Set(newcomer, issuer);
-            send(new(issuer, request, ThroughMesh: true));
+            send(new RosterProtocol.Signal(issuer, request, ThroughMesh: true));
         }
     }
 
@@ -49,7 +46,7 @@ internal sealed class InvitationAnswers(
     public void OnVerdict(RosterProtocol.Signal signal, RosterMessage.Verdict verdict)
     {
         if (signal.ThroughMesh && _issuers.TryGetValue(verdict.Newcomer, out PeerId issuer) && issuer.SameBytes(signal.Peer))
-            send(new(verdict.Newcomer, verdict, ThroughMesh: false));
+            send(new RosterProtocol.Signal(verdict.Newcomer, verdict, ThroughMesh: false));
     }
 
     private StatementNode? FindRevocation(PeerId issuer) => network.Roster.IsAdmin(issuer) ? null : network.Roster.RemovalOf(issuer)
@@ -65,7 +62,8 @@ internal sealed class InvitationAnswers(
     /// <returns>Null if the newcomer has to ask again.</returns>
     private RedemptionOutcome? Decide(StatementNode invite, PeerId newcomer, string publicKey)
     {
-        (Roster roster, RosterStatement invitation) = (network.Roster, invite.Statement);
+        Roster roster = network.Roster;
+        RosterStatement invitation = invite.Statement;
         RedemptionOutcome outcome = roster.IsMember(newcomer) || roster.RemovalOf(newcomer) is not null ? RedemptionOutcome.IdTaken
             : !roster.UsersOf(invitation.Id).IsEmpty ? RedemptionOutcome.Used
             : roster.IsWithdrawn(invitation.Id) ? RedemptionOutcome.Withdrawn

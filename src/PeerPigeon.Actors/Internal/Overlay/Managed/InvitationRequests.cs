@@ -59,7 +59,7 @@ internal sealed class InvitationRequests(
             _helpers.Dequeue();
         if (!_prompt.TryTake(clock.Now))
             return;
-        send(new(peer, _request, ThroughMesh: false));
+        send(new RosterProtocol.Signal(peer, _request, ThroughMesh: false));
 
         // An issuer that has just started may answer only after it has compared its roster.
         if (peer != invitation.Issuer)
@@ -124,7 +124,7 @@ internal sealed class InvitationRequests(
         }
 
         foreach (PeerId peer in _helpers.Prepend(invitation.Issuer))
-            send(new(peer, _request, ThroughMesh: false));
+            send(new RosterProtocol.Signal(peer, _request, ThroughMesh: false));
         clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Elapsed - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
     }
 

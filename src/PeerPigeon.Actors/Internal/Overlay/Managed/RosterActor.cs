@@ -37,7 +37,9 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
     private RosterActor(MeshContext mesh, ManagedNetwork network, OverlayView view, Memory memory)
     {
         ILoggingAdapter log = mesh.LogOf(Context);
-        (_network, _memory, _clock) = (network, memory, new(this, mesh.ClockOf(Context)));
+        _network = network;
+        _memory = memory;
+        _clock = new(this, mesh.ClockOf(Context));
         _administration = new(network, () => _clock.UnixTime);
         _requests = new(network, Send, _clock, log);
         _answers = new(network, _administration, Send, () => IsCurrent, _clock);

@@ -9,7 +9,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Validates an admin's operations, and turns them into statements. Each throws a <see cref="MeshException"/> if it is refused.</summary>
-/// <param name="network">The roster.</param>
 /// <param name="now">This peer's wall clock, in Unix milliseconds.</param>
 internal sealed class RosterAdministration(ManagedNetwork network, Func<long> now)
 {
@@ -37,7 +36,9 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     /// <returns>The invitation's text.</returns>
     public string Invite(MeshRoster.InviteOptions options)
     {
-        (string name, TimeSpan lifetime, bool replaces) = (options.Name, options.ExpiresIn ?? DefaultLifetime, options.Replace);
+        string name = options.Name;
+        TimeSpan lifetime = options.ExpiresIn ?? DefaultLifetime;
+        bool replaces = options.Replace;
         name = RosterNames.ValidateName(name) is { } error ? throw new MeshException(MeshErrors.BadName, error) : Labels.NormalizeName(name);
         if (lifetime <= TimeSpan.Zero || lifetime > MaxLifetime)
             throw new MeshException(MeshErrors.BadCommand, $"an invitation cannot last for {lifetime}; choose up to {MaxLifetime.Days} days");
@@ -52,7 +53,8 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
 
         // The replacement's invitation may have been lost, so a name whose member is already removed can be replaced again.
         RosterEntry? former = !replaces ? null : holders.FirstOrDefault() ?? Roster.Former.Named(name).LastOrDefault()?.Entry
-            ?? throw new MeshException(MeshErrors.UnknownPeer, $"no member has had the name '{name}'; check the spelling, or invite it without replacing");
+            ?? throw new MeshException(
+                MeshErrors.UnknownPeer, $"no member has had the name '{name}'; check the spelling, or invite it without replacing");
         granted = granted.IsEmpty && holders.Length <= 1 ? former?.Roles ?? [] : granted;
         Array.ForEach(holders, RequireOther);
 
@@ -75,7 +77,8 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     public void Withdraw(string invitation)
     {
         StatementNode[] found =
-            [.. Roster.OpenInvitations.Where(open => open.Statement.Name == Labels.NormalizeName(invitation) || $"{open.Statement.Id}" == invitation)];
+            [.. Roster.OpenInvitations.Where(
+                open => open.Statement.Name == Labels.NormalizeName(invitation) || $"{open.Statement.Id}" == invitation)];
         if (found.Length == 0)
         {
             throw new MeshException(
@@ -87,11 +90,12 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
 
     public void SetRoles(To member, IEnumerable<string> roles)
     {
-        (RosterEntry entry, ImmutableArray<string> granted) = (network.Access.Resolve(member), Normalize(roles));
+        RosterEntry entry = network.Access.Resolve(member);
+        ImmutableArray<string> granted = Normalize(roles);
         bool isDemotion = entry.IsAdmin && !granted.Contains(RosterNames.Admin);
         if (isDemotion)
             RequireOther(entry);
-        Sign(new(isDemotion ? StatementKind.Demote : StatementKind.Admit)
+        Sign(new RosterStatement(isDemotion ? StatementKind.Demote : StatementKind.Admit)
         {
             Subject = entry.Id, SubjectKey = entry.Admission.Statement.SubjectKey, Name = entry.Name, Roles = granted,
         });
@@ -130,7 +134,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             _ => StatementNotes.Hold,
         };
         if (member.Messages != messages)
-            Sign(new(StatementKind.Withdraw) { Subject = member.Id, Reference = member.Removal.Statement.Id, Text = note });
+            Sign(new RosterStatement(StatementKind.Withdraw) { Subject = member.Id, Reference = member.Removal.Statement.Id, Text = note });
     }
 
     /// <inheritdoc cref="ManagedNetwork.SignTogether" />
@@ -139,7 +143,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
 
     /// <param name="json">Null ends the policy.</param>
     public void SetPolicy(string? json) =>
-        Sign(new(StatementKind.Policy) { Name = StatementNotes.Chosen, Text = json is null ? "" : Compact(json) });
+        Sign(new RosterStatement(StatementKind.Policy) { Name = StatementNotes.Chosen, Text = json is null ? "" : Compact(json) });
 
     /// <param name="hubs">None ends the list.</param>
     /// <param name="includesTokens">Whether the URLs may contain tokens, which then stay in the roster for good.</param>
@@ -197,9 +201,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     };
 
     /// <summary>Removes a present or former admin with the recovery key, which no admin can void.</summary>
-    /// <param name="admin">The admin.</param>
     /// <param name="lastValid">The last statement that stays valid. The default is an earlier removal of that admin, or else the latest.</param>
-    /// <param name="recoveryKey">The key.</param>
     public void Override(PeerId admin, string? lastValid, IPeerKey recoveryKey)
     {
         RosterStatement? earlier = Roster.RemovalOf(admin)?.Statement;
@@ -207,7 +209,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             ? earlier?.Reference ?? earlier?.Id
             : network.Read(journal => journal.Graph.Nodes.FirstOrDefault(node => $"{node.Statement.Id}" == lastValid))?.Statement.Id
                 ?? throw new MeshException(MeshErrors.NotFound, $"no statement has the id {Labels.Quote(lastValid)}; `pigeon roster` lists them");
-        Sign(new(StatementKind.Remove) { Subject = admin, Reference = cut }, recoveryKey);
+        Sign(new RosterStatement(StatementKind.Remove) { Subject = admin, Reference = cut }, recoveryKey);
     }
 
     private static RosterStatement Withdrawal(StatementNode invitation) => new(StatementKind.Withdraw) { Reference = invitation.Statement.Id };
@@ -251,7 +253,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     private void Remove(RosterEntry member)
     {
         RequireOther(member);
-        Sign(new(StatementKind.Remove) { Subject = member.Id });
+        Sign(new RosterStatement(StatementKind.Remove) { Subject = member.Id });
     }
 
     private void Sign(RosterStatement statement, IPeerKey? recoveryKey = null) => network.Sign(statement with { Time = now() }, recoveryKey);

@@ -20,7 +20,6 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
     private TimeSpan _startedAt;
     private int _round;
 
-    /// <param name="targets">The admins.</param>
     /// <param name="timeout">Null for none.</param>
     /// <param name="then">Gets false after the timeout.</param>
     public void Begin(IReadOnlyCollection<PeerId> targets, TimeSpan? timeout, Action<bool> then)
@@ -35,7 +34,8 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
     /// <summary>Polls at once, because the roster has changed or a first link has opened.</summary>
     public void Restart()
     {
-        (_startedAt, _round) = (clock.Elapsed, 0);
+        _startedAt = clock.Elapsed;
+        _round = 0;
         foreach (Wait wait in _waits.FindAll(wait => network.Roster.Members.All(member => wait.Excluded.Contains(member.Id))))
             End(wait, hasCompared: true);
         Poll();
@@ -69,7 +69,7 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
         int first = _round % 2 == 0 || candidates.Length == 0 ? 0 : (_round + 1) / 2 * PollsPerRound % candidates.Length;
         RosterMessage.Poll poll = network.CreatePoll();
         foreach (PeerId member in candidates.Skip(first).Take(PollsPerRound).Where(id => _round > 0 || linked.Contains(id) || present.Contains(id)))
-            send(new(member, poll, ThroughMesh: true) { NeedsSearch = _round % 2 == 1 });
+            send(new RosterProtocol.Signal(member, poll, ThroughMesh: true) { NeedsSearch = _round % 2 == 1 });
         _round++;
     }
 

@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 /// <summary>
 /// Merges the rosters at the two ends of one link, and then keeps the other end up to date (docs/internals/protocol.md, "Managed networks").
 /// </summary>
-/// <param name="network">This peer's roster.</param>
 /// <param name="peer">The other end, whose id is proven.</param>
 /// <param name="send">Sends a message ahead of the link's other traffic.</param>
 internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action<RosterMessage> send)
@@ -44,7 +43,9 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
         switch (message)
         {
             case RosterMessage.Summary summary when !_hasSentAll:
-                (_summary, _hasSummary, _recovery) = (summary, true, network.FindNewRecovery(summary));
+                _summary = summary;
+                _hasSummary = true;
+                _recovery = network.FindNewRecovery(summary);
                 _isVouched |= network.Read(journal => network.Signatures.Vouches(summary.Credential, peer, journal.Graph, network.Roster));
                 IsTransferring |= (_isVouched || network.Roster.IsMember(peer)) && !summary.Statements.All(network.Has);
                 break;
@@ -114,7 +115,8 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
 
     private List<RosterMessage> Advance(RosterJournal journal)
     {
-        (_version, Roster roster) = (network.Version, network.Roster);
+        _version = network.Version;
+        Roster roster = network.Roster;
         bool isMember = roster.IsMember(peer);
         if (roster.RemovalOf(peer) is { } removal)
         {
@@ -147,7 +149,11 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
         RosterMessage.Batch batch = NextBatch(journal, journal.Graph.CoveredBy(summary.Statements), coveredEpoch);
         List<RosterMessage> messages = batch is { Statements: [], Keys: [] } ? [] : [batch];
         if (batch.HasMore)
-            (_summary, IsTransferring) = (null, true);
+        {
+            _summary = null;
+            IsTransferring = true;
+        }
+
         _hasSentAll = mayOpen && !batch.HasMore;
         if (_hasSentAll)
             messages.Add(new RosterMessage.Ready());

@@ -44,7 +44,10 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
             MeshLog.NotAdmitted.To(log, network.Admission.Reason);
         if (network.Fault is { } fault && _fault is null)
             OnNotSaved(fault);
-        (Roster before, _roster, _admission, _fault) = (_roster, network.Roster, admission, network.Fault);
+        Roster before = _roster;
+        _roster = network.Roster;
+        _admission = admission;
+        _fault = network.Fault;
         if (before == _roster)
             return;
 
@@ -59,7 +62,8 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
 
     public void WarnOfProblems()
     {
-        (ImmutableArray<string> before, _problems) = (_problems, RosterProblems.Of(network));
+        ImmutableArray<string> before = _problems;
+        _problems = RosterProblems.Of(network);
         foreach (string problem in _problems.Except(before, StringComparer.Ordinal))
             MeshLog.RosterProblem.To(log, problem);
     }

@@ -39,7 +39,8 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         ScheduleReply(caller, _progressAt + MaxWait);
         if (_callers.Count > 1)
             return;
-        (_window, _pass) = (MinWindow, 0);
+        _window = MinWindow;
+        _pass = 0;
         BeginPass();
         SendPolls();
     }
@@ -47,7 +48,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
     public void OnPoll(PeerId from, RosterMessage.Poll poll)
     {
         if (network.Read(journal => journal.Graph.FindAll(poll.Heads)) is not null)
-            send(new(from, new RosterMessage.Seen(poll.Revision), ThroughMesh: true));
+            send(new RosterProtocol.Signal(from, new RosterMessage.Seen(poll.Revision), ThroughMesh: true));
     }
 
     public void OnSeen(PeerId from, RosterMessage.Seen seen)
@@ -55,7 +56,8 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         _silentSince.Remove(from);
         if (_poll is null || seen.Revision > _poll.Revision || seen.Revision <= _seen.GetValueOrDefault(from))
             return;
-        (_seen[from], _progressAt) = (seen.Revision, clock.Elapsed);
+        _seen[from] = seen.Revision;
+        _progressAt = clock.Elapsed;
         if (_awaited.Remove(from, out TimeSpan sentAt) && _progressAt - sentAt < Retry / 2)
             _window = Math.Min(_window + 1, MaxWindow);
         if (_callers.Count > 0)
@@ -102,7 +104,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
             _progressAt = _pass == 1 ? now : _progressAt;
             _silentSince.TryAdd(member, now);
             bool needsSearch = _pass == SearchingPass || (_pass == 1 && now - _silentSince[member] > AnswerTimeout);
-            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = needsSearch || _pass > 1 });
+            send(new RosterProtocol.Signal(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = needsSearch || _pass > 1 });
         }
 
         if (_awaited.Count == 0)

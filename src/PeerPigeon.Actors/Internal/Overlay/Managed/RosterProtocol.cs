@@ -44,7 +44,6 @@ internal static class RosterProtocol
 
     /// <summary>A signal for or from a peer.</summary>
     /// <param name="Peer">The other end.</param>
-    /// <param name="Message">The content.</param>
     /// <param name="ThroughMesh">Whether members carry it, which authenticates its sender. Otherwise a hub or the LAN does.</param>
     public sealed record Signal(PeerId Peer, RosterMessage Message, bool ThroughMesh) : IDeadLetterSuppression
     {
@@ -64,7 +63,8 @@ internal sealed class RosterWatch
 
     private RosterWatch(ManagedNetwork network, IActorRef actor)
     {
-        (_network, _tell) = (network, () => actor.Tell(RosterProtocol.Changed.Instance, ActorRefs.NoSender));
+        _network = network;
+        _tell = () => actor.Tell(RosterProtocol.Changed.Instance, ActorRefs.NoSender);
         network.Watch(_tell);
     }
 

@@ -12,12 +12,12 @@ namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 /// <summary>Describes a roster in the types of the public API.</summary>
 internal static class RosterReports
 {
-    /// <param name="network">The roster.</param>
     /// <param name="upToDate">The members that have the latest roster; null if they were not asked.</param>
     /// <param name="now">Leaves out the invitations that have expired by then.</param>
     public static MeshRoster.Snapshot Snapshot(ManagedNetwork network, IReadOnlySet<PeerIdentity>? upToDate, DateTimeOffset now)
     {
-        (RosterReview review, PeerId[] clones) = (network.Review, network.Clones.Members);
+        RosterReview review = network.Review;
+        PeerId[] clones = network.Clones.Members;
         Roster roster = review.Roster;
         IEnumerable<MeshRoster.Member> members = roster.Members.Select(member => new MeshRoster.Member(member.Id, member.Name, member.Roles)
         {

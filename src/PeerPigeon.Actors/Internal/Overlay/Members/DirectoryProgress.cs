@@ -62,7 +62,8 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
 
     public void OnLastLinkClosed()
     {
-        (_isReceived, _notBefore) = (false, clock.Now);
+        _isReceived = false;
+        _notBefore = clock.Now;
         Review();
     }
 

@@ -40,7 +40,6 @@ internal sealed class DirectoryTransfer(IActorRef link, MemberList members, IAct
     }
 
     /// <summary>Queues members. Each is sent in the version that is current when its turn comes.</summary>
-    /// <param name="lacked">The members.</param>
     /// <param name="end">A frame to send when the queue is empty.</param>
     public void Enqueue(IEnumerable<PeerId> lacked, LinkControl? end = null)
     {

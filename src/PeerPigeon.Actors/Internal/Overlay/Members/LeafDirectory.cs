@@ -81,7 +81,8 @@ internal sealed class LeafDirectory(
 
     private void Switch(MemberLink? source)
     {
-        (_source, _unconfirmed) = (source, null);
+        _source = source;
+        _unconfirmed = null;
         clock.Cancel(this);
         if (source is null)
         {

@@ -24,7 +24,8 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
     {
         if (!_feeds.TryGetValue(link.Peer, out Feed? feed))
             _feeds[link.Peer] = feed = new(link);
-        (feed.Interests, feed.Unanswered) = (new(interest.Selectors), interest.Version);
+        feed.Interests = new(interest.Selectors);
+        feed.Unanswered = interest.Version;
         if (!clock.IsRunning(feed))
             clock.Once(feed, feed.Answers.Wait(clock.Now), () => Answer(feed));
     }
@@ -109,7 +110,11 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
         feed.Answers.TryTake(clock.Now);
         LinkControl.MembersEnd? end = null;
         if (members.Directory == DirectoryState.Complete && feed.Unanswered > 0)
-            (end, feed.Unanswered) = (new(IsComplete: true, members.Estimate, feed.Unanswered), 0);
+        {
+            end = new(IsComplete: true, members.Estimate, feed.Unanswered);
+            feed.Unanswered = 0;
+        }
+
         feed.Link.Transfer.Enqueue(members.View.Entries.Select(member => member.Announcement).Where(IsNew).Select(member => member.Id), end);
         feed.Answered = feed.Interests;
 

@@ -38,7 +38,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     public void AddUnresponsive(PeerId peer)
     {
         if (members.View.Knows(peer))
-            _pending.TryAdd(peer, new(clock.Now, Witnesses: 0, Unchanged: null));
+            _pending.TryAdd(peer, new Pending(clock.Now, Witnesses: 0, Unchanged: null));
     }
 
     /// <summary>Makes a member outside a partial view announce itself, by suspecting a version that no peer holds. The member refutes that.</summary>
@@ -66,7 +66,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     public void AddOffHub(PeerId peer)
     {
         if (members.View.Find(peer) is { IsLinked: false } member)
-            _pending.TryAdd(peer, new(clock.Now + (HubGracePeriod * (1 + (2 * random.NextDouble()))), Witnesses: 0, member.Known));
+            _pending.TryAdd(peer, new Pending(clock.Now + (HubGracePeriod * (1 + (2 * random.NextDouble()))), Witnesses: 0, member.Known));
     }
 
     /// <summary>Cancels the suspicion of a peer that is linked again, and reports the losses that had to wait for a link.</summary>

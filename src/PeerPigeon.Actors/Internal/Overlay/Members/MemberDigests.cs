@@ -45,7 +45,8 @@ internal sealed class MemberDigests(
 
     private void Answer(MemberLink link, LinkControl.KnownMembers digest)
     {
-        (MemberView view, MonotonicTime now) = (members.View, clock.Now);
+        MemberView view = members.View;
+        MonotonicTime now = clock.Now;
         link.AnsweredAt = now;
         if (link.IsQuiet && view.HasManyDeparted(digest.Known))
             rollCalls.Schedule();

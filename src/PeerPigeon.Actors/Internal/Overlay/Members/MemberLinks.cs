@@ -20,7 +20,8 @@ internal sealed class MemberLinks(MembersSettings settings, MemberList members, 
     public bool IsOpen(MemberLink link) => Find(link.Peer) == link;
 
     public MemberLink Add(LinkEntry entry) =>
-        _links[entry.Peer] = new(entry, new(settings.VerificationsPerSecond, settings.VerificationBurst), new(entry.Actor, members, clock));
+        _links[entry.Peer] = new(
+            entry, new RateLimit(settings.VerificationsPerSecond, settings.VerificationBurst), new DirectoryTransfer(entry.Actor, members, clock));
 
     /// <returns>Null if the peer had no link.</returns>
     public MemberLink? Remove(PeerId peer)
@@ -32,7 +33,6 @@ internal sealed class MemberLinks(MembersSettings settings, MemberList members, 
 }
 
 /// <summary>The membership state of one link.</summary>
-/// <param name="entry">The link.</param>
 /// <param name="budget">Limits the signature checks for the neighbour's notices.</param>
 /// <param name="transfer">Sends to the neighbour.</param>
 internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTransfer transfer)

@@ -59,7 +59,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     /// <param name="estimate">The network size according to the uplink.</param>
     public void SetCoverage(MemberInterests? coverage, int estimate)
     {
-        (Coverage, _reportedEstimate) = (coverage, estimate);
+        Coverage = coverage;
+        _reportedEstimate = estimate;
         Invalidate();
     }
 

@@ -31,7 +31,7 @@ internal sealed class MemberNotices(
     public void Receive(NetworkRouterProtocol.Heard received)
     {
         // The forwarding peer is not penalized for invalid content: it only had to check the signature.
-        if (!TryHandle(new(received.Frame, received.Via, received.Standing == FrameStanding.Verified, Left: null)))
+        if (!TryHandle(new Notice(received.Frame, received.Via, received.Standing == FrameStanding.Verified, Left: null)))
             mesh.Counters.Drop(DropReason.InvalidContent);
     }
 
@@ -40,7 +40,7 @@ internal sealed class MemberNotices(
     {
         if (!(DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
             && frame.Gossip is { To: null, Subtype: Subtypes.Member } gossip && gossip.Network == here
-            && TryHandle(new(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)))))
+            && TryHandle(new Notice(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)))))
         {
             Penalize(via, DropReason.InvalidContent, Misbehaviour.Malformed);
         }
@@ -104,7 +104,7 @@ internal sealed class MemberNotices(
         }
 
         if (Verify(received) is { } isProven && (isProven || received.Left is null))
-            Accept(new(frame.From, alive, frame.ToJson(), isProven), received, left);
+            Accept(new MemberAnnouncement(frame.From, alive, frame.ToJson(), isProven), received, left);
     }
 
     // The member may have restarted with an earlier clock. It needs its later notice, so that it can exceed that incarnation.
@@ -118,7 +118,7 @@ internal sealed class MemberNotices(
         }
         else if (received.Left is null && !members.View.Knows(member) && Verify(received) == true)
         {
-            contradictions.Schedule(new(member, alive.Incarnation, alive.Sequence));
+            contradictions.Schedule(new KnownMember(member, alive.Incarnation, alive.Sequence));
         }
     }
 

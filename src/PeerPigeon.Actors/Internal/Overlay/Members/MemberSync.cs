@@ -109,7 +109,11 @@ internal sealed class MemberSync(
         {
             (MemberLink link, LinkControl.MembersHash theirs) = _differing[0];
             if (IsLacking(Hash(isReply: true), theirs))
-                (_source, _attempts, _versionBeforeFetch) = (link, 0, members.View.Version);
+            {
+                _source = link;
+                _attempts = 0;
+                _versionBeforeFetch = members.View.Version;
+            }
             else
                 OnSynchronized(link, theirs.IsComplete);
         }
@@ -155,7 +159,8 @@ internal sealed class MemberSync(
 
     private void Compare()
     {
-        (_comparedAt, _dueAt) = (clock.Now, MonotonicTime.MaxValue);
+        _comparedAt = clock.Now;
+        _dueAt = MonotonicTime.MaxValue;
         MemberLink[] peers = [.. links.With(LinkRole.Peer)];
         if (peers.Length == 0 || own.IsAway)
             return;

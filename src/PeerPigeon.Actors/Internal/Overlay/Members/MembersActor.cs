@@ -257,7 +257,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             return;
         }
 
-        OnLinkDown(new(up.Peer, LinkReasons.Replaced));
+        OnLinkDown(new LinkClosure(up.Peer, LinkReasons.Replaced));
         _lost.OnLinked(up.Peer);
         MemberLink link = _neighbours.Add(up);
         _members.View.Linked(up.Peer);

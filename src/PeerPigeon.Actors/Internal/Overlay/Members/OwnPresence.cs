@@ -140,7 +140,8 @@ internal sealed class OwnPresence(
 
     private void Announce(TimeSpan lease, MonotonicTime now)
     {
-        (_until, _announcedProfile) = (now + lease, _profile);
+        _until = now + lease;
+        _announcedProfile = _profile;
         _announced = (EncryptionKey, ClockOffset);
         ImmutableArray<string> capabilities = HoldsRecords ? mesh.Capabilities : mesh.Capabilities.Remove(Capabilities.Dht);
         var notice = new MemberNotice.Alive(_incarnation, ++_sequence, (long)lease.TotalMilliseconds, capabilities, MeshContext.Agent)
@@ -153,8 +154,12 @@ internal sealed class OwnPresence(
     }
 
     /// <summary>Stores the announcement as it was sent, so that it can be passed to neighbours that lack it.</summary>
-    public void Announced(GossipFrame frame, MemberNotice.Alive alive) =>
-        (_frame, _framed, HasProfile) = (frame.ToJson(), new(mesh.Self, alive.Incarnation, alive.Sequence), !alive.Profile.IsAbsent);
+    public void Announced(GossipFrame frame, MemberNotice.Alive alive)
+    {
+        _frame = frame.ToJson();
+        _framed = new(mesh.Self, alive.Incarnation, alive.Sequence);
+        HasProfile = !alive.Profile.IsAbsent;
+    }
 
     /// <summary>Our announcement if a neighbour's digest lacks it; null if the neighbour has it or it has expired.</summary>
     public HandedAnnouncement? LackedBy(LinkControl.KnownMembers digest) => digest.Known.Any(IsUpToDate) ? null : Handed;
@@ -215,7 +220,7 @@ internal sealed class OwnPresence(
     public void Refute(MemberNotice.Suspect suspicion)
     {
         MonotonicTime now = clock.Now;
-        bool isOld = Version.IsNewerThan(new(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
+        bool isOld = Version.IsNewerThan(new KnownMember(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
         if (!isOld)
             health.Worsen(now.ToCore());
         _plan.Refute(isOld, now.ToCore());

@@ -35,13 +35,12 @@ internal sealed class RollCalls(
     }
 
     /// <summary>Handles a verified roll call, including this peer's own.</summary>
-    /// <param name="call">The notice.</param>
-    /// <param name="frame">Its frame.</param>
     /// <param name="isServed">Whether this peer is a leaf, which learns the result from its uplink.</param>
     public void Receive(MemberNotice.RollCall call, GossipFrame frame, bool isServed)
     {
         // The lower limit keeps a hostile member from making all others announce themselves continuously.
-        (MonotonicTime now, TimeSpan period) = (clock.Now, Period);
+        MonotonicTime now = clock.Now;
+        TimeSpan period = Period;
         var within = TimeSpan.FromTicks(Math.Max(call.Within * TimeSpan.TicksPerMillisecond, period.Ticks / 2));
         clock.Cancel(this);
         _nextAt = now + period;

@@ -56,14 +56,12 @@ internal sealed class MessageEncryption(
     }
 
     /// <summary>Encrypts content with the private network's key. In an open network, returns it unchanged.</summary>
-    /// <param name="message">The message id.</param>
     /// <param name="to">The recipient, or null for a broadcast.</param>
     /// <param name="content">The plaintext.</param>
     public RawJson SealForMembers(FrameId message, PeerId? to, RawJson content) =>
         _members?.Seal(content, ForMembers(mesh.Self, to, message)) ?? content;
 
     /// <summary>Decrypts content with the private network's key.</summary>
-    /// <param name="frame">The received frame.</param>
     /// <param name="content">The plaintext; absent in an open network.</param>
     /// <returns>False if the content was not encrypted with that key for this frame.</returns>
     public bool TryOpenForMembers(GossipFrame frame, out RawJson content)

@@ -108,7 +108,9 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     /// <summary>Stores the neighbour's capabilities. It is sent only frames that they cover.</summary>
     public void SetCapabilities(ImmutableArray<string> capabilities)
     {
-        (_capabilities, _cachedCapability, IsNative) = (capabilities, null, true);
+        _capabilities = capabilities;
+        _cachedCapability = null;
+        IsNative = true;
         Features = PeerFeatures.Of(capabilities);
         AcksHops = capabilities.Contains(Capabilities.Routing);
         Signs = capabilities.Contains(Capabilities.Signatures);
@@ -123,7 +125,12 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     public void CountReceived(int bytes, MonotonicTime now)
     {
         if (now - _receivedSince >= TimeSpan.FromSeconds(1))
-            (_receivedSince, _receivedFrames, _receivedBytes) = (now, 0, 0);
+        {
+            _receivedSince = now;
+            _receivedFrames = 0;
+            _receivedBytes = 0;
+        }
+
         _receivedFrames++;
         _receivedBytes += bytes;
         if (_receivedFrames >= BusyFrames || _receivedBytes >= BusyBytes)
@@ -160,7 +167,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
 
     public void SendForReceipt(ReadOnlyMemory<byte> utf8, FrameId message) => link.Tell(new RemotePeerProtocol.SendForReceipt(utf8, message));
 
-    public void SendControl(LinkControl notice) => Send(new(notice.Encode()) { IsControl = true });
+    public void SendControl(LinkControl notice) => Send(new RemotePeerProtocol.SendFrame(notice.Encode()) { IsControl = true });
 
     /// <summary>Adds a frame's id to the next batch.</summary>
     /// <param name="frame">The frame to advertise.</param>
@@ -169,7 +176,6 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
 
     /// <summary>Sends all queued ids, and returns their number.</summary>
     /// <param name="advertisesAll">Whether to include deferred ids of frames that the neighbour is now known to have.</param>
-    /// <param name="now">The current time.</param>
     public int Flush(bool advertisesAll, MonotonicTime now)
     {
         foreach (KeptFrame frame in _deferred)
@@ -213,7 +219,11 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     public bool MayPull(int bytes, long max, MonotonicTime now)
     {
         if (now - _servedSince >= TimeSpan.FromSeconds(1))
-            (_servedSince, _served) = (now, 0);
+        {
+            _servedSince = now;
+            _served = 0;
+        }
+
         if (_served > 0 && _served + bytes > max)
             return false;
         _served += bytes;

@@ -75,7 +75,6 @@ public static partial class NetworkRouterProtocol
     public sealed record LinkCongested(PeerId Peer) : ICommand;
 
     /// <summary>Broadcasts are queued at a link, so the router must keep further ones in the backlog. Repeated every second.</summary>
-    /// <param name="Peer">The neighbour.</param>
     /// <param name="BytesPerSecond">The link's recent throughput, or null while it is unknown.</param>
     internal sealed record LinkBlocked(PeerId Peer, long? BytesPerSecond) : IDeadLetterSuppression;
 

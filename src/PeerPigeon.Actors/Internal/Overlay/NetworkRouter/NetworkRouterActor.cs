@@ -184,9 +184,11 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private PublishFailed StopFailure() => (_mesh.Fault.IsSet, _isSwitching) switch
     {
         (true, _) => new(
-            MeshErrors.Internal, $"network '{_network}' is restarting after an internal error, and the message may not have been sent; send it again"),
+            MeshErrors.Internal,
+            $"network '{_network}' is restarting after an internal error, and the message may not have been sent; send it again"),
         (_, true) => new(
-            MeshErrors.NetworkChanged, $"the peer left network '{_network}' before the send completed; send the message again in the current network"),
+            MeshErrors.NetworkChanged,
+            $"the peer left network '{_network}' before the send completed; send the message again in the current network"),
         _ => new(MeshErrors.NotConnected, $"the mesh left network '{_network}' before the send completed; connect first"),
     };
 
@@ -259,7 +261,8 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
 
     private void OnMembers(MembersProtocol.MembersChanged list)
     {
-        (_dispatcher.Members, _members.List) = (list.Members, list);
+        _dispatcher.Members = list.Members;
+        _members.List = list;
         _gossip.OnMembers(list.Estimate);
         _direct.OnMembers();
     }
@@ -267,7 +270,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnAttach(LinkEntry attach)
     {
         Forget(_neighbours.Remove(attach.Peer));
-        _neighbours.Add(new(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed, Role = attach.Role });
+        _neighbours.Add(new Neighbour(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed, Role = attach.Role });
         while (_neighbours.Count > 0 && _waiting.TryTake(out (IPublication Command, IActorRef Asker) first))
             Publish(first.Command, first.Asker);
     }

@@ -22,8 +22,6 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         Sign([Stamp(subtype, content, to, message, given: given)])[0];
 
     /// <summary>Creates an unsigned frame.</summary>
-    /// <param name="subtype">The gossip subtype.</param>
-    /// <param name="content">The payload.</param>
     /// <param name="to">The recipient of a routed frame.</param>
     /// <param name="message">The id of the message that the frame refers to or retransmits.</param>
     /// <param name="bridge">The trail of a message that a bridge forwards.</param>

@@ -10,9 +10,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// neighbour slower than <c>link.min-rate</c> is ignored. A backlog can stand still for many seconds, because a transport reopens its window in large
 /// steps, and its limit can fall far below its size. So while another neighbour keeps up, publishers also get an allowance every second.
 /// </remarks>
-/// <param name="settings">The limits.</param>
 /// <param name="neighbours">The router's open links, with their backlogs.</param>
-/// <param name="clock">The actor's clock.</param>
 /// <param name="report">Names the neighbour that holds the publishers back.</param>
 internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours neighbours, IActorClock clock, Action<PeerId> report)
 {
@@ -36,9 +34,6 @@ internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours ne
     public long HeldBytes { get; private set; }
 
     /// <summary>Sends a reply now, or holds it until the backlog has room.</summary>
-    /// <param name="replyTo">The publisher.</param>
-    /// <param name="options">The publication's send options.</param>
-    /// <param name="answer">The reply.</param>
     /// <param name="bytes">The size of the broadcast in the backlog.</param>
     public void Reply(IActorRef replyTo, SendOptions options, object answer, long bytes = 0)
     {
@@ -100,7 +95,10 @@ internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours ne
     private void OnTick()
     {
         bool isStalled = _held.Count > 0 && !_hasReleased, isIdle = _held.Count == 0 && !_hasHeld;
-        (_ticks, _allowance, _hasHeld, _hasReleased) = (isIdle ? 0 : _ticks + 1, 0, false, false);
+        _ticks = isIdle ? 0 : _ticks + 1;
+        _allowance = 0;
+        _hasHeld = false;
+        _hasReleased = false;
         if (isIdle)
         {
             clock.Cancel(Timer);

@@ -19,7 +19,10 @@ internal sealed class SignatureCheck(GossipFrame frame, ISignatureVerifier verif
     public void Trust()
     {
         if (Status == FrameStanding.Unchecked)
-            (Status, IsTrusted) = (FrameStanding.Verified, true);
+        {
+            Status = FrameStanding.Verified;
+            IsTrusted = true;
+        }
     }
 
     /// <summary>Checks the signature, unless that was done before.</summary>

@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The router's outbox: queues the application's publications while the network has no link.</summary>
 /// <param name="mesh">Provides the outbox's size and age limits.</param>
-/// <param name="network">The network.</param>
-/// <param name="clock">Schedules expiry.</param>
 internal sealed class WaitingPublications(MeshContext mesh, NetworkName network, IActorClock clock)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);

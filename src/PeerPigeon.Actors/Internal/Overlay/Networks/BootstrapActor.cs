@@ -65,6 +65,6 @@ internal sealed class BootstrapActor(MeshContext mesh, NetworkName network, ISig
     private void OnAccepted(SignalMessage message)
     {
         _session.Hub = ConnectedData.TryRead(message.Data, out ConnectedData? data, out _) ? data.Hub : null;
-        _session.Announce(new(OwnHub, network, network, Unlisted: true));
+        _session.Announce(new SignalingProtocol.Connect(OwnHub, network, network, Unlisted: true));
     }
 }

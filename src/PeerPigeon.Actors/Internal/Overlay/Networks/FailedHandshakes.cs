@@ -7,9 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The known peers of one network that could not be reached: which kind of link failed, and why.</summary>
-/// <param name="network">The network.</param>
 /// <param name="topology">Bounds the entries: one lasts only while its peer is known and not linked.</param>
-/// <param name="clock">The time.</param>
 /// <param name="isManaged">Whether the network has a roster instead of a key file.</param>
 internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topology, IActorClock clock, bool isManaged = false)
 {

@@ -14,7 +14,8 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     /// <summary>A member's hub knows only newcomers, so its count is not that of the network.</summary>
     public void OnHub(NetworkProtocol.HubAvailability hub)
     {
-        (_hasHub, _counts) = (hub is { IsGone: false, IsMember: false }, null);
+        _hasHub = hub is { IsGone: false, IsMember: false };
+        _counts = null;
         Report();
     }
 

@@ -31,7 +31,6 @@ internal sealed class HubSignals(
     public void OnLanSession(PeerId peer, IActorRef? lan) => _paths.OnLanSession(peer, lan);
 
     /// <summary>Handles a signal from a hub or a LAN session. Replies to its sender take the same path.</summary>
-    /// <param name="message">The signal.</param>
     /// <param name="by">The actor that owns the hub connection; null for the mesh's regular hub.</param>
     public void Receive(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
 

@@ -37,7 +37,8 @@ internal sealed class LanNeighbours(NetworkName network, NetworkTopology topolog
 
     public void OnHub(NetworkProtocol.HubAvailability hub)
     {
-        (_hasHub, _isLanOnly) = (!hub.IsGone, hub.IsNone);
+        _hasHub = !hub.IsGone;
+        _isLanOnly = hub.IsNone;
         foreach (Neighbour neighbour in _neighbours.Values)
             neighbour.IsAtHub &= _hasHub;
         Reintroduce();

@@ -22,7 +22,8 @@ internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, Ti
         int links = topology.AdvertisedLinks;
         if (links == _sent || clock.Now < DueFor(links))
             return;
-        (_sent, _sentAt) = (links, clock.Now);
+        _sent = links;
+        _sentAt = clock.Now;
         foreach (PeerId peer in topology.State.Links.Keys)
             Send(peer);
     }

@@ -12,7 +12,7 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
 
     public void Open(RemotePeer remote, RemotePeerProtocol.LinkOpened opened, LinkRole role, DateTimeOffset now)
     {
-        router.Tell(Table = Table.Set(new(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now) { Role = role }));
+        router.Tell(Table = Table.Set(new LinkEntry(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now) { Role = role }));
         // The DHT would treat a peer without capabilities as a legacy peer.
         if (remote.IsNative)
             Identify(remote, remote.Agent);
@@ -31,7 +31,7 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
     public void Close(RemotePeerProtocol.LinkClosed closed)
     {
         bool isLost = !closed.OnPurpose && !closed.LeftNetwork && closed.Reason != LinkReasons.Replaced;
-        router.Tell(Table = Table.Close(new(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)
+        router.Tell(Table = Table.Close(new LinkClosure(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)
         {
             RemoteLinks = topology.State.Links.GetValueOrDefault(closed.Peer)?.RemoteLinks ?? 0,
         }));

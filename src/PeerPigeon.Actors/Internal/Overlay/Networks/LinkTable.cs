@@ -7,7 +7,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>An immutable snapshot of one network's open links, and the message in which the <see cref="NetworkActor"/> publishes it.</summary>
-/// <param name="Network">The network.</param>
 /// <param name="Entries">The links, by peer.</param>
 /// <param name="LastClosure">Set if the change that produced this snapshot closed a link.</param>
 internal sealed record LinkTable(NetworkName Network, ImmutableSortedDictionary<PeerId, LinkEntry> Entries, LinkClosure? LastClosure = null)

@@ -36,8 +36,12 @@ internal sealed class NetworkTopology
     /// <summary>Starts with no known peers.</summary>
     public NetworkTopology(PeerId self, TopologyRules rules, NodeType type, Random random, IActorClock clock)
     {
-        (_self, _rules, _random, _clock) = (self, rules, random, clock);
-        (_passiveRules, _isServer) = (rules with { AutoDiscovery = false }, type == NodeType.Server);
+        _self = self;
+        _rules = rules;
+        _random = random;
+        _clock = clock;
+        _passiveRules = rules with { AutoDiscovery = false };
+        _isServer = type == NodeType.Server;
         _waitingRules = _passiveRules with { MaxPeers = Math.Max(rules.MaxPeers, MaxWantedLinks) };
         _leaves = new(type == NodeType.Server ? rules.ServerLeaves : rules.MemberLeaves, rules.AttemptTimeout);
         _uplinks = type == NodeType.Leaf ? new(rules, clock.Now.ToCore()) : null;

@@ -89,7 +89,7 @@ internal sealed class OverlayView(MeshStatus initial)
         MemberLabel.Of(peer, MembersOf(Status.NetworkName)?.Members.FirstOrDefault(member => member.Id.SameBytes(peer))?.Profile?.Name);
 
     public void PublishMembers(MembersProtocol.MembersChanged changed) =>
-        Volatile.Write(ref _members, _members.SetItem(changed.Network, new(changed)));
+        Volatile.Write(ref _members, _members.SetItem(changed.Network, new MembersSnapshot(changed)));
 
     public void ForgetMembers(NetworkName network) => Volatile.Write(ref _members, _members.Remove(network));
 

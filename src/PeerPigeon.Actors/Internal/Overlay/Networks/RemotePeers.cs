@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 /// <param name="nativeBaseline">The capabilities that every native peer with our link kinds has.</param>
 /// <param name="context">The context in which the child actors are created.</param>
 /// <param name="propsFor">Creates the props of a peer's actor.</param>
-/// <param name="links">The open links.</param>
 internal sealed class RemotePeers(
     int maxKnown, ImmutableArray<string> nativeBaseline, IActorContext context, Func<PeerId, Props> propsFor, LinkPublisher links)
 {

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Delays the streams and signals of a member that the list may omit, as a leaf's does, while its announcement is fetched.</summary>
 /// <param name="router">Passes the request to the members actor.</param>
-/// <param name="clock">Limits the delay.</param>
 internal sealed class AwaitedMembers(IActorRef router, IActorClock clock)
 {
     private const int MaxMembers = 64, MaxActions = 64;
@@ -25,7 +24,7 @@ internal sealed class AwaitedMembers(IActorRef router, IActorClock clock)
             && _waiting.Count < MaxMembers && MemberInquiries.MayOmit(_list, member))
         {
             _waiting[member] = actions = [];
-            router.Tell(new MembersProtocol.Need(new() { Id = member }));
+            router.Tell(new MembersProtocol.Need(new MemberSelector { Id = member }));
             clock.Once(actions, Timeout, () => Release(member));
         }
 

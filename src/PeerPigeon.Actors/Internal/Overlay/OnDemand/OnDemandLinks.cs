@@ -12,8 +12,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Opens, publishes and closes links to members that are not neighbours. They are not part of the topology, and carry no gossip.</summary>
 /// <remarks><see cref="StreamLinks"/> and <see cref="SessionLinks"/> decide which links to open and to accept.</remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="network">The network.</param>
 /// <param name="context">Makes the actors of the links. Its parent passes signals on.</param>
 /// <param name="router">Sends datagrams and direct messages on the links.</param>
 /// <param name="isUsed">Whether an incoming transfer needs a link.</param>
@@ -99,7 +97,8 @@ internal sealed class OnDemandLinks(
     /// <summary>Checks the links to members that may have died, because an idle link takes long to notice that by itself.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
     {
-        (_members, _memberIndex) = (members, null);
+        _members = members;
+        _memberIndex = null;
         foreach (OnDemandLink link in _links.Values.ToArray())
         {
             MemberFact before = link.Member;
@@ -143,7 +142,8 @@ internal sealed class OnDemandLinks(
                 Close(link, LinkReasons.InternalFault);
                 break;
             case TransferProtocol.Released:
-                (link.Streams, link.UsedAt) = (link.Streams - 1, Now);
+                link.Streams = link.Streams - 1;
+                link.UsedAt = Now;
                 Released?.Invoke(link);
                 break;
         }
@@ -191,7 +191,8 @@ internal sealed class OnDemandLinks(
 
     private void Offer(OnDemandLink link, string? failedKind)
     {
-        (link.Attempts, link.UsedAt) = (link.Attempts + 1, Now);
+        link.Attempts = link.Attempts + 1;
+        link.UsedAt = Now;
         link.Actor.Tell(new MakeOffer(LinkNeed.None, mesh.Self, link.Member.Capabilities) { FailedKind = failedKind });
     }
 

@@ -28,7 +28,10 @@ internal sealed class SessionLinks
 
     public SessionLinks(MeshContext mesh, OnDemandLinks links, IActorClock clock)
     {
-        (_mesh, _links, _clock, _random) = (mesh, links, clock, new(mesh.Ports.NewRandom));
+        _mesh = mesh;
+        _links = links;
+        _clock = clock;
+        _random = new(mesh.Ports.NewRandom);
         links.Closed += OnClosed;
     }
 

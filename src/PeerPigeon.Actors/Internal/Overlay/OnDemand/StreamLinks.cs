@@ -32,7 +32,11 @@ internal sealed class StreamLinks
 
     public StreamLinks(MeshContext mesh, NetworkName network, OnDemandLinks links, IActorClock clock)
     {
-        (_mesh, _network, _links, _clock, _random) = (mesh, network, links, clock, new(mesh.Ports.NewRandom));
+        _mesh = mesh;
+        _network = network;
+        _links = links;
+        _clock = clock;
+        _random = new(mesh.Ports.NewRandom);
         links.Opened += OnOpened;
         links.Released += AdvanceSoon;
         links.Closed += OnClosed;
@@ -50,7 +54,8 @@ internal sealed class StreamLinks
         }
 
         // The receiver keeps an interrupted transfer only for a limited time.
-        _queue.Insert(open.Stream.IsResumed ? 0 : _queue.Count, new(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker, _links.Now));
+        _queue.Insert(
+            open.Stream.IsResumed ? 0 : _queue.Count, new WaitingStream(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker, _links.Now));
         Advance();
         if (_queue.Count <= MaxQueued)
             return;
@@ -121,7 +126,8 @@ internal sealed class StreamLinks
     // Gives each queued stream a link if it can, in order.
     private void Advance()
     {
-        (TimeSpan now, bool hasRoom) = (_links.Now, true);
+        TimeSpan now = _links.Now;
+        bool hasRoom = true;
         _queue.RemoveAll(stream =>
         {
             if (stream.Stream.Cancellation.IsCancellationRequested)

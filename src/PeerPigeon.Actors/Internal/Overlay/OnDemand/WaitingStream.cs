@@ -4,7 +4,6 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>An outgoing stream that has no open link yet.</summary>
-/// <param name="Member">The receiver.</param>
 /// <param name="Stream">The command for the actor of the link.</param>
 /// <param name="Asker">Awaits the reply to that command.</param>
 /// <param name="QueuedAt">The monotonic time of the command.</param>

@@ -43,7 +43,10 @@ internal sealed class DirectSignalsActor : GuardedActor, IWithTimers
 
     private DirectSignalsActor(MeshContext mesh, NetworkName network, NetworkCipher cipher, IDatagramTransport transport)
     {
-        (_mesh, _network, _codec, _random) = (mesh, network, new(mesh.Self, cipher), new(mesh.Ports.NewRandom));
+        _mesh = mesh;
+        _network = network;
+        _codec = new(mesh.Self, cipher);
+        _random = new(mesh.Ports.NewRandom);
         _clock = new(this, mesh.ClockOf(Context));
         IActorRef self = Self;
         _port = transport.Open(mesh.Self, (from, datagram) =>
@@ -83,7 +86,8 @@ internal sealed class DirectSignalsActor : GuardedActor, IWithTimers
 
     private void OnLinks(ServerLinks update)
     {
-        (_links, _rounds) = (update.Links, 0);
+        _links = update.Links;
+        _rounds = 0;
         _answeredRounds = _links.IsEmpty ? _answeredRounds : 0;
         if (!_links.IsEmpty)
             _clock.Once(this, FirstCheck, CheckAddresses);
@@ -118,7 +122,8 @@ internal sealed class DirectSignalsActor : GuardedActor, IWithTimers
         }
 
         // Each answer leads to an offer. A server that keeps answering without a link refuses this peer, as after its removal.
-        (_answeredRounds, _isAnswered) = (_isAnswered ? _answeredRounds + 1 : 0, false);
+        _answeredRounds = _isAnswered ? _answeredRounds + 1 : 0;
+        _isAnswered = false;
         TimeSpan cap = Handshakes.Backoff(MaxPingPause, _answeredRounds - PromptAnswers, MaxCheckPause);
         _clock.Once(this, Handshakes.Backoff(FirstPing, ++_rounds, cap) * (1 - (_random.Value.NextDouble() / 4)), PingServers);
     }

@@ -31,7 +31,12 @@ internal sealed class ServerPaths
 
     public ServerPaths(MeshContext mesh, NetworkName network, NetworkTopology topology, HubSignals signals, IActorContext context, IActorClock clock)
     {
-        (_mesh, _network, _topology, _signals, _context, _clock) = (mesh, network, topology, signals, context, clock);
+        _mesh = mesh;
+        _network = network;
+        _topology = topology;
+        _signals = signals;
+        _context = context;
+        _clock = clock;
         Direct = DirectSignalsActor.Props(mesh, network) is { } props ? context.ActorOf(props, "direct-signals") : null;
     }
 
@@ -111,6 +116,6 @@ internal sealed class ServerPaths
     private void StartSpares()
     {
         foreach (Uri hub in WantsSpares ? _hubs.Hubs.Where(hub => !_spares.ContainsKey(hub)) : [])
-            _spares[hub] = _context.ActorOf(SpareHubActor.Props(_mesh, new(hub, _network, _network, _hubs.IsUnlisted)));
+            _spares[hub] = _context.ActorOf(SpareHubActor.Props(_mesh, new SignalingProtocol.Connect(hub, _network, _network, _hubs.IsUnlisted)));
     }
 }

@@ -5,8 +5,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Overlay.Servers;
 
 /// <summary>Encrypts a signal into datagrams, and reassembles those of others (docs/internals/protocol.md, "Signals without a hub").</summary>
-/// <param name="self">This peer.</param>
-/// <param name="cipher">The cipher of the network's signals.</param>
 internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)
 {
     private const int FragmentBytes = 1024, MaxFragments = 16, MaxIncomplete = 256;
@@ -16,8 +14,6 @@ internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)
     private readonly TwoGenerationDictionary<(PeerIdentity From, long Number), ReadOnlyMemory<byte>[]> _incomplete = new(MaxIncomplete);
 
     /// <param name="to">The only peer that can decrypt them.</param>
-    /// <param name="kind">The signal's kind.</param>
-    /// <param name="data">Its data.</param>
     /// <param name="number">Distinguishes its fragments from those of the sender's other signals.</param>
     /// <returns>None if it is of another kind, or too large.</returns>
     public IEnumerable<byte[]> Encode(PeerId to, SignalKind kind, RawJson data, long number)
@@ -42,8 +38,11 @@ internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)
         if (!cipher.TryOpen(datagram, AssociatedData(self), out byte[]? opened))
             return null;
         var fields = new BinaryFieldReader(opened);
-        (PeerId from, SignalKind kind, long number) = (fields.ReadPeer(), Kinds[fields.ReadNumber(Kinds.Length - 1)], fields.ReadNumber());
-        (long index, long count) = (fields.ReadNumber(MaxFragments), fields.ReadNumber(MaxFragments));
+        PeerId from = fields.ReadPeer();
+        SignalKind kind = Kinds[fields.ReadNumber(Kinds.Length - 1)];
+        long number = fields.ReadNumber();
+        long index = fields.ReadNumber(MaxFragments);
+        long count = fields.ReadNumber(MaxFragments);
         if (fields.HasFailed || index >= count)
             return null;
         if (kind is SignalKind.Ping or SignalKind.Pong)

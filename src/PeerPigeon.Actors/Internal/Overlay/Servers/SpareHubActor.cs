@@ -32,7 +32,8 @@ internal sealed class SpareHubActor(MeshContext mesh, SignalingProtocol.Connect 
 
     protected override void PreStart()
     {
-        (_backoff, _clock) = (new(mesh.Settings.Signaling.Reconnect, _random), new(this, mesh.ClockOf(Context)));
+        _backoff = new(mesh.Settings.Signaling.Reconnect, _random);
+        _clock = new(this, mesh.ClockOf(Context));
         Connect();
     }
 

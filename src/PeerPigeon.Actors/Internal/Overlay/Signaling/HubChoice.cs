@@ -48,10 +48,16 @@ internal sealed class HubChoice
             return true;
         }
 
-        (_current, _tried) = (0, 0);
+        _current = 0;
+        _tried = 0;
         return false;
     }
 
     /// <summary>The hub at this index of <see cref="Better"/> is up, and in use from now on.</summary>
-    public void Prefer(int index) => (_current, _tried, _isPreferred) = (index, 0, true);
+    public void Prefer(int index)
+    {
+        _current = index;
+        _tried = 0;
+        _isPreferred = true;
+    }
 }

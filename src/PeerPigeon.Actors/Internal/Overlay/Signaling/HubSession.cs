@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>Builds and sends the outgoing signaling messages on one open hub connection.</summary>
 /// <param name="mesh">The identity and settings of the local peer.</param>
-/// <param name="connection">The connection.</param>
 /// <param name="random">Salts sightings.</param>
 internal sealed class HubSession(MeshContext mesh, ISignalingConnection connection, Random random)
 {

@@ -49,7 +49,8 @@ public sealed partial class SignalingActor
             return;
         }
 
-        (int attempt, HubChoice hubs) = (_attempt, _hubs);
+        int attempt = _attempt;
+        HubChoice hubs = _hubs;
         _probing?.Dispose();
         _probing = new();
         _mesh.Ports.Signaling.ConnectAsync(_hubs.Better[index], _mesh.Self, _probing.Token).PipeTo(
@@ -73,7 +74,7 @@ public sealed partial class SignalingActor
         _backoff.Left();
         _wanted.Value = _wanted.Value! with { Hub = _hubs.Current };
         _attempt = _memory.NextConnection();
-        OnOpened(new(_attempt, connection));
+        OnOpened(new Opened(_attempt, connection));
     }
 
     /// <summary>The result of a probe; the connection is null if that hub is down.</summary>

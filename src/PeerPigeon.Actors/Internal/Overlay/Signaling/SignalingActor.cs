@@ -41,7 +41,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private bool _isMoving;
 
     /// <summary>Starts disconnected.</summary>
-    public SignalingActor(MeshContext mesh) : this(mesh, new(), new(null))
+    public SignalingActor(MeshContext mesh) : this(mesh, new HubMemory(), new StrongBox<Connect?>(null))
     {
     }
 
@@ -49,7 +49,9 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     {
         _log = mesh.LogOf(Context);
         _clock = mesh.ClockOf(Context);
-        (_mesh, _memory, _wanted) = (mesh, memory, wanted);
+        _mesh = mesh;
+        _memory = memory;
+        _wanted = wanted;
         _random = mesh.Ports.NewRandom();
         _backoff = new(mesh.Settings.Signaling.Reconnect, _random);
     }
@@ -58,7 +60,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
-    public static Props Props(MeshContext mesh) => Props(mesh, new());
+    public static Props Props(MeshContext mesh) => Props(mesh, new HubMemory());
 
     internal static Props Props(MeshContext mesh, HubMemory memory)
     {
@@ -283,7 +285,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             Context.Parent.Tell(new HubJoined(wanted.Hub, session.Hub, wanted.Network));
         }
 
-        (_isMoving, _probes) = (false, 0);
+        _isMoving = false;
+        _probes = 0;
         ScheduleBetterHubProbe();
     }
 

@@ -40,7 +40,8 @@ internal sealed class ByteQueue
             byte[] first = _blocks.Peek();
             int length = Math.Min(total - taken, first.Length - _start);
             first.AsSpan(_start, length).CopyTo(destination[taken..]);
-            (taken, _start) = (taken + length, (_start + length) % first.Length);
+            taken = taken + length;
+            _start = (_start + length) % first.Length;
             if (_start == 0)
                 ArrayPool<byte>.Shared.Return(_blocks.Dequeue());
         }
@@ -55,6 +56,9 @@ internal sealed class ByteQueue
     {
         while (_blocks.TryDequeue(out byte[]? block))
             ArrayPool<byte>.Shared.Return(block);
-        (_last, _start, _end, Count) = ([], 0, 0, 0);
+        _last = [];
+        _start = 0;
+        _end = 0;
+        Count = 0;
     }
 }

@@ -75,7 +75,7 @@ internal sealed class SessionTunnels(Session session)
         switch (message)
         {
             case TunnelData m when !tunnel.OnData(m.Bytes.Span):
-                Reset(tunnel, new(MeshErrors.StreamAborted, "more was sent than the receiver had room for"));
+                Reset(tunnel, new MeshException(MeshErrors.StreamAborted, "more was sent than the receiver had room for"));
                 break;
             case TunnelCredit or TunnelOpen:
                 if (message is TunnelCredit credit && tunnel.OnCredit(credit.Bytes))
@@ -90,7 +90,7 @@ internal sealed class SessionTunnels(Session session)
                 break;
             case TunnelReset m:
                 string code = MeshErrors.All.Any(known => known.Code == m.Code) ? m.Code : MeshErrors.StreamAborted;
-                End(tunnel, new(code, Labels.Escape(m.Reason, TunnelReset.MaxReasonLength)));
+                End(tunnel, new MeshException(code, Labels.Escape(m.Reason, TunnelReset.MaxReasonLength)));
                 break;
         }
     }
@@ -222,7 +222,7 @@ internal sealed class SessionTunnels(Session session)
         if (!_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening) || opening.Result.TrySetResult(tunnel)
             || opening.Result.Task.IsCompletedSuccessfully)
             return;
-        Reset(tunnel, new(MeshErrors.Cancelled, "the caller no longer waits"));
+        Reset(tunnel, new MeshException(MeshErrors.Cancelled, "the caller no longer waits"));
         tunnel.Close();
     }
 

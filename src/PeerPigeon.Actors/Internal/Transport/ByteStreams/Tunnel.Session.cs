@@ -97,7 +97,8 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            (_acknowledged, _activeAt) = (_acknowledged + bytes, session.Now);
+            _acknowledged = _acknowledged + bytes;
+            _activeAt = session.Now;
             if (IsClosing && IsDelivered)
                 _writable.Set();
             return _hasSentClose && IsDelivered;
@@ -123,7 +124,9 @@ internal sealed partial class Tunnel
                 Answered?.Invoke(false);
             if (error is { Code: MeshErrors.PeerUnreachable } && IsLingering && !_isCloseAwaited && !_isFailureKnown)
                 ReportLoss?.Invoke($"the last bytes of a closed stream may not have arrived: {error.Message}");
-            (_isDetached, _error, _hasDroppedBytes) = (true, _error ?? error, _outgoing.Count > 0);
+            _isDetached = true;
+            _error = _error ?? error;
+            _hasDroppedBytes = _outgoing.Count > 0;
             _hasPeerFinished |= _error is null;
             _outgoing.Clear();
             _ended.TrySetResult();
@@ -144,7 +147,8 @@ internal sealed partial class Tunnel
         if (_grant > 0)
         {
             TunnelCredit credit = new(id, _grant);
-            (_allowance, _grant) = (_allowance + _grant, 0);
+            _allowance = _allowance + _grant;
+            _grant = 0;
             return credit;
         }
 

@@ -123,7 +123,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
                 if (_hasFinished)
                     throw new InvalidOperationException("the writes of this stream have been completed");
                 if (_isDetached)
-                    throw Broken(new(MeshErrors.StreamAborted, "the other end has closed it"));
+                    throw Broken(new MeshException(MeshErrors.StreamAborted, "the other end has closed it"));
                 int length = Math.Clamp(SendBufferBytes - _outgoing.Count, 0, bytes.Length);
                 _outgoing.Add(bytes.Span[..length]);
                 _written += length;
@@ -197,11 +197,15 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
             if (_isWriteUnfinished && !_hasFinished && !_isDetached)
             {
                 _isFailureKnown = true;
-                Abort(new(MeshErrors.StreamAborted, "it was closed in the middle of a write"), sendsQueued: true);
+                Abort(new MeshException(MeshErrors.StreamAborted, "it was closed in the middle of a write"), sendsQueued: true);
             }
 
             if (!_isDisposed)
-                (_isDisposed, _activeAt) = (true, session.Now);
+            {
+                _isDisposed = true;
+                _activeAt = session.Now;
+            }
+
             _incoming.Clear();
             ChargeBuffer();
             OnChanged();
@@ -243,7 +247,8 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         {
             if (IsClosing || _error is not null)
                 return;
-            (_error, _reset) = (error, new(id, error.Code, error.Message));
+            _error = error;
+            _reset = new(id, error.Code, error.Message);
             _isFailureKnown |= !sendsQueued;
             if (!sendsQueued)
                 _outgoing.Clear();
@@ -289,8 +294,10 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         TimeSpan now = session.Now;
         int growth = _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval ? Math.Min(_window, MaxWindow - _window) : 0;
         int change = budget.Resize(Peer, growth, spare: Math.Min(_consumed, _window - InitialWindow), session.Transport.Mesh.Settings.Services);
-        (_grant, _window) = (_grant + _consumed + change, _window + change);
-        (_consumed, _grantedAt) = (0, now);
+        _grant = _grant + _consumed + change;
+        _window = _window + change;
+        _consumed = 0;
+        _grantedAt = now;
         Signal();
         return bytes;
     }

@@ -55,7 +55,6 @@ internal sealed class TunnelBudget
     /// <param name="member">The other end.</param>
     /// <param name="growth">What the tunnel would like to add.</param>
     /// <param name="spare">What it could give up now.</param>
-    /// <param name="limits">The settings.</param>
     /// <returns>The change of the window, which is negative while the buffers exceed a limit.</returns>
     public int Resize(PeerId member, int growth, int spare, ServiceSettings limits)
     {
@@ -87,7 +86,8 @@ internal sealed class TunnelBudget
     private void AddBytes(PeerId member, long windows, long buffered)
     {
         (long Windows, long Buffered) before = _byMember.GetValueOrDefault(member);
-        (_windows, _buffered) = (_windows + windows, _buffered + buffered);
+        _windows = _windows + windows;
+        _buffered = _buffered + buffered;
         if ((_byMember[member] = (before.Windows + windows, before.Buffered + buffered)) == default)
             _byMember.Remove(member);
     }

@@ -20,7 +20,8 @@ internal sealed class ClientSession : Session
     public ClientSession(SessionTable table, PeerId server, ISessionClient client)
         : base(table, server, table.Transport.Random.Value.NextInt64(), SessionPacketType.ClientData)
     {
-        (_client, _link) = (client, new(Transport.Mesh.Settings.Messaging.LinkIdle));
+        _client = client;
+        _link = new(Transport.Mesh.Settings.Messaging.LinkIdle);
         Transport.Random.Value.NextBytes(_secret);
         SessionCipher.BinaryMark.CopyTo(_secret.AsSpan(^SessionCipher.BinaryMark.Length));
     }
@@ -131,7 +132,7 @@ internal sealed class ClientSession : Session
         byte[] body = [.. _secret, .. Encoding.UTF8.GetBytes(Transport.OwnName ?? "")];
         string info = SessionCipher.Info(Transport.Mesh.Self, Peer, Transport.Network);
         if (key is not null && ports.Cipher?.Seal(key, info, body, [], now) is { } encrypted)
-            Path.Send(new(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), number: 0, _hellos);
+            Path.Send(new SessionPacket(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), number: 0, _hellos);
         _hellos++;
         _helloSentAt = _helloTimerStart = Now;
         WakeAt(HelloDeadline);

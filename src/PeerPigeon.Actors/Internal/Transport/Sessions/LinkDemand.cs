@@ -12,14 +12,17 @@ internal sealed class LinkDemand(TimeSpan period)
     private long _cost;
 
     /// <summary>Counts a data segment in either direction.</summary>
-    /// <param name="bytes">Its size.</param>
     /// <param name="isUrgent">Whether the session needs a link whatever its volume.</param>
     /// <param name="now">Monotonic time.</param>
     /// <returns>Whether to request a link now.</returns>
     public bool Add(int bytes, bool isUrgent, TimeSpan now)
     {
         if (now >= _periodEnd)
-            (_periodEnd, _cost) = (now + period, 0);
+        {
+            _periodEnd = now + period;
+            _cost = 0;
+        }
+
         _cost += bytes + SegmentCost;
         if ((_cost < LinkCost && !isUrgent) || now < _nextRequestAt)
             return false;

@@ -74,6 +74,7 @@ internal sealed class RoutedWindow(IActorClock clock)
             _admitted.Transmit();
         }
 
-        (_admitted, _isScheduled) = (null, false);
+        _admitted = null;
+        _isScheduled = false;
     }
 }

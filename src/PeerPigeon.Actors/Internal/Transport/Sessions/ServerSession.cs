@@ -21,7 +21,8 @@ internal sealed class ServerSession : Session
         Transport.Random.Value.NextBytes(_welcome.AsSpan(..SessionCipher.ServerNonceBytes));
         BinaryPrimitives.WriteInt64BigEndian(_welcome.AsSpan(SessionCipher.ServerNonceBytes), run);
         Cipher = new(secret, _welcome, isClient: false);
-        (_acceptor, _server) = (acceptor, acceptor.Serve(this));
+        _acceptor = acceptor;
+        _server = acceptor.Serve(this);
     }
 
     /// <summary>The name in the client's hello, which can arrive before its announcement.</summary>
@@ -48,7 +49,7 @@ internal sealed class ServerSession : Session
     public void SendWelcome()
     {
         _welcomedAt = Now;
-        Transport.Send(Peer, new(SessionPacketType.Welcome, Id, _welcome), _welcomes++);
+        Transport.Send(Peer, new SessionPacket(SessionPacketType.Welcome, Id, _welcome), _welcomes++);
     }
 
     /// <summary>The server has a new reply to send, which restarts the idle timeout.</summary>

@@ -23,7 +23,10 @@ internal abstract class Session
 
     protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
     {
-        (Table, Peer, Id, _dataType) = (table, peer, id, dataType);
+        Table = table;
+        Peer = peer;
+        Id = id;
+        _dataType = dataType;
         ActiveAt = Now;
         Channel = new(TakeInTurn, Deliver);
         Path = new(this, Transport, Channel.Sender);
@@ -188,7 +191,8 @@ internal abstract class Session
         if (IsClosed)
             return;
         Cipher?.Dispose();
-        (Cipher, IsClosed) = (null, true);
+        Cipher = null;
+        IsClosed = true;
         Transport.Scheduler.Cancel(_alarm);
         Path.Release();
         if (_isExempt)
@@ -281,7 +285,8 @@ internal abstract class Session
             : TakeInteractive();
         if (message is null)
             return null;
-        (_inSegment, _lastTaken) = (_inSegment | kind, kind);
+        _inSegment = _inSegment | kind;
+        _lastTaken = kind;
         return IsBinary && message.Content.Length >= Compression.MinBytes && Path.Compresses ? Transport.Compression.Apply(message) : message;
     }
 

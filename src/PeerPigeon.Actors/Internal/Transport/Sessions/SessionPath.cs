@@ -69,7 +69,6 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     }
 
     /// <summary>Sends a packet.</summary>
-    /// <param name="packet">The packet.</param>
     /// <param name="number">The number of its segment, 0 for a hello, or null if it is not acknowledged.</param>
     /// <param name="retry">How often it has timed out.</param>
     /// <param name="classes">What its segment carries. Acknowledgements and retries bypass the flow.</param>

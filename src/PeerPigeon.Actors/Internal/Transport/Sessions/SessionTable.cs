@@ -69,7 +69,7 @@ internal sealed class SessionTable(SessionTransport transport)
             client.OnControl(packet);
         // After this peer has restarted, a server would otherwise keep writing into the tunnels of the former process.
         else if (packet.Type == SessionPacketType.ServerData && session is null && TryTakeHandshake(from) && IsAuthentic(received))
-            transport.Send(from, new(SessionPacketType.Abort, packet.Session, default));
+            transport.Send(from, new SessionPacket(SessionPacketType.Abort, packet.Session, default));
         else
             transport.Mesh.Counters.Drop(DropReason.NotOpened);
     }
@@ -92,7 +92,7 @@ internal sealed class SessionTable(SessionTransport transport)
     public void FinishTunnels()
     {
         foreach (Session session in All)
-            session.Tunnels.AbortAll(new(MeshErrors.PeerUnreachable, $"member {transport.Mesh.Self} has left the network"));
+            session.Tunnels.AbortAll(new MeshException(MeshErrors.PeerUnreachable, $"member {transport.Mesh.Self} has left the network"));
     }
 
     /// <summary>Closes the sessions of former members, and the tunnels that the policy no longer allows.</summary>
@@ -186,7 +186,7 @@ internal sealed class SessionTable(SessionTransport transport)
         if (packet.Type == SessionPacketType.Abort)
             known?.Close();
         else if (packet.Type != SessionPacketType.Hello)
-            transport.Send(client, new(SessionPacketType.Reset, packet.Session, default));
+            transport.Send(client, new SessionPacket(SessionPacketType.Reset, packet.Session, default));
         else if ((known ?? Accept(client, packet)) is { } session)
             session.SendWelcome();
         else
@@ -222,7 +222,7 @@ internal sealed class SessionTable(SessionTransport transport)
     private void Reset(ServerSession session)
     {
         if (session is { IsClosed: false, IsConfirmed: true })
-            transport.Send(session.Peer, new(SessionPacketType.Reset, session.Id, default));
+            transport.Send(session.Peer, new SessionPacket(SessionPacketType.Reset, session.Id, default));
         session.Close();
     }
 }

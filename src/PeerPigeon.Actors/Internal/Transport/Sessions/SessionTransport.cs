@@ -16,8 +16,6 @@ namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Carries the packets of one network's sessions: on a link to the member if there is one, and otherwise through the router.</summary>
 /// <param name="mesh">The identity, keys and counters of this peer.</param>
-/// <param name="network">The network.</param>
-/// <param name="router">Its router.</param>
 /// <param name="owner">Its network actor, which passes on requests for links.</param>
 /// <param name="actor">The actor that runs the sessions.</param>
 internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IActorRef router, IActorRef owner, IActorRef actor)

@@ -56,7 +56,7 @@ internal sealed class HandlerDelegate
     }
 
     private static Func<object?, ValueTask<object?>> AwaiterOf(Type returned) =>
-        returned == typeof(Task) ? static task => NoReplyAsync(new((Task)task!))
+        returned == typeof(Task) ? static task => NoReplyAsync(new ValueTask((Task)task!))
         : returned == typeof(ValueTask) ? static task => NoReplyAsync((ValueTask)task!)
         : ResultOf(returned) is { } reply ? ResultAwaiterOf(reply).AwaitAsync
         : static result => new(result);

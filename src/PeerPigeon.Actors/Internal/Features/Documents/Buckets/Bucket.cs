@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The identity and state of one bucket of the home network, as the components of its store see it.</summary>
 /// <param name="id">See <see cref="BucketName.IdIn"/>.</param>
-/// <param name="home">The home network.</param>
 /// <param name="state">The state that other threads read.</param>
 internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
 {

@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds the members that keep each bucket, and shows a named bucket's store only those members and the links to them.</summary>
 /// <param name="context">Has all members and links.</param>
-/// <param name="home">The home network.</param>
 internal sealed class BucketKeepers(StorageContext context, NetworkName home)
 {
     // Members without the default bucket still hold durable messages, whose receipts should arrive before this peer counts as caught up.
@@ -45,11 +44,10 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         }
 
         KnowsAllBuckets = context.Mesh.Settings.Documents.Buckets.KeepsAll
-            && (OfAll.Any(Serves) || Knows(new() { Bucket = MemberSelector.AnyBucket }));
+            && (OfAll.Any(Serves) || Knows(new MemberSelector { Bucket = MemberSelector.AnyBucket }));
     }
 
     /// <summary>Reports the current keepers to a store.</summary>
-    /// <param name="store">The store.</param>
     /// <param name="isAnyNew">Whether the network has a new member or link.</param>
     public void Feed(BucketStore store, bool isAnyNew)
     {
@@ -101,9 +99,9 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
     private bool IsOnlyKeeper(BucketStore store) => store.Memory == context.Memory
         ? context.Memory.Links is { Count: > 0 } links
             && links.Entries.Values.All(link => link.Capabilities?.Contains(Capabilities.Documents) == false)
-            && Knows(new() { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any()
+            && Knows(new MemberSelector { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any()
         : store.Bucket.KeepsOnlyQueues
-            || (!PartnersOf(store).Any(Serves) && Knows(new() { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any());
+            || (!PartnersOf(store).Any(Serves) && Knows(new MemberSelector { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any());
 
     // A leaf follows the keepers of a bucket only if none serves it, because there may be thousands.
     private bool Serves(MemberFact member) =>

@@ -25,7 +25,8 @@ internal sealed class BucketLists(StorageContext context, BucketKeepers keepers,
     /// <summary>Sets the buckets that have entries here.</summary>
     public void Set(IEnumerable<ulong> ids)
     {
-        (_ids, _version) = ([.. ids.Take(DocumentMessage.MaxNumbers)], _version + 1);
+        _ids = [.. ids.Take(DocumentMessage.MaxNumbers)];
+        _version = _version + 1;
         SendSoon();
     }
 
@@ -65,7 +66,7 @@ internal sealed class BucketLists(StorageContext context, BucketKeepers keepers,
     {
         PeerId[] behind = [.. _confirmed.Where(member => member.Value != _version).Select(member => member.Key.Id.Id)];
         foreach (PeerId member in behind)
-            context.Transport.Send(member, new(DocumentStep.Buckets, [], _ids, []) { Request = _version });
+            context.Transport.Send(member, new DocumentMessage(DocumentStep.Buckets, [], _ids, []) { Request = _version });
         if (behind.Length > 0)
             context.Clock.Once(this, _retry, SendAll);
         _retry = Handshakes.Backoff(_retry, doublings: 1, MaxRetry);

@@ -17,7 +17,10 @@ internal sealed class BucketNameNote
 
     public BucketNameNote(StorageContext context, DocumentTable table, Writers writers)
     {
-        (_context, _table, _writers, _key) = (context, table, writers, DhtKey.Plain(table.Network, Label));
+        _context = context;
+        _table = table;
+        _writers = writers;
+        _key = DhtKey.Plain(table.Network, Label);
         table.Replica.Added += head => context.Bucket.Name ??= IsNote(head) ? NameIn(head) : null;
     }
 
@@ -43,8 +46,8 @@ internal sealed class BucketNameNote
         try
         {
             long time = Math.Max(_writers.Run.Now, held?.Time + 1 ?? 0);
-            EntryHead note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, _table.Encryption.Seal(_key, new(Label, "", RawJson.FromString(name.Value))), _context.Mesh.Self, time,
+            EntryHead note = _writers.Entries.Make(Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+                _key, _table.Encryption.Seal(_key, new OpenedEntry(Label, "", RawJson.FromString(name.Value))), _context.Mesh.Self, time,
                 kind: DocumentKind.Note));
             _isWriting = true;
             _writers.Entries.Write(Label, [note], deleted: [], _ => _isWriting = false);

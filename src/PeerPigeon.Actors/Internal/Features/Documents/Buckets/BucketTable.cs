@@ -21,8 +21,11 @@ internal sealed class BucketTable
 
     public BucketTable(StorageContext context, NetworkName home, SharedByBuckets shared)
     {
-        (_context, _home, _shared) = (context, home, shared);
-        (_settings, _cipher) = (context.Mesh.Settings.Documents.Buckets, context.Mesh.Ports.Networks?.Find(home));
+        _context = context;
+        _home = home;
+        _shared = shared;
+        _settings = context.Mesh.Settings.Documents.Buckets;
+        _cipher = context.Mesh.Ports.Networks?.Find(home);
         _quotas = _settings.Quotas.Where(quota => quota.Key != BucketName.Wildcard)
             .ToDictionary(quota => IdOf(BucketName.Parse(quota.Key)), quota => quota.Value);
         context.Documents.Clear();
@@ -62,7 +65,8 @@ internal sealed class BucketTable
             MeshErrors.StoreFull,
             $"there is no room for bucket {Labels.Quote(name.Value)}: this peer has {_stores.Count - 1} buckets (storage.max-buckets); "
             + "list the buckets that it needs instead of '*', or raise the limit");
-        (store.Bucket.Name, store.Bucket.UsedAt) = (name, _context.Clock.Now);
+        store.Bucket.Name = name;
+        store.Bucket.UsedAt = _context.Clock.Now;
         return store;
     }
 
@@ -96,7 +100,7 @@ internal sealed class BucketTable
         foreach (BucketStore idle in All.Skip(1).Where(store => store.IsIdle && store.Bucket.UsedAt <= idleSince)
             .Where(store => store.Bucket.Name is not { } name || !_settings.Names.Contains(name)).Take(_stores.Count - limit).ToArray())
         {
-            idle.End("the bucket was closed", new(MeshErrors.Internal, "the bucket was closed; try again"));
+            idle.End("the bucket was closed", new MeshProtocol.Refused(MeshErrors.Internal, "the bucket was closed; try again"));
             _stores.Remove(idle.Bucket.Id);
             _context.Documents.Remove(idle.Bucket.Id);
         }

@@ -8,8 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Other members' entries fill it up to the limits, so members with equal limits converge until the store is full. Local writes may then take
 /// a quarter more, as far as other members' entries take the room.
 /// </remarks>
-/// <param name="bounds">The limits.</param>
-/// <param name="self">This peer.</param>
 /// <param name="store">For a bucket, the capacity of the whole store.</param>
 internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity? store = null)
 {
@@ -59,10 +57,16 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
     {
         if (head.IsQueued)
             return;
-        (int entries, long bytes) = (head.IsDeletion ? 0 : sign, sign * head.Size);
-        (Entries, Bytes) = (Entries + entries, Bytes + bytes);
+        int entries = head.IsDeletion ? 0 : sign;
+        long bytes = sign * head.Size;
+        Entries = Entries + entries;
+        Bytes = Bytes + bytes;
         if (self?.SameBytes(head.Writer) != true)
-            (_othersEntries, _othersBytes) = (_othersEntries + entries, _othersBytes + bytes);
+        {
+            _othersEntries = _othersEntries + entries;
+            _othersBytes = _othersBytes + bytes;
+        }
+
         store?.Count(head, sign);
     }
 

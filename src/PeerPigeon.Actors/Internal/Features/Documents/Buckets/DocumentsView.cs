@@ -39,9 +39,13 @@ internal sealed class DocumentsView
 
     public BucketState? Find(ulong bucket) => _buckets.GetValueOrDefault(bucket);
 
-    public BucketState Add(ulong bucket) => (_buckets = _buckets.SetItem(bucket, new()))[bucket];
+    public BucketState Add(ulong bucket) => (_buckets = _buckets.SetItem(bucket, new BucketState()))[bucket];
 
     public void Remove(ulong bucket) => _buckets = _buckets.Remove(bucket);
 
-    public void Clear() => (_buckets, IsCatchingUp) = ([], true);
+    public void Clear()
+    {
+        _buckets = [];
+        IsCatchingUp = true;
+    }
 }

@@ -6,8 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Erases a stored bucket that is no longer kept, but only after a keeper has its entries on disk. This may be the only copy.</summary>
 /// <remarks>No single keeper may hold all private documents of other owners, so those are handed over last, and delay nothing else.</remarks>
-/// <param name="context">The bucket.</param>
-/// <param name="table">Its documents.</param>
 /// <param name="sync">Asks other members for confirmations.</param>
 internal sealed class DroppedBucket(StorageContext context, DocumentTable table, DocumentSync sync)
 {
@@ -44,7 +42,8 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
     public void Erase()
     {
         bool wasHandingOver = IsHandingOver;
-        (IsHandingOver, context.Bucket.KeepsOnlyQueues) = (false, context.Bucket.IsDefault);
+        IsHandingOver = false;
+        context.Bucket.KeepsOnlyQueues = context.Bucket.IsDefault;
         context.Clock.Cancel(this);
         table.Abandon(head => !Stays(head));
         EntryHead[] erased = [.. Entries];

@@ -20,7 +20,11 @@ internal sealed class BlockedOwners
 
     public BlockedOwners(MeshContext mesh, DocumentTable table, Writers writers, BlockedOwners? home)
     {
-        (_mesh, _table, _writers, _home, _notes) = (mesh, table, writers, home, home?._notes ?? []);
+        _mesh = mesh;
+        _table = table;
+        _writers = writers;
+        _home = home;
+        _notes = home?._notes ?? [];
         table.Replica.Added += head => Update(head, isBlocked: true);
         table.Replica.Dropped += head => Update(head, isBlocked: false);
     }
@@ -54,12 +58,14 @@ internal sealed class BlockedOwners
         }
 
         if (_mesh.Ports.Key?.Id.SameBytes(block.Owner) == true)
-            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is the local peer, which cannot be blocked; delete its documents instead");
+            throw new MeshException(
+                MeshErrors.BadPeerId, $"peer {block.Owner} is the local peer, which cannot be blocked; delete its documents instead");
         if (_notes.Count >= MaxOwners)
-            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock owners whose documents no longer exist");
+            throw new MeshException(
+                MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock owners whose documents no longer exist");
         // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
-        note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+        note = _writers.Entries.Make(Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
             DhtKey.Plain(_table.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));
         _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
     }

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Exports and imports counters as their signed entries, which merge with the copies of other members instead of adding to them.</summary>
 /// <param name="mesh">Verifies signatures.</param>
-/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="counters">Reads the value.</param>
@@ -55,7 +54,8 @@ internal sealed class CounterBackups(
     /// <exception cref="MeshException">It cannot be read or written.</exception>
     public void Set(SetCounter set, Action<object> end)
     {
-        (string name, DhtKey key) = (set.Name, names.CollectionKey(set.Name));
+        string name = set.Name;
+        DhtKey key = names.CollectionKey(set.Name);
         long difference = set.Value - counters.Get(name).Value;
         // A share that the export lacks may have been deleted since this peer last compared. Clear it with a marker, which that deletion
         // removes too. A negative amount would remain, and subtract the share a second time.
@@ -85,7 +85,7 @@ internal sealed class CounterBackups(
             throw Invalid(name, rejection.Detail);
         if (entry.Key.Stored != key.Stored)
             return null;
-        var head = EntryHead.Of(new(entry, mesh.Ports.Verifier.Prove(entry)));
+        var head = EntryHead.Of(new ProvenEntry(entry, mesh.Ports.Verifier.Prove(entry)));
         if (head is not { Kind: DocumentKind.Counter or DocumentKind.Cleared, IsDeleted: false } || !DocumentReplica.IsWellFormed(head, key))
             throw Invalid(name, "it is not a sum or a marker");
         DocumentRules rules = new(table.Network) { MaxValueBytes = (int)mesh.Settings.Documents.ValueBytes, MaxAhead = TimeSpan.MaxValue };

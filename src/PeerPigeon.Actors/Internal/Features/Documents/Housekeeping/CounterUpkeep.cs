@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Releases the space of cleared and retired shares, and repeats additions of this peer that went to a sum which no longer counts.</summary>
 /// <remarks>Additions are repeated after a disk was restored, or after another member has absorbed the sum.</remarks>
-/// <param name="table">The documents.</param>
 /// <param name="commits">Erases the rows of deleted sums.</param>
 /// <param name="counters">Writes the sums.</param>
 /// <param name="retired">Absorbs the shares of departed writers.</param>
@@ -15,8 +14,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
 /// <param name="hasV020Members">Whether clearing a counter deletes the sums, including concurrent additions.</param>
-/// <param name="enqueue">Queues a write.</param>
-/// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
     DocumentTable table, DocumentCommits commits, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow,
     TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)

@@ -7,8 +7,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// A member that has missed a forgotten deletion would restore the deleted data. Members therefore report how far they have forgotten, and one that
 /// has been away for longer discards its copies of shared entries. Owned removals are kept, because only their owner could repeat them.
 /// </remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="pending">Knows the writes that only this peer has.</param>
 /// <param name="writers">Write the local notes, and renew removals.</param>
 /// <param name="agreed">The time by which removals age.</param>
@@ -156,7 +154,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     {
         try
         {
-            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            EntryHead note = writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
                 _key, RawJson.From(1), mesh.Self, time, kind: DocumentKind.Note, item: item));
             writers.Entries.Write(Label, [note], deleted: [], static _ => { });
         }

@@ -30,7 +30,12 @@ internal sealed class DocumentExpiry
 
     public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, AgreedTime agreed, ExpiryClock expiryClock, IActorClock clock)
     {
-        (_mesh, _table, _writers, _agreed, _expiryClock, _clock) = (mesh, table, writers, agreed, expiryClock, clock);
+        _mesh = mesh;
+        _table = table;
+        _writers = writers;
+        _agreed = agreed;
+        _expiryClock = expiryClock;
+        _clock = clock;
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
         agreed.Known += OnTimeKnown;
@@ -113,7 +118,8 @@ internal sealed class DocumentExpiry
     private bool UpdateVisibility()
     {
         _expiryClock.Review();
-        (long now, bool hasChanged) = (_writers.Run.Now, false);
+        long now = _writers.Run.Now;
+        bool hasChanged = false;
         for (; _hidden.Count > 0 && _hidden.Max.Expires > now; hasChanged = true)
             Show(HeadOf(_hidden.Max));
         for (; _valid.Count > 0 && _valid.Min.Expires <= now; hasChanged = true)

@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Loads the rows stored by an earlier run into the document table.</summary>
 /// <param name="mesh">Has the storage, and checks signatures.</param>
-/// <param name="table">The documents.</param>
 /// <param name="index">Decodes entry heads.</param>
 internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, EntryIndex index)
 {

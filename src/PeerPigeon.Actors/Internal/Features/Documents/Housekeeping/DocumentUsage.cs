@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <summary>Reports how the document store's capacity is used.</summary>
 internal static class DocumentUsage
 {
-    /// <param name="store">The bucket.</param>
     /// <param name="whole">The capacity of the whole store.</param>
     /// <param name="keepers">The members that keep the bucket.</param>
     public static BucketUsage Of(BucketStore store, Capacity whole, ImmutableArray<PeerId> keepers)

@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Wall clocks can be wrong together, for example after an error of their time server. The timers count monotonic time, and are saved in a local
 /// note. Entries of the same day share a timer, which bounds the note's size. A lost or restored note only makes the periods longer.
 /// </remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="writers">Write the note.</param>
 /// <param name="clock">The monotonic clock.</param>
 internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
@@ -64,7 +62,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
         RawJson value = RawJson.From(new JArray(elapsed.Select(timer => new JArray(timer.Key, (long)timer.Value.TotalSeconds))));
         try
         {
-            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            EntryHead note = writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
                 _key, value, mesh.Self, time: (Note?.Time ?? 0) + 1, kind: DocumentKind.Note));
             writers.Entries.Write(Label, [note], deleted: [], static _ => { });
         }

@@ -5,8 +5,6 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Plans the removal of what departed members have left in one bucket, or of its unreadable entries.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="now">The time by which writes age.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
 /// <param name="retired">Removes owned documents.</param>

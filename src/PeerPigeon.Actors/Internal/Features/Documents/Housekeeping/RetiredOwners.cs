@@ -25,7 +25,10 @@ internal sealed class RetiredOwners
 
     public RetiredOwners(StorageContext context, DocumentTable table, Writers writers, AgreedTime agreed)
     {
-        (_context, _table, _writers, _agreed) = (context, table, writers, agreed);
+        _context = context;
+        _table = table;
+        _writers = writers;
+        _agreed = agreed;
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
     }
@@ -52,7 +55,8 @@ internal sealed class RetiredOwners
             return false;
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
-        (ulong prefix, long returned) = (OwnerPrefix.Of(owner), _returned.GetValueOrDefault(owner, -1));
+        ulong prefix = OwnerPrefix.Of(owner);
+        long returned = _returned.GetValueOrDefault(owner, -1);
         // An owner with an older version cannot answer a note, so its later writes count as its answer.
         return _obeyed.Any(note => note.Key.Time > returned && note.Key.Time >= head.Time
             && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
@@ -127,7 +131,10 @@ internal sealed class RetiredOwners
         {
             CheckOwn(head, note);
             if (Self?.SameBytes(signer) == true || _context.IsOperator(signer))
-                (_obeyed[head], _mustSweep) = (note, true);
+            {
+                _obeyed[head] = note;
+                _mustSweep = true;
+            }
         }
 
         ReviewSoon();
@@ -166,7 +173,11 @@ internal sealed class RetiredOwners
 
     private void Review()
     {
-        (bool mustSweep, bool hasEnded, _isDue, _mustSweep, _hasEnded) = (_mustSweep, _hasEnded, false, false, false);
+        bool mustSweep = _mustSweep;
+        bool hasEnded = _hasEnded;
+        _isDue = false;
+        _mustSweep = false;
+        _hasEnded = false;
         if (mustSweep)
             Drop(Refuses);
         if (hasEnded && !_context.Clock.IsRunning(this))
@@ -186,7 +197,7 @@ internal sealed class RetiredOwners
     }
 
     private EntryHead Make(string item, RawJson value, long time) =>
-        _writers.Entries.Make(RetirementNote.Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+        _writers.Entries.Make(RetirementNote.Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
             DhtKey.Owned(_table.Network, Self!.Value, RetirementNote.Label), value, _context.Mesh.Self, time, kind: DocumentKind.Note, item: item));
 
     private void Drop(Func<EntryHead, bool> isRetired)

@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// grace period, a later sum voids the claim, and one of several concurrent claims wins. Its writer then absorbs the shares of that prune:
 /// it replaces them with one sum, which its next prune claims in turn.
 /// </remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="counters">Writes sums and markers.</param>
 /// <param name="exclusive">Writes the replacement of a share that cannot wait.</param>
@@ -55,7 +53,8 @@ internal sealed class RetiredShares(
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void TakeOver(EntryHead sum, Action<object> end)
     {
-        (string name, DhtKey key) = (sum.Description.Label!, KeyOf(sum));
+        string name = sum.Description.Label!;
+        DhtKey key = KeyOf(sum);
         if (CounterShare.Of(table, sum) is not { IsCleared: false, Amount: { } amount } share)
             end(new Done());
         else if (CounterBackups.IsImported(sum))
@@ -133,8 +132,8 @@ internal sealed class RetiredShares(
     }
 
     private EntryHead MakeClaim(string name, EntryHead sum, long clock) => counters.Make(
-        KeyOf(sum), new(name, ClaimPrefix + sum.Item, RawJson.From(0)), DocumentKind.Cleared, (sum.Time, 1),
-        new(writers.Run.NextWrite(), clock) { Origins = [writers.Origins.Next(owner: null)] });
+        KeyOf(sum), new OpenedEntry(name, ClaimPrefix + sum.Item, RawJson.From(0)), DocumentKind.Cleared, (sum.Time, 1),
+        new Causality(writers.Run.NextWrite(), clock) { Origins = [writers.Origins.Next(owner: null)] });
 
     private void Write(string name, IReadOnlyList<EntryHead> entries, Action<object> end) =>
         writers.Entries.Write(name, entries, deleted: [], refused => end(refused ?? (object)new Done()));

@@ -8,8 +8,6 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Executes the operator's calls that need more than one bucket's store: usage, blocking and pruning.</summary>
-/// <param name="context">The members.</param>
-/// <param name="buckets">The stores.</param>
 /// <param name="keepers">Knows who keeps each bucket.</param>
 /// <param name="capacity">The limits of the whole store.</param>
 internal sealed class StoreOperations(StorageContext context, BucketTable buckets, BucketKeepers keepers, Capacity capacity)
@@ -28,7 +26,8 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
         if (index >= 0)
             all[index] = all[index] with { Name = scope.Value };
         else
-            all.Add(new(scope.Value, Bucket.TextOf(id), isKept, KeepersOf(id, isKept)) { CatchUp = buckets.Default.Bucket.State.CatchUp });
+            all.Add(
+                new BucketUsage(scope.Value, Bucket.TextOf(id), isKept, KeepersOf(id, isKept)) { CatchUp = buckets.Default.Bucket.State.CatchUp });
         V020Members legacy = buckets.Default.Sync.V020;
         return new(
             capacity.Entries, capacity.Bounds.MaxRecords, capacity.Bytes, capacity.Bounds.MaxBytes, index < 0 ? [] : all[index].Shares,
@@ -82,11 +81,13 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
         if (options.Owners.Count > 0)
             return present;
         if (context.Mesh.Settings.NodeType == NodeType.Leaf)
-            throw new MeshException(MeshErrors.Conflict, "a leaf does not know all members; prune on a server or an ordinary member, or name the owners");
+            throw new MeshException(
+                MeshErrors.Conflict, "a leaf does not know all members; prune on a server or an ordinary member, or name the owners");
         if (context.View.Status.IsInFallbackMode)
             throw new MeshException(MeshErrors.NotConnected, "all members seem absent during a fallback; prune after the return, or name the owners");
         bool knowsMembers = context.Memory.IsAlone || context.Memory.Directory?.Directory == DirectoryState.Complete;
         return context.View.Status.IsActive && knowsMembers && store.Bucket.State.CatchUp != CatchUpState.Pending ? present : throw new MeshException(
-            MeshErrors.NotConnected, "this peer cannot tell which members have departed until it is connected and has caught up; wait, or name the owners");
+            MeshErrors.NotConnected,
+            "this peer cannot tell which members have departed until it is connected and has caught up; wait, or name the owners");
     }
 }

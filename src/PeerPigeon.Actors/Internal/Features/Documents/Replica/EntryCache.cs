@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Loads the full entry of a head from disk, and keeps recently loaded or written entries in memory up to a size limit.</summary>
 /// <param name="storage">The disk storage; null if it cannot read single entries, so all stay in memory.</param>
-/// <param name="network">The network.</param>
 /// <param name="budget">The size limit, which all buckets share.</param>
 /// <param name="onLost">Called for an entry that is damaged or missing from the storage.</param>
 internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName network, CacheBudget budget, Action<EntryHead> onLost)
@@ -67,7 +66,8 @@ internal sealed class CacheBudget(long maxBytes)
         if (_cached.Count >= _sweepCount)
         {
             _cached = new(_cached.Where(cached => !cached.IsRemoved));
-            (_bytes, _sweepCount) = (_cached.Sum(cached => (long)cached.Size), Math.Max(MinSweepCount, 2 * _cached.Count));
+            _bytes = _cached.Sum(cached => (long)cached.Size);
+            _sweepCount = Math.Max(MinSweepCount, 2 * _cached.Count);
         }
 
         _cached.Enqueue(head);

@@ -126,7 +126,7 @@ internal sealed class EntryHead
     }
 
     public static ulong PlaceOf(DhtKey key, DocumentKind kind = DocumentKind.Document, string item = "") =>
-        DocumentSlots.NumberOf(new(key.Stored, kind, item));
+        DocumentSlots.NumberOf(new DocumentSlot(key.Stored, kind, item));
 
     /// <summary>Replaces the top bits of an id, so that it lies in the same hash tree leaf as a place.</summary>
     public static ulong InLeafOf(ulong place, ulong id) => (place & ~BelowLeaf) | (id & BelowLeaf);
@@ -148,7 +148,7 @@ internal sealed class EntryHead
 
     /// <summary>For a part, the place of its document; otherwise its own place.</summary>
     public ulong DocumentPlaceIn(NetworkName network) =>
-        Kind == DocumentKind.Part ? DocumentSlots.NumberOf(new($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
+        Kind == DocumentKind.Part ? DocumentSlots.NumberOf(new DocumentSlot($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
 }
 
 [Flags]

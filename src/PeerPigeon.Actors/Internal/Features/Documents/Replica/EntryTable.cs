@@ -77,7 +77,8 @@ internal sealed class EntryTable
 
     private void Account(EntryHead head, int sign)
     {
-        (head.IsHeld, head.IsRemoved) = (sign > 0, sign < 0);
+        head.IsHeld = sign > 0;
+        head.IsRemoved = sign < 0;
         if (head.IsQueued)
         {
             QueueBytes += sign * head.Size;

@@ -32,7 +32,7 @@ internal sealed class RangeSet
             if (numbers[i] is not JValue { Value: long from } || numbers[i + 1] is not JValue { Value: long to } || from < 0 || to < from
                 || to > JsonNumber.MaxSafeInteger)
                 return null;
-            set.Add(new(from, to));
+            set.Add(new NumberRange(from, to));
         }
 
         return set;
@@ -50,7 +50,7 @@ internal sealed class RangeSet
         _ranges.Insert(first, range);
     }
 
-    public bool Contains(long number) => Covers(new(number, number));
+    public bool Contains(long number) => Covers(new NumberRange(number, number));
 
     public bool Covers(NumberRange range) =>
         FirstReaching(range.From) is var at && at < _ranges.Count && _ranges[at].From <= range.From && _ranges[at].To >= range.To;
@@ -65,7 +65,8 @@ internal sealed class RangeSet
     // The index of the first range that ends at the number or after it.
     private int FirstReaching(long number)
     {
-        (int low, int high) = (0, _ranges.Count);
+        int low = 0;
+        int high = _ranges.Count;
         while (low < high)
         {
             int middle = (low + high) / 2;

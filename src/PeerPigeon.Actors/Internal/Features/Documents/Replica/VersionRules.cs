@@ -123,10 +123,10 @@ internal static class VersionRules
     // Whether a causal version builds on an old one, or is the original of that copy. A copy has a higher life than the descendants of its
     // original, so their times decide.
     private static bool Covers(EntryHead causal, EntryHead old) =>
-        causal.Causality!.HasSeen(new(old.Lineage, old.Time))
+        causal.Causality!.HasSeen(new Dot(old.Lineage, old.Time))
         || (causal.Lineage == old.Lineage
             && (CompareAsV020(causal, old) > 0 || causal.Time > old.Time || IsSameWrite(causal, old)
-                || causal.Parent == EntryHead.IdOf(new(old.Writer, old.Time))));
+                || causal.Parent == EntryHead.IdOf(new PastVersion(old.Writer, old.Time))));
 
     private static bool IsNeeded(EntryHead old, List<EntryHead> causal, Origins origins)
     {

@@ -6,10 +6,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Tracks whether this peer has caught up with the network's documents, and the callers that wait for it.</summary>
-/// <param name="memory">Provides the members.</param>
 /// <param name="bucket">Exposes the state.</param>
 /// <param name="timeout">How long to wait without progress.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="admission">Null outside a managed network.</param>
 internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan timeout, IActorClock clock, OwnAdmission? admission)
 {

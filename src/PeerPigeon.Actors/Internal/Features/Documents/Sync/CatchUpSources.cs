@@ -7,12 +7,9 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// One complete source is enough. Newcomers and full stores prove nothing, so without one the peer waits for the member list, and compares with the
 /// keepers that most likely have the data. It also needs its own custodians, because no other member has its private documents.
 /// </remarks>
-/// <param name="context">Knows the members.</param>
-/// <param name="table">The documents.</param>
 /// <param name="catchUp">Holds the result.</param>
 /// <param name="custody">Knows the custodians.</param>
 /// <param name="partners">Knows whether a running comparison has found missing versions.</param>
-/// <param name="compareWith">Starts a comparison.</param>
 internal sealed class CatchUpSources(
     StorageContext context, DocumentTable table, CatchUp catchUp, Custody custody, Partners partners, Action<PeerId> compareWith)
 {
@@ -55,7 +52,6 @@ internal sealed class CatchUpSources(
         _awaitedSince = null;
     }
 
-    /// <param name="member">The member.</param>
     /// <param name="answer">The member's first answer, which shows how complete its copy is.</param>
     /// <param name="isFull">Whether this peer has no room for the entries that a partial source lacks.</param>
     public void OnCompared(PeerId member, DocumentMessage answer, bool isFull)
@@ -109,7 +105,9 @@ internal sealed class CatchUpSources(
             && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
             && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable)))
         {
-            (_referred, _isEstablished, _awaitedSince) = (null, _isEstablished || hasComplete, null);
+            _referred = null;
+            _isEstablished = _isEstablished || hasComplete;
+            _awaitedSince = null;
             End();
             _sources.Clear();
             catchUp.OnCompared();

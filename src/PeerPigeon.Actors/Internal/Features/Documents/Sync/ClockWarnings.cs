@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Logs members whose clocks are far from this peer's, each once an hour.</summary>
 /// <param name="mesh">Has the clocks of the members.</param>
-/// <param name="log">The log.</param>
-/// <param name="clock">The time.</param>
 internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActorClock clock)
 {
     // Limits the output when this peer's own clock is wrong and every member differs.
@@ -21,7 +19,6 @@ internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActo
     private readonly HashSet<PeerIdentity> _warned = [];
     private MonotonicTime _since = MonotonicTime.MinValue;
 
-    /// <param name="member">The member.</param>
     /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
     public void Compare(PeerId member, long time)
     {

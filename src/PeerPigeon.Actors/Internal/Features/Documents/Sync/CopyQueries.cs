@@ -22,8 +22,13 @@ internal sealed class CopyQueries
 
     public CopyQueries(StorageContext context, DocumentTable table, PendingEntries pending, AgreedTime agreed, ISyncHost host)
     {
-        (_context, _table, _pending, _agreed, _host) = (context, table, pending, agreed, host);
-        (_lastId, _epoch) = (context.Random.Next(1 << 20), context.Random.Next(1 << 30));
+        _context = context;
+        _table = table;
+        _pending = pending;
+        _agreed = agreed;
+        _host = host;
+        _lastId = context.Random.Next(1 << 20);
+        _epoch = context.Random.Next(1 << 30);
         table.Replica.Changed += (before, after) =>
         {
             if (after.All(before.Contains) && before.Any(head => head is { IsHeld: false, IsExpired: false, Kind: not DocumentKind.Part }
@@ -44,8 +49,6 @@ internal sealed class CopyQueries
         && _agreed.OfOthers is { } others && others >= expires && others - _context.Clock.UnixTime >= expires - head.Time;
 
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
-    /// <param name="member">The member.</param>
-    /// <param name="places">The places.</param>
     /// <param name="isDiskNeeded">Whether a copy in memory does not count.</param>
     /// <param name="then">Gets the answer, or null after a timeout.</param>
     public void Ask(PeerId member, IEnumerable<ulong> places, bool isDiskNeeded, Action<CopyReport?> then)
@@ -57,7 +60,8 @@ internal sealed class CopyQueries
         int id = _lastId = (_lastId + 1) % (1 << 20);
         _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));
         IEnumerable<ulong> numbers = asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers);
-        _host.Send(member, new(DocumentStep.Confirm, [], [.. numbers], []) { IsCausal = true, Request = id, HasPending = !isDiskNeeded });
+        _host.Send(
+            member, new DocumentMessage(DocumentStep.Confirm, [], [.. numbers], []) { IsCausal = true, Request = id, HasPending = !isDiskNeeded });
         _context.Clock.Once((this, id), Timeout, () => End(id, answer: null));
     }
 

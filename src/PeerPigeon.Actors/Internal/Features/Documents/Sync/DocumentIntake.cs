@@ -7,7 +7,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Decides which announced versions to fetch, and validates and stores the entries that other members send.</summary>
 /// <param name="context">Checks signatures, counts, and gets a warning at most once an hour when the store is full.</param>
-/// <param name="table">The documents.</param>
 /// <param name="pending">Is notified of the versions that other members have.</param>
 /// <param name="refused">Remembers the refused versions.</param>
 /// <param name="custody">Knows which private documents belong here.</param>
@@ -86,7 +85,7 @@ internal sealed class DocumentIntake(
         foreach (RawJson json in message.Entries.Concat(message.More))
         {
             if (DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
-                && EntryHead.Of(new(entry, RecordProof.Unsigned)) is var head && DocumentReplica.IsWellFormed(head, entry.Key))
+                && EntryHead.Of(new ProvenEntry(entry, RecordProof.Unsigned)) is var head && DocumentReplica.IsWellFormed(head, entry.Key))
             {
                 result.Add(head, Take(from, head, entry, rules, source));
                 continue;

@@ -44,17 +44,25 @@ internal sealed class DocumentSync : ISyncHost
         BlockedOwners blocked, DeletionHorizon horizon, AgreedTime agreed, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind,
         Action<IWrite, Action<object>> enqueue, Action<EntryHead> release)
     {
-        (_context, _table, _pending, _writers, CatchUp, _blocked) = (context, table, pending, writers, catchUp, blocked);
+        _context = context;
+        _table = table;
+        _pending = pending;
+        _writers = writers;
+        CatchUp = catchUp;
+        _blocked = blocked;
         _horizon = horizon;
-        (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
+        MeshContext mesh = context.Mesh;
+        IActorClock clock = context.Clock;
         WithheldVersions withheld = new(table);
         (_clocks, _unreliable) = (new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
-        (_custody, _refused) = (new(context, table, _unreliable), new(table, isDiskBehind, clock));
+        _custody = new(context, table, _unreliable);
+        _refused = new(table, isDiskBehind, clock);
         _queries = new(context, table, pending, agreed, this);
         _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
         OfferedEntries offered = new(table, withheld, _custody);
-        _partners = new(new(context, table, offered, withheld, _intake, new(table.Entries), pending, Send), this);
-        (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries, clock));
+        _partners = new(new SyncComponents(context, table, offered, withheld, _intake, new ChangeLog(table.Entries), pending, Send), this);
+        _selection = new(context, _unreliable, _custody);
+        _pendingChecks = new(pending, offered, _queries, clock);
         _surplus = new(context, table, _custody, _queries, _partners, release);
         _sources = new(context, table, catchUp, _custody, _partners, CompareWith);
         _v030 = new(context, table, withheld, pending, _custody, this);
@@ -151,8 +159,9 @@ internal sealed class DocumentSync : ISyncHost
         PeerId self = _context.Mesh.Self;
         if (_custody.Holds(self) && Math.Min(members, Custody.MaxCopies) is var copies && copies > _custody.CopiesOf(self))
         {
-            (DhtKey key, string item) = (DhtKey.Owned(_table.Network, self, Custody.CopiesLabel), copies.ToString(CultureInfo.InvariantCulture));
-            EntryHead note = _writers.Entries.Make(Custody.CopiesLabel, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            DhtKey key = DhtKey.Owned(_table.Network, self, Custody.CopiesLabel);
+            string item = copies.ToString(CultureInfo.InvariantCulture);
+            EntryHead note = _writers.Entries.Make(Custody.CopiesLabel, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
                 key, RawJson.From(1), self, Math.Max(_writers.Run.Now, 0), kind: DocumentKind.Note, item: item));
             _writers.Entries.Write(Custody.CopiesLabel, [note], deleted: [], static _ => { });
         }

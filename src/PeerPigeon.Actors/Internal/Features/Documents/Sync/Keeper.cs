@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A member with <c>storage/3</c> that has a store for a bucket.</summary>
-/// <param name="Id">The member.</param>
 /// <param name="KeepsDefault">Whether its default bucket holds more than durable messages.</param>
 /// <param name="IsServer">Whether it is a server.</param>
 /// <param name="IsLeaf">Whether it is a leaf.</param>

@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Ciphertext does not compress, and the stored form must stay as it was signed. The sender therefore compresses the plaintext, and encrypts it
 /// with the value's own key. A receiver that has this key recreates the original ciphertext, and any other learns nothing new but a length.
 /// </remarks>
-/// <param name="cipher">The network's cipher.</param>
 /// <param name="contextOf">The associated data of a value, by its stored key.</param>
 internal sealed class PackedEntries(NetworkCipher cipher, Func<string, string> contextOf)
 {

@@ -7,10 +7,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Local writes for other readers are withheld until this peer has compared with a member. If the comparison brings concurrent versions with
 /// different readers, the versions are rewritten for the merged reader list before they are released.
 /// </remarks>
-/// <param name="table">The documents.</param>
 /// <param name="withheld">Withholds and releases versions.</param>
 /// <param name="writes">Finds versions with wrong readers.</param>
-/// <param name="enqueue">Queues a write.</param>
 /// <param name="onReleased">Called for each version that is released to other members.</param>
 internal sealed class ReaderRepair(
     DocumentTable table, WithheldVersions withheld, DocumentWrites writes, Action<IWrite, Action<object>> enqueue,

@@ -5,9 +5,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Remembers why versions were refused, so that they are not fetched again until they could be accepted.</summary>
 /// <remarks>Sizes are announced, so it remembers only the smallest of the versions that do not fit.</remarks>
-/// <param name="table">The documents.</param>
 /// <param name="isDiskBehind">Whether entries are refused until the disk has caught up.</param>
-/// <param name="clock">The clock.</param>
 internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehind, IActorClock clock)
 {
     private const int MaxVersions = 32_768;
@@ -40,14 +38,10 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
 
     private Capacity Capacity => table.Replica.Capacity;
 
-    /// <param name="place">The place.</param>
-    /// <param name="id">The version.</param>
     /// <param name="member">The member that offers it.</param>
     public bool Contains(ulong place, ulong id, PeerId? member = null) => _versions.Count > 0
         && (_versions.TryGetValue((place, id, 0), out _) || _versions.TryGetValue((place, id, NumberOf(member)), out _));
 
-    /// <param name="place">The place.</param>
-    /// <param name="id">The version.</param>
     /// <param name="member">The member that sent an invalid copy; null if no copy would be accepted.</param>
     public void Add(ulong place, ulong id, PeerId? member = null) => _versions.Set((place, id, NumberOf(member)), true);
 
@@ -101,7 +95,10 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
 
     public void Clear()
     {
-        (_versions, _bytesNeeded, _queueBytes, IsWaitingForDisk) = (new(MaxVersions), null, null, false);
+        _versions = new(MaxVersions);
+        _bytesNeeded = null;
+        _queueBytes = null;
+        IsWaitingForDisk = false;
         _outranked.Clear();
         clock.Cancel(this);
         clock.Cancel(nameof(PollInterval));

@@ -15,7 +15,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// own line from many partners. Answers are bulk data, so the <see cref="Base.Sending.SendScheduler"/> protects the line of the partner.
 /// </remarks>
 /// <param name="context">Has all members and links.</param>
-/// <param name="home">The home network.</param>
 internal sealed class SyncTransport(StorageContext context, NetworkName home)
 {
     private const int MinBudget = 2 * 1024, FirstBudget = 8 * 1024, MaxBudget = 48 * 1024, MaxPeers = 4096;
@@ -71,7 +70,6 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     }
 
     /// <summary>Queues a request to a member.</summary>
-    /// <param name="member">The member.</param>
     /// <param name="tryRequest">Called with the number of bytes to ask for. If it returns true, <see cref="EndDownload"/> must follow.</param>
     public void Download(PeerId member, Func<int, bool> tryRequest)
     {
@@ -93,7 +91,11 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         Path path = PathTo(member);
         object? link = LinkTo(member);
         if (link != path.Link || roundTrip < path.RoundTrip)
-            (path.Link, path.RoundTrip) = (link, roundTrip);
+        {
+            path.Link = link;
+            path.RoundTrip = roundTrip;
+        }
+
         TimeSpan delay = roundTrip - path.RoundTrip;
         double budget = delay > TargetDelay ? Math.Min(bytes, path.Budget) * (TargetDelay / delay)
             : 2 * delay < TargetDelay ? Math.Max(path.Budget, 2.0 * Math.Min(bytes, path.Budget))
@@ -128,7 +130,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
                 _paths.Remove(idle);
         }
 
-        return _paths[member] = new(new(context.Mesh.Settings.Messaging.LinkIdle));
+        return _paths[member] = new(new LinkDemand(context.Mesh.Settings.Messaging.LinkIdle));
     }
 
     private sealed record Path(LinkDemand Demand)

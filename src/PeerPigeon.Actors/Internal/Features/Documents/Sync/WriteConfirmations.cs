@@ -8,8 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor. Every wait asks
 /// again, but only for later writes if the member has lost nothing since it last confirmed.
 /// </remarks>
-/// <param name="context">Knows the members.</param>
-/// <param name="table">The documents.</param>
 /// <param name="pending">Tracks the versions that were written in this run.</param>
 /// <param name="queries">Asks the members.</param>
 /// <param name="custody">Knows who gets private documents.</param>
@@ -37,7 +35,6 @@ internal sealed class WriteConfirmations(
     /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
     /// <param name="reply">Gets the answer.</param>
     /// <param name="members">The number of copies.</param>
-    /// <param name="within">The time limit.</param>
     /// <param name="others">Selects entries of other members to wait for too.</param>
     public void Begin(Action<object> reply, int members, TimeSpan within, Func<EntryHead, bool>? others = null)
     {
@@ -156,7 +153,9 @@ internal sealed class WriteConfirmations(
         if (hasLost)
             copy.Remaining.UnionWith(PlacesOf(wait, since: null));
         copy.Remaining.ExceptWith(report.Places);
-        (copy.Epoch, copy.ConfirmedAt, copy.IsProgressing) = (epoch, Clock.Now, report.Places.Length == report.Asked);
+        copy.Epoch = epoch;
+        copy.ConfirmedAt = Clock.Now;
+        copy.IsProgressing = report.Places.Length == report.Asked;
         if (report.Places.Length > 0)
             wait.ProgressAt = Clock.Now;
         if (copy.Remaining.Count == 0)

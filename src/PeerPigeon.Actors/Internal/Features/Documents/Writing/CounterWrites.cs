@@ -6,8 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing writes a marker with the amount seen of each.</summary>
 /// <remarks>A peer with a state directory continues its sum after a restart (<see cref="CounterRuns"/>).</remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="hasV020Members">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
@@ -93,8 +91,9 @@ internal sealed class CounterWrites(
     {
         RequireInRange(name, amount);
         return Make(
-            key, new(name, $"{RequireKey().Id}.{origin}", RawJson.From((long)amount)), DocumentKind.Counter, (Math.Max(writers.Run.Now, 0), 1),
-            new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = [origin] });
+            key, new OpenedEntry(name, $"{RequireKey().Id}.{origin}", RawJson.From((long)amount)), DocumentKind.Counter,
+            (Math.Max(writers.Run.Now, 0), 1),
+            new Causality(writers.Run.NextWrite(), writers.Run.After([])) { Origins = [origin] });
     }
 
     private static void RequireInRange(string name, decimal sum)
@@ -136,9 +135,9 @@ internal sealed class CounterWrites(
         }
 
         EntryHead next = Make(
-            key, new(name, $"{own.Id}.{origin}", RawJson.From(total + (long)amount)), DocumentKind.Counter,
+            key, new OpenedEntry(name, $"{own.Id}.{origin}", RawJson.From(total + (long)amount)), DocumentKind.Counter,
             (Math.Max(writers.Run.Now, share is null ? 0 : share.Latest.Time + AdditionStep), 1),
-            new(writers.Run.NextWrite(), clock) { Origins = [origin], Seen = mesh.HasState ? runs.ToDots() : [] });
+            new Causality(writers.Run.NextWrite(), clock) { Origins = [origin], Seen = mesh.HasState ? runs.ToDots() : [] });
         writers.Entries.Write(name, [next, .. writers.Removals.Make(name, owner: null, ended ?? [], [])], deleted: [], then);
     }
 
@@ -163,7 +162,7 @@ internal sealed class CounterWrites(
             Origins = share.Latest.Causality?.Origins ?? [], Seen = share.IsContinued ? runs.ToDots() : [],
         };
         long time = share.Sums.Concat(share.Markers).Max(head => head.Time);
-        return Make(key, new(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (time, 1), causality);
+        return Make(key, new OpenedEntry(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (time, 1), causality);
     }
 
     /// <summary>Creates a sum or a marker.</summary>

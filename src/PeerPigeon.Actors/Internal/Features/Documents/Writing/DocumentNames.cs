@@ -6,9 +6,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Resolves the names used by the application to document keys.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
-/// <param name="clock">The time.</param>
 internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActorClock clock)
 {
     private readonly IPeerKey? _key = mesh.Ports.Key;

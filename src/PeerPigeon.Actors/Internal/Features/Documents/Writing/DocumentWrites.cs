@@ -9,10 +9,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Executes the application's writes and deletions of documents.</summary>
 /// <remarks>Each write method passes its reply to a callback when it completes.</remarks>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
-/// <param name="catalogue">Reads documents.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="expiryClock">The time from which a time to live counts.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
@@ -75,7 +72,8 @@ internal sealed class DocumentWrites(
     public void SetReader(SetReader set, Action<object> end)
     {
         if (names.Find(set.Name, owner: null) is not { } key || names.Held(key) is not { IsPrivate: true } held)
-            throw new MeshException(MeshErrors.NotFound, $"this peer has no private document '{set.Name}'; only private documents have a list of readers");
+            throw new MeshException(
+                MeshErrors.NotFound, $"this peer has no private document '{set.Name}'; only private documents have a list of readers");
         names.RequireOwner(key, set.Name);
         Grants grants = GrantsOf(key, set.Name);
         Document document = catalogue.Read(key)!;
@@ -173,7 +171,7 @@ internal sealed class DocumentWrites(
         if (store.Options.TimeToLive is not null)
             throw new MeshException(MeshErrors.BadContent, $"document '{store.Name}' is frozen, so it cannot expire; omit the time to live");
         if (held is null)
-            Write(new(key), label, store.Name, store.Value, grants: null, end);
+            Write(new VersionRequest(key), label, store.Name, store.Value, grants: null, end);
         else if (held.IsDeleted || !CanonicalJson.AreEqual(ApplicationJson.Write(catalogue.Read(key)!.Json.Raw), store.Value))
             throw new MeshException(
                 MeshErrors.Frozen, $"document '{store.Name}' is frozen{(held.IsDeleted ? " and was deleted" : "")}; choose another name");
@@ -236,13 +234,14 @@ internal sealed class DocumentWrites(
         {
             IReadOnlyList<EntryHead> parts = request.HasParts ? MakeParts(key, label, name, whole, stamp.Time, room) : [];
             EntryHead document = writers.Entries.Make(name, stamp.Causality, () => DocumentEntry.Create(
-                key, table.Encryption.Seal(key, new(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self, stamp.Time,
+                key, table.Encryption.Seal(key, new OpenedEntry(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self,
+                stamp.Time,
                 stamp.Life, grants is not null, parts: parts.Count, past: stamp.Past));
             document.Description = new(
                 label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
                 IsReadable: true, grants?.Keys.Count > 1) { Audience = grants?.Audience };
             // Reply with the version that was written, even if another one has replaced it by then.
-            written = new(DocumentMapper.Of(table.Home, document.Entry!, new(label, "", value) { Grants = grants }));
+            written = new(DocumentMapper.Of(table.Home, document.Entry!, new OpenedEntry(label, "", value) { Grants = grants }));
             return [.. parts, document];
         }
     }
@@ -257,7 +256,7 @@ internal sealed class DocumentWrites(
             : [.. DocumentParts.Split(whole, (room - 64) / 4 * 3).Select((part, number) =>
             {
                 string item = DocumentParts.ItemOf(time, mesh.Self, number);
-                RawJson content = table.Encryption.Seal(key, new(label, item, part));
+                RawJson content = table.Encryption.Seal(key, new OpenedEntry(label, item, part));
                 return writers.Entries.Make(
                     name, causality: null, () => DocumentEntry.Create(key, content, mesh.Self, time, kind: DocumentKind.Part, item: item));
             })];

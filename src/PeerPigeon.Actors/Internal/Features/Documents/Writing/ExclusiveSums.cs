@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// survives, by rules that members of earlier versions apply too.
 /// </remarks>
 /// <param name="mesh">Supplies randomness.</param>
-/// <param name="table">The documents.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="counters">Creates the sums.</param>
 internal sealed class ExclusiveSums(MeshContext mesh, DocumentTable table, Writers writers, CounterWrites counters)
@@ -23,8 +22,6 @@ internal sealed class ExclusiveSums(MeshContext mesh, DocumentTable table, Write
     public static bool IsIn(ulong replica, EntryHead sum) => sum.Causality is { Origins: [var origin] } && origin.Replica == replica;
 
     /// <summary>Creates a sum, followed by the removal of its rivals. It carries over the amounts of the rivals that this peer has.</summary>
-    /// <param name="name">The counter's name.</param>
-    /// <param name="key">Its key.</param>
     /// <param name="replica">From <see cref="ReplicaOf"/>.</param>
     /// <param name="rank">Orders concurrent sums. Random bits are appended to break ties.</param>
     /// <param name="amount">The change of the counter's value on this peer.</param>

@@ -23,7 +23,6 @@ internal sealed class ExpiryClock
     private readonly HashSet<EntryHead> _correcting = [];
     private long _latestOffset;
 
-    /// <param name="self">This peer.</param>
     /// <param name="replica">The stored versions.</param>
     /// <param name="run">The wall clock.</param>
     /// <param name="agreed">The clocks of other members.</param>

@@ -7,8 +7,6 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Signs and commits local entries. They become visible and are published only once they are durable.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="commits">Persists the entries.</param>
 /// <param name="publish">Publishes the entries of a write once they are in the table.</param>
 /// <param name="makeRoom">Purges entries that are no longer needed.</param>
@@ -88,7 +86,10 @@ internal sealed class OwnEntries(
             }
             catch (Exception fault)
             {
-                then(new(MeshErrors.Internal, $"the call failed with an internal error ({fault.GetType().Name}: {fault.Message}); read the document again"));
+                then(
+                    new MeshProtocol.Refused(
+                        MeshErrors.Internal,
+                        $"the call failed with an internal error ({fault.GetType().Name}: {fault.Message}); read the document again"));
                 throw;
             }
 
@@ -98,7 +99,6 @@ internal sealed class OwnEntries(
 
     /// <summary>Drops versions from this peer only, once their rows are erased from the disk.</summary>
     /// <param name="name">Their name, for error messages.</param>
-    /// <param name="versions">The versions.</param>
     /// <param name="then">Called with null once they are gone, or with the error.</param>
     public void Erase(string name, IReadOnlyList<EntryHead> versions, Action<MeshProtocol.Refused?> then) => commits.Write([], versions, refused =>
     {

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <remarks>A removal lists many ranges of one replica, so the deletions of a run cost one range instead of one entry.</remarks>
 /// <param name="mesh">Identifies this peer, and supplies randomness.</param>
 /// <param name="known">The origins that are in use or have ended.</param>
-/// <param name="run">The clocks.</param>
 internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
 {
     private const int Replicas = 16, Attempts = 8;
@@ -38,7 +37,7 @@ internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
             long first = random.NextInt64(1, owner is null ? SharedStarts : OwnedStarts);
             // A malicious peer may have ended all origins of the usual replica.
             ulong replica = attempt < Attempts ? 1 + (OwnerPrefix.Of(mesh.Self) % Replicas) : (ulong)random.NextInt64();
-            block = new(first, new(replica, first));
+            block = new(first, new Dot(replica, first));
         }
 
         Blocks = owner is null ? Blocks with { Shared = block } : Blocks with { Owned = block };

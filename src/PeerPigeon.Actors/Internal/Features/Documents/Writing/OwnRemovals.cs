@@ -4,8 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
 /// <param name="agreed">Dates the removals.</param>
@@ -31,7 +29,6 @@ internal sealed class OwnRemovals(
 
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
     /// <param name="name">Its name, for error messages.</param>
-    /// <param name="key">Its key.</param>
     /// <param name="versions">The stored and arriving versions to delete.</param>
     /// <param name="with">More entries for the same commit.</param>
     /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
@@ -59,7 +56,6 @@ internal sealed class OwnRemovals(
     /// <summary>Creates the removals that delete the given origins.</summary>
     /// <param name="name">The document's name, for error messages.</param>
     /// <param name="owner">The owner of the origins; null for shared entries.</param>
-    /// <param name="origins">The origins.</param>
     /// <param name="versions">The versions being deleted.</param>
     public IReadOnlyList<EntryHead> Make(string name, PeerId? owner, IEnumerable<Dot> origins, IReadOnlyList<EntryHead> versions)
     {
@@ -79,7 +75,7 @@ internal sealed class OwnRemovals(
             long time = Math.Min(held.Select(head => head.Time + 1).Concat(versions.Select(head => head.Time)).DefaultIfEmpty().Max(), MaxTime);
             long clock = ClockAfter(held.Concat(versions));
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
-                name, new(run.NextWrite(), clock),
+                name, new Causality(run.NextWrite(), clock),
                 () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, time, kind: DocumentKind.Removal, item: item))));
         }
 
@@ -87,12 +83,12 @@ internal sealed class OwnRemovals(
     }
 
     /// <summary>Creates the removal of all shared origins below one, in its replica.</summary>
-    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new(run.NextWrite(), ClockAfter([])), () => DocumentEntry.Create(
+    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new Causality(run.NextWrite(), ClockAfter([])), () => DocumentEntry.Create(
         DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode([new(0, origin.Number - 1)]), mesh.Self, Math.Max(run.Now, 0),
         kind: DocumentKind.Removal, item: DocumentReplica.ItemOf(origin.Replica)));
 
     /// <summary>Creates a copy of a shared removal that has the current date, and replaces it.</summary>
-    public EntryHead Renew(EntryHead removal) => entries.Make(DocumentReplica.Removals, new(run.NextWrite(), ClockAfter([removal])), () =>
+    public EntryHead Renew(EntryHead removal) => entries.Make(DocumentReplica.Removals, new Causality(run.NextWrite(), ClockAfter([removal])), () =>
         DocumentEntry.Create(
             DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode(removal.Ended!.Ranges), mesh.Self,
             Math.Min(removal.Time + 1, MaxTime), kind: DocumentKind.Removal, item: removal.Item));

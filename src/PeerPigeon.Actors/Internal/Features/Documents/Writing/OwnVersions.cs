@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Writes a new version of a document, map field or set element, and records which local versions it replaces.</summary>
-/// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="removals">Creates removals for surplus origins.</param>
 /// <param name="run">Numbers the writes.</param>
@@ -99,7 +98,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         Dot dot = request is { Rewritten: not null, Key.IsOwned: false } ? new(ReplicaOfRewrite(replaced), request.IsDefault ? 0 : clock)
             : request.IsDefault ? run.NextDefault()
             : run.NextWrite(clock, held);
-        return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
+        return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new Causality(dot, clock)
         {
             Seen = SeenOf(request, replaced, held, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
             Origins = isNew ? WithNewOrigin(request, place, inherited, surplus) : [.. inherited.Take(Causality.MaxOrigins)],
@@ -132,10 +131,10 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
             floor = held.Where(head => head is { IsDeleted: true, Parent: 0 }).Select(head => head.Clock - 1).Append(floor).Max();
         List<Dot> seen = [.. all.Take(KeptSeen)];
         if (floor > 0)
-            seen.Add(new(Causality.FloorReplica, floor));
+            seen.Add(new Dot(Causality.FloorReplica, floor));
         if (request.Expires > 0
             && replaced.Any(head => head.Causality is not { Expires: > 0, IsOutlived: false } earlier || earlier.Expires > request.Expires))
-            seen.Add(new(Causality.OutlivedReplica, 1));
+            seen.Add(new Dot(Causality.OutlivedReplica, 1));
         return [.. seen];
     }
 

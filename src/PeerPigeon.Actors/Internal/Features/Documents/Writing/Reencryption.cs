@@ -5,8 +5,6 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds the versions that would become unreadable if the earlier network keys were dropped.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="names">Knows who may write.</param>
 /// <param name="mayTakeOver">Whether this peer may replace the sum of another writer.</param>
 internal sealed class Reencryption(MeshContext mesh, DocumentTable table, DocumentNames names, Func<EntryHead, bool> mayTakeOver)

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <summary>
 /// The replica identity of the current run: numbers its writes, and keeps a hybrid logical clock. None of it is persisted.
 /// </summary>
-/// <param name="clock">The time.</param>
 /// <param name="random">Generates the replica id.</param>
 internal sealed class RunClock(IMeshClock clock, Random random)
 {
@@ -62,7 +61,6 @@ internal sealed class RunClock(IMeshClock clock, Random random)
     public Dot NextWrite() => new(Replica, ++Writes);
 
     /// <summary>The dot of a version. Its number is at least the version's clock, so that a floor can stand for it later.</summary>
-    /// <param name="versionClock">The clock of the version.</param>
     /// <param name="versions">The versions in its place.</param>
     public Dot NextWrite(long versionClock, IEnumerable<EntryHead> versions)
     {
@@ -70,7 +68,7 @@ internal sealed class RunClock(IMeshClock clock, Random random)
         if (versionClock > _logical + 1 && versionClock >> Causality.LogicalBits > Now + MaxAhead)
             return new(NewReplica(), versionClock);
         // A version that has seen a write which this run has not made is forged, or the machine was reverted with its memory.
-        if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true))
+        if (versions.Any(head => head.Causality?.HasSeen(new Dot(Replica, Writes + 1)) == true))
             Replica = NewReplica();
         return new(Replica, Writes = Math.Max(Writes + 1, versionClock));
     }

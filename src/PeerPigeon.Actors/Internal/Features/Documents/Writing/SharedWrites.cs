@@ -5,8 +5,6 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads and writes replicated maps and sets. Each item is a separate entry, so changes to different items never conflict.</summary>
-/// <param name="mesh">The context of the local mesh.</param>
-/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
 internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers)
@@ -44,7 +42,9 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
         if (table.Shown(place) is { } existing)
             end(new Items([Read(existing) ?? throw Unreadable(set.Name)]));
         else
-            Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)new Items([new(place, set.Item, set.Value)])));
+            Write(
+                request, new OpenedEntry(set.Name, set.Item, set.Value),
+                refused => end(refused ?? (object)new Items([new(place, set.Item, set.Value)])));
     }
 
     /// <summary>Writes or removes an item, and replies with <see cref="Changed"/>.</summary>
@@ -61,7 +61,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
             && dot.Replica == writers.Run.Replica && writers.Origins.IsOwn(origin) && dot.Number > set.After)
             end(changed);
         else if (!set.Value.IsAbsent)
-            Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
+            Write(request, new OpenedEntry(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
         else if (changed.Existed)
             writers.Removals.Delete(set.Name, request.Key, table.Entries.At(place), with: [], refused => end(refused ?? (object)changed));
         else

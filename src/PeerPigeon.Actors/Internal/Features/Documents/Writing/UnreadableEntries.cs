@@ -4,7 +4,6 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds and removes the versions that are encrypted with a network key which this peer lacks. Their names are unknown too.</summary>
-/// <param name="table">The documents.</param>
 /// <param name="names">Knows who may write.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="documents">Rewrites documents.</param>

@@ -176,8 +176,6 @@ internal sealed class DeliveryAttempt
 }
 
 /// <summary>A decrypted message in a <see cref="DeliveryAttempt"/>.</summary>
-/// <param name="key">Its key.</param>
-/// <param name="content">Its content.</param>
 /// <param name="senderKey">The public key for which its receipt is sealed.</param>
 /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
 internal class DeliveryItem(ItemKey key, MessageContent content, string senderKey, long deadline)

@@ -24,7 +24,6 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
     public MessageSources Sources { get; } = new(context, inbox.Knows);
 
     /// <param name="member">The sender, or a custodian.</param>
-    /// <param name="offer">The offer.</param>
     /// <param name="deadline">When it expires in <see cref="QueueContext.Steady"/> time, according to that member.</param>
     public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
     {
@@ -76,8 +75,6 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
         };
     }
 
-    /// <param name="key">The message.</param>
-    /// <param name="content">Its content.</param>
     /// <param name="body">The same, encrypted; null to defer it.</param>
     /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     /// <param name="onRefused">Called if the disk refuses it.</param>

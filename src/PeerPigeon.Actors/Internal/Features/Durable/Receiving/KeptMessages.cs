@@ -89,7 +89,6 @@ internal sealed class KeptMessages
     }
 
     /// <summary>The sender of a message has shown that it is still waiting for it.</summary>
-    /// <param name="key">The message.</param>
     /// <param name="deadline">When it expires according to the sender.</param>
     public void OnOffered(ItemKey key, long deadline)
     {
@@ -130,7 +129,6 @@ internal sealed class KeptMessages
     }
 
     /// <summary>Returns a message to the inbox.</summary>
-    /// <param name="kept">The message.</param>
     /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     public void Restore(IncomingMessage kept, long deadline)
     {

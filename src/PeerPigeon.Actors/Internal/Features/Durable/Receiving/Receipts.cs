@@ -23,7 +23,6 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
     public bool IsPending(ItemKey message) => _unconfirmed.ContainsKey(message) || held.Contains(KeyOf(message));
 
     /// <summary>Sends the outcome of a named message, after the changes so far have been committed.</summary>
-    /// <param name="receipt">The outcome.</param>
     /// <param name="expectsMore">Whether others will follow at once.</param>
     public void Send(Receipt receipt, bool expectsMore)
     {
@@ -159,7 +158,6 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
 }
 
 /// <summary>The outcome of a message, for its sender.</summary>
-/// <param name="Message">The message.</param>
 /// <param name="MessageId">The id that applications see.</param>
 /// <param name="SenderKey">The public key of its sender.</param>
 /// <param name="Outcome">How it has ended.</param>

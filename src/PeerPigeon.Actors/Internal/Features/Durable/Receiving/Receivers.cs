@@ -42,7 +42,6 @@ internal sealed class Receivers
 
     private EndpointRegistry Registry => _context.Endpoints;
 
-    /// <param name="topic">The topic.</param>
     /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
     public Endpoint? Find(string topic, bool isWork)
     {

@@ -98,7 +98,6 @@ internal sealed class DurableOutbox
     }
 
     /// <summary>Sends a failed message again. The quota already counts it.</summary>
-    /// <param name="message">The message.</param>
     /// <param name="lifetime">Its new lifetime; null for its former one.</param>
     /// <exception cref="MeshException">It is damaged, its addressee is gone, or the disk fails.</exception>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
@@ -124,10 +123,8 @@ internal sealed class DurableOutbox
 
     /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
     /// <remarks>Add its new body to the journal first, because that may start another transaction, which the new head must share.</remarks>
-    /// <param name="message">The message.</param>
     /// <param name="addressee">Its addressee, and the key for which it is sealed.</param>
     /// <param name="id">The id under which it travels now.</param>
-    /// <param name="content">Its content.</param>
     /// <param name="bodyBytes">The size of its own body; 0 for the part of a fan-out.</param>
     public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, int bodyBytes)
     {

@@ -7,10 +7,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A message to every member of a selection. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
 /// <remarks>A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent.</remarks>
-/// <param name="row">Its row.</param>
 /// <param name="id">The id that the sender's application and all addressees see.</param>
 /// <param name="to">The selection, as a work queue.</param>
-/// <param name="topic">Its topic.</param>
 internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArchivable
 {
     private const int MaxLabelBytes = 1024;

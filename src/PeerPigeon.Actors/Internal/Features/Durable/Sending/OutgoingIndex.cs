@@ -4,9 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>What selects a message without reading its row. Similar messages share one instance.</summary>
-/// <param name="To">Its addressee.</param>
 /// <param name="Name">The addressee's name when it was enqueued.</param>
-/// <param name="State">Its state.</param>
 /// <param name="IsEvictable">Whether the quota may take its room.</param>
 /// <param name="HasLostAddressee">Whether it is a dead letter because its addressee was removed.</param>
 /// <param name="Selection">For a part, the selection of its fan-out.</param>

@@ -7,10 +7,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A message that this peer has enqueued, from then until its history ends. Its content stays on the disk.</summary>
-/// <param name="row">Its row.</param>
 /// <param name="messageId">The id that applications see.</param>
 /// <param name="to">The addressee's id in lower case, or the selection of a work queue.</param>
-/// <param name="topic">Its topic.</param>
 internal sealed class OutgoingMessage(long row, DurableId messageId, To to, string topic) : IArchivable
 {
     private const int MaxTextBytes = 1024;

@@ -21,7 +21,6 @@ internal sealed class OutgoingReader(QueueJournal journal, OutgoingIndex index, 
         return text;
     }
 
-    /// <param name="row">The row.</param>
     /// <param name="parent">Its fan-out, if the caller has that.</param>
     public OutgoingMessage Read(long row, FanOut? parent = null)
     {

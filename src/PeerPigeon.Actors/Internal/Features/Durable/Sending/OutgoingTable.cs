@@ -162,7 +162,6 @@ internal sealed class OutgoingTable
         _pinned.Allows(_context.Self, to, size) ? Quota.Allows(_context.Self, to, size) : throw NoRoom(_pinned, to, size);
 
     /// <summary>Evicts what is necessary to store more. It evicts nothing if that would not be enough.</summary>
-    /// <param name="to">The addressee.</param>
     /// <param name="size">The additional bytes.</param>
     /// <param name="revivedRows">The messages or the fan-out that the call revives. They are not evicted.</param>
     /// <exception cref="MeshException">There is no room.</exception>

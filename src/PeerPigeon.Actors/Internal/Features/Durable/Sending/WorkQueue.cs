@@ -4,8 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The work with one selection and topic. It chooses the next message for a worker.</summary>
-/// <param name="to">The selection.</param>
-/// <param name="topic">The topic.</param>
 /// <param name="order">The waiting work of the selection, on all topics.</param>
 internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessage> order)
 {
@@ -92,8 +90,6 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     public void OnAccepted(PeerId worker) => _declined.Remove(worker);
 
-    /// <param name="worker">The worker.</param>
-    /// <param name="now">The time.</param>
     /// <param name="busyFor">For how long to avoid a worker that is merely busy; otherwise null.</param>
     public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? busyFor)
     {

@@ -118,7 +118,6 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     public long NewRow() => ++_lastRow;
 
     /// <summary>Adds a new message.</summary>
-    /// <param name="row">Its head.</param>
     /// <param name="body">Its content; null if the head has it.</param>
     /// <param name="onRefused">Gets the error if it cannot be stored, and must delete the row. Null: it is stored like a change.</param>
     /// <param name="joinsPrevious">Whether it must share a transaction with the message that was just added, however large that gets.</param>

@@ -6,8 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal static class QueuePages
 {
     /// <summary>All rows of a network in order, read page by page.</summary>
-    /// <param name="storage">The storage.</param>
-    /// <param name="network">The network.</param>
     /// <param name="page">The result of <see cref="IQueueStorage.LoadQueueAsync"/>.</param>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public static IEnumerable<QueueRow> ReadAll(this IQueueStorage storage, NetworkName network, IReadOnlyList<QueueRow> page)

@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// It uses the dynamic threshold of shared switch buffers (Choudhury and Hahne): a queue may grow while it is smaller than the free space, so a
 /// long queue always leaves room for the others, however many there are.
 /// </remarks>
-/// <param name="settings">The limits.</param>
 /// <param name="describe">Names a sender or an addressee.</param>
 internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> describe)
 {

@@ -50,7 +50,6 @@ internal sealed class Forwarder
     public FlowTail? TailOf(FlowKey key) => _tails.Count == 0 ? null : _tails.GetValueOrDefault(key);
 
     /// <summary>Adds an item to the window of its flow.</summary>
-    /// <param name="item">The item.</param>
     /// <param name="isFromTail">Whether it has just left the flow's tail.</param>
     public void Add(QueueItem item, bool isFromTail = false)
     {

@@ -59,9 +59,7 @@ internal sealed class HeldItems
     }
 
     /// <summary>Adds a notice of this peer. Without room it is left out, and the other end learns the outcome when they meet.</summary>
-    /// <param name="key">Its key.</param>
     /// <param name="publicKey">The key of its addressee.</param>
-    /// <param name="content">Its content.</param>
     /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     /// <param name="expectsMore">Whether others will follow at once, so that it waits a moment to share their packet.</param>
     public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline, bool expectsMore = false)

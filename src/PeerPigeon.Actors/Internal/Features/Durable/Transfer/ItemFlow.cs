@@ -148,7 +148,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>The tail, if a transfer has to send it.</summary>
     public FlowTail? TailFor(Transfer transfer) => transfer.IsDirect || SharesTail ? Tail : null;
 
-    /// <param name="item">The item.</param>
     /// <param name="releases">Whether to notify the custodians that they can drop it.</param>
     public void Remove(QueueItem item, bool releases)
     {

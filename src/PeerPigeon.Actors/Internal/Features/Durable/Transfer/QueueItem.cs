@@ -3,7 +3,6 @@ using PeerPigeon.Actors.Internal.Base.Queues;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>An item that this peer holds until its addressee is done with it: an own one, or one that it keeps as a custodian.</summary>
-/// <param name="key">Its key.</param>
 /// <param name="row">The row that has its body.</param>
 /// <param name="deadline">When it expires, on this peer's clock.</param>
 /// <param name="size">Its size, as quotas count it.</param>

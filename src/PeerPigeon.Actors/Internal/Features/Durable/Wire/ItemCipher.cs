@@ -31,7 +31,6 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     public byte[] WithSignature(ReadOnlyMemory<byte> body, byte[] signature) =>
         [checked((byte)signature.Length), .. signature, .. Split(body).Signed.Span];
 
-    /// <param name="key">The item.</param>
     /// <param name="otherKey">The public key of the other end.</param>
     /// <param name="content">The plaintext.</param>
     /// <exception cref="MeshException">The key is unusable.</exception>
@@ -50,8 +49,6 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
         return body;
     }
 
-    /// <param name="key">The item.</param>
-    /// <param name="body">Its body.</param>
     /// <param name="addresseeKey">The public key of the other end, if this peer is the author.</param>
     /// <returns>Null unless its author has sealed it.</returns>
     public byte[]? Open(ItemKey key, ReadOnlyMemory<byte> body, string? addresseeKey = null)

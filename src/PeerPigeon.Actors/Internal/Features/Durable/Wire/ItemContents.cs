@@ -90,7 +90,6 @@ internal enum DeliveryTerms
 }
 
 /// <summary>How a message has ended. It is the content of a receipt.</summary>
-/// <param name="State">The state.</param>
 /// <param name="Attempts">The number of deliveries; 0 if it is unknown.</param>
 /// <param name="Reason">Why it failed; empty if it is unknown.</param>
 /// <param name="Cause">For a rejected message, who rejected it.</param>

@@ -45,11 +45,13 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            (reply, errorType) = (new(0, ReplyStatus.Cancelled), MeshErrors.Cancelled);
+            reply = new(0, ReplyStatus.Cancelled);
+            errorType = MeshErrors.Cancelled;
         }
         catch (Exception error)
         {
-            (reply, errorType) = (ReplyOf(error, ReplyStatus.Failed), MessagingMeters.TypeOf(error));
+            reply = ReplyOf(error, ReplyStatus.Failed);
+            errorType = MessagingMeters.TypeOf(error);
             MeshActivities.SetError(span, error);
             MeshLog.RequestHandlerThrew.To(batch[0].Context.Log, error, batch[0].Payload.Topic, batch[0].Sender);
         }

@@ -12,7 +12,8 @@ internal sealed class EndpointRights(ManagedNetwork network, EndpointRegistry en
 
     public void OnRosterChanged()
     {
-        (Roster former, _roster) = (_roster, network.Roster);
+        Roster former = _roster;
+        _roster = network.Roster;
         if (former == _roster || _roster.Find(network.Self) is null)
             return;
         RosterEntry? before = former.Find(network.Self);

@@ -20,7 +20,6 @@ internal static class MessageMetadata
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
 
     /// <summary>The headers of an outgoing message. Metadata that would exceed the limits of headers is left out.</summary>
-    /// <param name="options">The options of the call.</param>
     /// <param name="home">The sender's home network.</param>
     /// <param name="isDurable">Whether it is a durable message, which never leaves that network.</param>
     public static ImmutableSortedDictionary<string, string> HeadersOf(CallOptions options, NetworkName home, bool isDurable)

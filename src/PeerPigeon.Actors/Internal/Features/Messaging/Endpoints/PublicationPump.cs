@@ -17,7 +17,8 @@ internal sealed class PublicationPump
 
     private PublicationPump(MessagingView view, RequestHandler handler)
     {
-        (_view, _handler) = (view, handler);
+        _view = view;
+        _handler = handler;
         _subscription = new(handler.Pattern, handler.Options with { AcceptDurable = false });
         view.Endpoints.Add(_subscription);
 

@@ -18,7 +18,6 @@ internal sealed class PublishWindow(Func<MemoryBudget> budget)
     private int _sweepCount = MinSweepCount;
     private long _total;
 
-    /// <param name="payload">The message.</param>
     /// <param name="hasRoom">Whether the publisher may continue without waiting for this message.</param>
     /// <returns>The share to which the message's cost must be released.</returns>
     /// <exception cref="MeshException">Too many calls have not been awaited.</exception>

@@ -36,7 +36,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             bool hasSlot = _usedSlots < Options.MaxConcurrency;
             if (_isDisposed || (!hasSlot && !run.Delivery.IsPublication && !MayWait(run)))
             {
-                run.Complete(new(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
+                run.Complete(new SessionMessage.Reply(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
                 return;
             }
 
@@ -67,7 +67,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             if (!run.IsPending)
                 return;
             run.IsAbandoned = true;
-            Finish(run, new(0, ReplyStatus.Cancelled));
+            Finish(run, new SessionMessage.Reply(0, ReplyStatus.Cancelled));
         }
 
         // Cancelling runs the application's callbacks, which must not block the actor or throw into it.
@@ -148,7 +148,11 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         run.Outcomes?.OnStarted(start);
         var mayRun = true;
         if (registry.Hold is { } hold && run.Delivery.From != context.Mesh.Self)
-            (mayRun, start) = (await hold, context.Now);
+        {
+            mayRun = await hold;
+            start = context.Now;
+        }
+
         SessionMessage.Reply reply = mayRun && run.IsPending
             ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token)
             : new(0, ReplyStatus.NoHandler);
@@ -188,7 +192,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             return;
         _waiting.Remove(run.Node);
         _admittedBytes -= run.Delivery.Payload.Cost;
-        Finish(run, new(0, status));
+        Finish(run, new SessionMessage.Reply(0, status));
     }
 
     // The reply is on its way before a drain sees that the work has ended.

@@ -41,7 +41,6 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         }
     }
 
-    /// <param name="delivery">The message.</param>
     /// <param name="missedBefore">How many messages of its group were lost before it. The publisher counts them again if it is handed back.</param>
     public void Add(Delivery delivery, long missedBefore = 0)
     {
@@ -55,7 +54,8 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             }
 
             _queue.Enqueue((delivery, _missedAtTail + missedBefore));
-            (_bytes, _missedAtTail) = (_bytes + delivery.Payload.Cost, 0);
+            _bytes = _bytes + delivery.Payload.Cost;
+            _missedAtTail = 0;
 
             // The publisher of a group's message observes the capacity itself, unless it is leaving.
             for (; (_queue.Count > Options.Capacity && delivery.Settle is null) || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
@@ -85,7 +85,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 lock (_gate)
                 {
                     if (_durable.Remove(delivery))
-                        delivery.Completion.TrySetResult(new(0, ReplyStatus.Cancelled));
+                        delivery.Completion.TrySetResult(new SessionMessage.Reply(0, ReplyStatus.Cancelled));
                 }
             },
             null);
@@ -113,7 +113,8 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             if (_queue.Count == 0)
                 return null;
             Delivery delivery = Dequeue();
-            (missed, _missedAtHead) = (missed + _missedAtHead, 0);
+            missed = missed + _missedAtHead;
+            _missedAtHead = 0;
             return delivery;
         }
     }
@@ -148,7 +149,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         {
             _isClosed = true;
             HandBack(keepsOrphan: null);
-            _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new(0, ReplyStatus.NoHandler)));
+            _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new SessionMessage.Reply(0, ReplyStatus.NoHandler)));
             _durable.Clear();
             WakeReader();
         }
@@ -164,7 +165,8 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     {
         lock (_gate)
         {
-            (MessagingContext? context, int lost) = (null, 0);
+            MessagingContext? context = null;
+            int lost = 0;
             for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
             {
                 (Delivery Delivery, long) entry = _queue.Dequeue();
@@ -181,7 +183,10 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 bool isPassedOn = orphan?.TryPassOn(Pattern) == true;
                 settle(isPassedOn);
                 if (!isPassedOn && entry.Delivery.Unread is { IsOrphaned: true })
-                    (context, lost) = (entry.Delivery.Context, lost + 1);
+                {
+                    context = entry.Delivery.Context;
+                    lost = lost + 1;
+                }
             }
 
             // Reported here, because the messaging actor may have stopped already.

@@ -10,13 +10,13 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
     : IAsyncEnumerable<TopicMessage<T>>
 {
     public IAsyncEnumerator<TopicMessage<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
-        new Enumerator(view, new(pattern, options), stop, cancellationToken);
+        new Enumerator(view, new Subscription(pattern, options), stop, cancellationToken);
 
     public bool IsDurableChosen => options.IsDurableChosen;
 
     /// <param name="bufferingStage">See <see cref="Subscription.BufferingStage"/>.</param>
     public IAsyncEnumerator<TopicMessage<T>> OpenForStream(string? bufferingStage) =>
-        new Enumerator(view, new(pattern, options) { BufferingStage = bufferingStage }, stop, CancellationToken.None);
+        new Enumerator(view, new Subscription(pattern, options) { BufferingStage = bufferingStage }, stop, CancellationToken.None);
 
     // Not an async iterator: Activity.Current reaches the body of the caller's loop only if a synchronous member sets it.
     private sealed class Enumerator : IAsyncEnumerator<TopicMessage<T>>
@@ -32,7 +32,10 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
 
         public Enumerator(MessagingView view, Subscription subscription, CancellationToken callToken, CancellationToken loopToken)
         {
-            (_view, _subscription, _callToken, _loopToken) = (view, subscription, callToken, loopToken);
+            _view = view;
+            _subscription = subscription;
+            _callToken = callToken;
+            _loopToken = loopToken;
             _ended = CancellationTokenSource.CreateLinkedTokenSource(callToken, loopToken, view.Ending.Answers);
             view.Endpoints.Add(subscription);
             view.EarlyStart.OnReader();
@@ -74,7 +77,8 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
                 try
                 {
                     TopicMessage<T> message = delivery.Read<T>(_view.Serializer.Or(_subscription.Options.Serializer));
-                    (_current, _delivery) = (missed == 0 ? message : message with { Missed = missed }, delivery);
+                    _current = missed == 0 ? message : message with { Missed = missed };
+                    _delivery = delivery;
                     _started = MessagingMeters.StartProcessing();
                     delivery.Context.Count(MessagingEvent.Delivered);
                     return true;
@@ -82,7 +86,8 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
                 catch (MeshException error)
                 {
                     missed++;
-                    delivery.Completion?.TrySetResult(new(0, ReplyStatus.BadContent, Body: Encoding.UTF8.GetBytes(error.Message)));
+                    delivery.Completion?.TrySetResult(
+                        new SessionMessage.Reply(0, ReplyStatus.BadContent, Body: Encoding.UTF8.GetBytes(error.Message)));
                     delivery.Context.ReportMissed(_subscription.Pattern, 1, $"from {delivery.Sender}, {error.Message}");
                 }
             }
@@ -112,9 +117,10 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
             // Leaving the loop is an error only for a durable message, which is then delivered again.
             string? errorType = status == ReplyStatus.Failed && _delivery.MessageId is not null ? MeshErrors.Cancelled : null;
             MessagingMeters.EndProcessing(_started, _subscription, _delivery, isRequest: false, errorType);
-            _delivery.Completion?.TrySetResult(new(0, status));
+            _delivery.Completion?.TrySetResult(new SessionMessage.Reply(0, status));
             _span?.Dispose();
-            (_span, _delivery) = (null, null);
+            _span = null;
+            _delivery = null;
         }
     }
 }

@@ -14,7 +14,6 @@ internal sealed class InterestFeed(long knownVersion, bool isFallback)
     /// <summary>The version up to which all changes have been taken.</summary>
     public long Version { get; private set; } = knownVersion;
 
-    /// <param name="current">The patterns.</param>
     /// <param name="isBulk">Whether to take a page of a long transfer, which must not delay replies, or else a short update.</param>
     public InterestChanges? Take(EndpointRegistry.Snapshot current, bool isBulk)
     {

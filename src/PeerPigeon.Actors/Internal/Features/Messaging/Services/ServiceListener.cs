@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Runs the application's handler for each stream that a member opens to one service, outside the actors.</summary>
 internal sealed class ServiceListener(MessagingView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
-    : Endpoint(ServiceNames.TopicOf(ServiceNames.Check(service)), new() { AcceptDurable = false }), IAsyncDisposable
+    : Endpoint(ServiceNames.TopicOf(ServiceNames.Check(service)), new ReceiveOptions { AcceptDurable = false }), IAsyncDisposable
 {
     // A stream has no deadline, and may be idle or busy for ever, so a stop cannot simply wait for its handler.
     private static readonly TimeSpan DrainIdleTime = TimeSpan.FromSeconds(5), MaxDrainTime = TimeSpan.FromSeconds(10);
@@ -64,7 +64,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
     {
         Withdraw();
         lock (_gate)
-            _running.ForEach(tunnel => tunnel.Abort(new(MeshErrors.StreamAborted, "the service has stopped"), sendsQueued: true));
+            _running.ForEach(tunnel => tunnel.Abort(new MeshException(MeshErrors.StreamAborted, "the service has stopped"), sendsQueued: true));
         return default;
     }
 
@@ -104,7 +104,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
             bool isConsequence = tunnel.Ended.IsCompleted && error is (IOException or OperationCanceledException);
             if (!isConsequence)
                 MeshLog.HandlerThrew.To(view.Endpoints.Context!.Log, error);
-            tunnel.Abort(new(MeshErrors.HandlerFailed, $"its handler threw {error.GetType().Name}"), sendsQueued: true);
+            tunnel.Abort(new MeshException(MeshErrors.HandlerFailed, $"its handler threw {error.GetType().Name}"), sendsQueued: true);
         }
 
         tunnel.EndHandler();

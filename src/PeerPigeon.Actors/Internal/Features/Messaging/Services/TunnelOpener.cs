@@ -71,7 +71,8 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
 
     private void Open(OpenTunnel call, MemberQueue member)
     {
-        (bool isOnly, string service) = (call.Candidates.Count == 1, call.Service);
+        bool isOnly = call.Candidates.Count == 1;
+        string service = call.Service;
         ClientSession session = member.OpenSession();
         InstanceHealth health = HealthOf(member, service);
         health.OnChosen(network.Now);

@@ -12,10 +12,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// When the backlog is too large or too old, the oldest frame is dropped and the affected neighbours are notified.
 /// </summary>
 /// <param name="mesh">The limits, and the count of bytes that all networks of the mesh share.</param>
-/// <param name="network">The network.</param>
 /// <param name="neighbours">Each has its own queue.</param>
-/// <param name="backpressure">Applies backpressure to publishers.</param>
-/// <param name="clock">The actor's clock.</param>
 /// <param name="log">Logs when broadcasts for a neighbour are dropped.</param>
 internal sealed class Backlog(
     MeshContext mesh, NetworkName network, Neighbours neighbours, PublisherBackpressure backpressure, IActorClock clock, ILoggingAdapter log)
@@ -54,7 +51,8 @@ internal sealed class Backlog(
             return;
         bool wasBlocked = neighbour.Backlog.IsBlocked;
         neighbour.Backlog.Sample(clock.Now);
-        (neighbour.Backlog.IsBlocked, neighbour.Backlog.BytesPerSecond) = (true, blocked.BytesPerSecond);
+        neighbour.Backlog.IsBlocked = true;
+        neighbour.Backlog.BytesPerSecond = blocked.BytesPerSecond;
         backpressure.Release();
         Trim();
         if (!wasBlocked)
@@ -108,7 +106,8 @@ internal sealed class Backlog(
         }
     }
 
-    private static void Push(Neighbour neighbour, KeptFrame frame) => neighbour.Send(new(frame.Utf8) { IsBroadcast = true });
+    private static void Push(Neighbour neighbour, KeptFrame frame) =>
+        neighbour.Send(new RemotePeerProtocol.SendFrame(frame.Utf8) { IsBroadcast = true });
 
     private static void SendSkipped(Neighbour neighbour)
     {

@@ -35,7 +35,8 @@ internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFr
         if (!signature.IsVerified)
             return;
         _confirming++;
-        (FrameId id, PeerId origin) = (frame.Id, frame.From);
+        FrameId id = frame.Id;
+        PeerId origin = frame.From;
         clock.Once(("confirm", id), _rules.ConfirmWithin * random.NextDouble(), () => Confirm(id, origin));
     }
 

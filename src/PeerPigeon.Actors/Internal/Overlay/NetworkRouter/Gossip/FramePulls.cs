@@ -11,8 +11,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// <param name="rules">The timeouts and the retry limit.</param>
 /// <param name="neighbours">The router's open links.</param>
 /// <param name="queues">Reports whether this peer's line is congested.</param>
-/// <param name="counts">The gossip counters.</param>
-/// <param name="clock">Schedules the requests.</param>
 /// <param name="network">The network actor, which is notified of broken promises: frames advertised but not delivered.</param>
 /// <param name="resync">Asks all neighbours to advertise again what this peer lacks.</param>
 internal sealed class FramePulls(
@@ -40,12 +38,9 @@ internal sealed class FramePulls(
         rules.GraftAfter + rules.LateAfter + (rules.PullTries * (rules.PullRetry + BatchWindow)) + TimeSpan.FromSeconds(1);
 
     /// <summary>Records that a neighbour advertised a frame that this peer lacks.</summary>
-    /// <param name="id">The frame's id.</param>
-    /// <param name="slot">The neighbour's slot.</param>
     /// <param name="hops">The frame's hop count at the neighbour, or null if not given.</param>
     /// <param name="acceptedAt">When the frame was published.</param>
     /// <param name="timeout">The minimum time to wait for the frame before requesting it.</param>
-    /// <param name="now">The current time.</param>
     public void OnAdvertised(FrameId id, int slot, int? hops, MonotonicTime acceptedAt, TimeSpan timeout, MonotonicTime now)
     {
         timeout = AdaptTimeout(timeout);

@@ -60,14 +60,21 @@ internal sealed class GossipRelay
     /// <param name="missed">Reports broadcasts that never arrive.</param>
     /// <param name="queues">Reports whether this peer's line is congested.</param>
     /// <param name="random">Samples the signatures to verify.</param>
-    /// <param name="clock">The actor's clock.</param>
-    /// <param name="network">The network actor.</param>
     public GossipRelay(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons, RelayCredit credit,
         SeenFrames seen, Backlog backlog, MissedBroadcasts missed, LinkQueues queues, Random random, IActorClock clock, IActorRef network)
     {
-        (_mesh, _neighbours, _routes, _beacons, _credit, _seen) = (mesh, neighbours, routes, beacons, credit, seen);
-        (_backlog, _missed, _random, _clock, _network) = (backlog, missed, random, clock, network);
+        _mesh = mesh;
+        _neighbours = neighbours;
+        _routes = routes;
+        _beacons = beacons;
+        _credit = credit;
+        _seen = seen;
+        _backlog = backlog;
+        _missed = missed;
+        _random = random;
+        _clock = clock;
+        _network = network;
         _rules = mesh.Settings.Gossip;
         _counts = mesh.Counters.Gossip;
         _advertisesAll = mesh.Settings.Topology.RequiresRelaying;
@@ -139,7 +146,6 @@ internal sealed class GossipRelay
     }
 
     /// <summary>Handles the first copy of a broadcast: stores it and forwards it.</summary>
-    /// <param name="frame">The broadcast.</param>
     /// <param name="via">The neighbour that sent it.</param>
     /// <param name="isUnchecked">Whether its signature must still be verified before it is served to a neighbour.</param>
     public void Spread(GossipFrame frame, PeerId via, bool isUnchecked)
@@ -193,7 +199,11 @@ internal sealed class GossipRelay
         int hops = IsAvoided(link, kept) ? Math.Max(frame.Hops, kept.Hops) + 1 : frame.Hops + 1;
         TreeMove move = _trees.CameAgain(kept.Origin, kept.Via, kept.Hops, link.Slot, hops);
         if (move.Prune != link.Slot && link.Slot != kept.Via)
-            (kept.Via, kept.Hops) = (link.Slot, hops);
+        {
+            kept.Via = link.Slot;
+            kept.Hops = hops;
+        }
+
         SendTreeMove(move, kept.Origin);
     }
 
@@ -388,7 +398,7 @@ internal sealed class GossipRelay
         if (kept.Subtype is Subtypes.Chat or Subtypes.Encrypted)
             _backlog.Send(link, kept);
         else
-            link.Send(new(kept.Utf8));
+            link.Send(new RemotePeerProtocol.SendFrame(kept.Utf8));
     }
 
     /// <summary>The links that get only the frame's id.</summary>
@@ -437,7 +447,8 @@ internal sealed class GossipRelay
         TreeMove move = _trees.Offered(kept.Origin, kept.Via, kept.Hops, slot, hops);
         if (move.Graft == LinkSet.None)
             return;
-        (kept.Via, kept.Hops) = (slot, hops + 1);
+        kept.Via = slot;
+        kept.Hops = hops + 1;
         SendTreeMove(move, kept.Origin);
     }
 

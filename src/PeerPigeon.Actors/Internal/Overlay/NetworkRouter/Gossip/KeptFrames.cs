@@ -20,7 +20,8 @@ internal sealed class KeptFrames
     public KeptFrames(MeshSettings settings, Neighbours neighbours, GossipCounters counts)
     {
         GossipRules rules = settings.Gossip;
-        (_neighbours, _counts) = (neighbours, counts);
+        _neighbours = neighbours;
+        _counts = counts;
         _unconfirmed = new(4 * Math.Min(rules.HistoryFrames, int.MaxValue / 4), settings.Link.BacklogBytes, rules.HistoryAge);
         Messages = new(rules.HistoryFrames, rules.HistoryBytes, rules.HistoryAge) { Evicted = RetainIfUnconfirmed };
         Services = new(rules.ServiceFrames, rules.HistoryBytes, rules.ServiceAge);

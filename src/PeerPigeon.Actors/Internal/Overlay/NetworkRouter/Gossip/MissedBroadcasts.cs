@@ -11,10 +11,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// ranges when they skip broadcasts, when a link opens, and when they have missed some themselves.
 /// </remarks>
 /// <param name="mesh">The local peer's identity and settings.</param>
-/// <param name="network">The network.</param>
 /// <param name="neighbours">The router's open links, which are notified of missed ranges.</param>
 /// <param name="application">Gets the reports.</param>
-/// <param name="clock">Schedules the reports.</param>
 internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Neighbours neighbours, IActorRef application, IActorClock clock)
 {
     // Longer than the repair of a gossip tree takes.
@@ -31,7 +29,6 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     private bool _isWatching;
 
     /// <summary>A broadcast arrived for the first time, or was sent by this peer.</summary>
-    /// <param name="frame">The broadcast.</param>
     /// <param name="acceptedAt">When it was sent, as far as is known.</param>
     public void Add(GossipFrame frame, MonotonicTime acceptedAt)
     {
@@ -41,7 +38,8 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         source.Gaps.Add(number, clock.Now);
         if (number == source.Gaps.Highest)
         {
-            (source.Latest, source.LatestAt) = (number, acceptedAt);
+            source.Latest = number;
+            source.LatestAt = acceptedAt;
             source.First ??= (number, acceptedAt);
         }
 
@@ -125,7 +123,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
             long numbered = source.Gaps.GiveUp(since), count = numbered + source.Unnumbered;
             source.Unnumbered = 0;
             if (count > 0)
-                application.Tell(new NetworkRouterProtocol.Missed(new(source.Origin, network, count)));
+                application.Tell(new NetworkRouterProtocol.Missed(new MessagesMissed(source.Origin, network, count)));
             if (numbered > 0 && first is { } from && source.Gaps.IsComplete)
             {
                 MonotonicTime sentAfter = source.First is { } earlier && earlier.Number < from ? earlier.At - Margin : _memberSince + Margin;

@@ -71,7 +71,7 @@ internal sealed class NeighbourBacklog
     public void AddSkipped(PeerId origin, long? sequence)
     {
         (PeerIdentity, long?) key = (origin, sequence >> SequenceGaps.CounterBits);
-        BroadcastRange range = _skipped.GetValueOrDefault(key, new(origin, Count: 0, sequence));
+        BroadcastRange range = _skipped.GetValueOrDefault(key, new BroadcastRange(origin, Count: 0, sequence));
         _skipped[key] = range.First is { } first && sequence is { } number
             ? new(origin, Math.Max(first + range.Count, number + 1) - Math.Min(first, number), Math.Min(first, number))
             : range with { Count = range.Count + 1 };

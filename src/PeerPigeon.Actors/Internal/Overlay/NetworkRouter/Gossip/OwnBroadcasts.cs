@@ -35,7 +35,9 @@ internal sealed class OwnBroadcasts(
 
         FrameId id = frames.NewId();
         RawJson content = encryption.SealForMembers(id, to: null, command.Content);
-        _unsent.Add(new(frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, replyTo));
+        _unsent.Add(
+            new UnsentBroadcast(
+                frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, replyTo));
         bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // only the newest frame can be discarded
         if (isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
             Flush();

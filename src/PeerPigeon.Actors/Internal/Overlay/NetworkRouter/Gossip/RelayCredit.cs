@@ -8,7 +8,6 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// <summary>Counts the frames that each neighbour forwards, and reports them to the network actor for peer scoring.</summary>
 /// <param name="rules">Whether links are scored by what they forward.</param>
 /// <param name="neighbours">The router's open links.</param>
-/// <param name="network">The network actor.</param>
 internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IActorRef network)
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(2);

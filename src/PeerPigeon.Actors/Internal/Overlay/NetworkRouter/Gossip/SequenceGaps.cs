@@ -43,12 +43,18 @@ internal sealed class SequenceGaps
     public void Expect(long first, long last, MonotonicTime now)
     {
         if (_lowest is not { } lowest)
-            (_lowest, lowest, Highest) = (first, first, first - 1);
+        {
+            _lowest = first;
+            lowest = first;
+            Highest = first - 1;
+        }
+
         if (first < lowest)
-            _gaps.Insert(0, new(first, lowest - 1, now));
+            _gaps.Insert(0, new Gap(first, lowest - 1, now));
         if (last > Highest)
-            _gaps.Add(new(Highest + 1, last, now));
-        (_lowest, Highest) = (Math.Min(first, lowest), Math.Max(last, Highest));
+            _gaps.Add(new Gap(Highest + 1, last, now));
+        _lowest = Math.Min(first, lowest);
+        Highest = Math.Max(last, Highest);
         while (_gaps.Count > MaxGaps)
         {
             _givenUp += _gaps[0].Count;
@@ -77,7 +83,7 @@ internal sealed class SequenceGaps
         for (int i = index; i < _gaps.Count; i++)
             _gaps[i] = _gaps[i] with { ChangedAt = now };
         if (number < filled.Last)
-            _gaps.Insert(index, new(number + 1, filled.Last, now));
+            _gaps.Insert(index, new Gap(number + 1, filled.Last, now));
         if (number > filled.First)
             _gaps.Insert(index, filled with { Last = number - 1 });
     }

@@ -22,7 +22,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
 
     public void Begin(FrameId id, IActorRef replyTo, TimeSpan time)
     {
-        _tracked.Add(id, new(replyTo, clock.Now));
+        _tracked.Add(id, new Tracked(replyTo, clock.Now));
         clock.Once(("tracking", id), time, () => End(id, isCapped: false));
     }
 
@@ -53,7 +53,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
         if (!_tracked.Remove(id, out Tracked? tracked))
             return;
         clock.Cancel(("tracking", id));
-        tracked.ReplyTo.Tell(new Published(id, network, new([.. tracked.After], isCapped)));
+        tracked.ReplyTo.Tell(new Published(id, network, new SentConfirmations([.. tracked.After], isCapped)));
     }
 
     private sealed record Tracked(IActorRef ReplyTo, MonotonicTime SentAt)

@@ -42,20 +42,26 @@ internal sealed class DirectMessages
     /// <param name="neighbours">The router's open links.</param>
     /// <param name="routes">Knows which peers are reachable, and which sign their frames.</param>
     /// <param name="frames">Creates the frame of each attempt.</param>
-    /// <param name="routed">Sends the frames.</param>
     /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
     /// <param name="queues">Reports whether this peer's line is congested.</param>
     /// <param name="members">Fetches the announcement of a recipient whose key is unknown.</param>
     /// <param name="backpressure">Replies to the publisher.</param>
-    /// <param name="encryption">Encrypts the messages.</param>
-    /// <param name="clock">The actor's clock.</param>
     public DirectMessages(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, RoutedFrames routed, RouteSearches searches,
         LinkQueues queues, MemberInquiries members, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
     {
-        (_mesh, _neighbours, _routes, _frames, _routed, _searches, _queues, _backpressure, _encryption, _clock) =
-            (mesh, neighbours, routes, frames, routed, searches, queues, backpressure, encryption, clock);
-        (_settings, _members) = (mesh.Settings.Router, members);
+        _mesh = mesh;
+        _neighbours = neighbours;
+        _routes = routes;
+        _frames = frames;
+        _routed = routed;
+        _searches = searches;
+        _queues = queues;
+        _backpressure = backpressure;
+        _encryption = encryption;
+        _clock = clock;
+        _settings = mesh.Settings.Router;
+        _members = members;
         _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
         _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
         routed.NoNextHop += OnNoNextHop;
@@ -103,7 +109,8 @@ internal sealed class DirectMessages
         Count(RoutingEvent.DirectSent);
         if (MayHaveUnknownKey(command.To, now))
         {
-            (pending.AwaitsKey, pending.NextAt) = (true, now + _settings.RetryAfter);
+            pending.AwaitsKey = true;
+            pending.NextAt = now + _settings.RetryAfter;
             _members.Fetch(command.To);
             return;
         }

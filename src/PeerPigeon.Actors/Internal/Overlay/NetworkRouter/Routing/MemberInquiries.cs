@@ -14,7 +14,7 @@ internal sealed class MemberInquiries(Func<IActorRef?> members)
 
     public bool MayOmit(PeerId peer) => MayOmit(List, peer);
 
-    public void Fetch(PeerId peer) => members()?.Tell(new MembersProtocol.Need(new() { Id = peer }));
+    public void Fetch(PeerId peer) => members()?.Tell(new MembersProtocol.Need(new MemberSelector { Id = peer }));
 
     public void Doubt(PeerId peer) => members()?.Tell(new MembersProtocol.Doubt(peer));
 }

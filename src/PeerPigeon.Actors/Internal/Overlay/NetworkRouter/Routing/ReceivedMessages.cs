@@ -8,10 +8,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// <summary>Handles direct messages addressed to this peer: decrypts and acknowledges each, and delivers it once.</summary>
 /// <param name="counters">Records the hop counts.</param>
 /// <param name="memory">Detects duplicates.</param>
-/// <param name="encryption">Decrypts the messages.</param>
 /// <param name="routed">Sends the acknowledgements.</param>
 /// <param name="application">Receives the messages.</param>
-/// <param name="clock">The actor's clock.</param>
 internal sealed class ReceivedMessages(
     RoutingCounters counters, NetworkMemory memory, MessageEncryption encryption, RoutedFrames routed, IActorRef application, IActorClock clock)
 {

@@ -25,7 +25,6 @@ internal sealed class RouteSearches(
     public event Action<PeerId>? Reachable;
 
     /// <summary>Floods a search, unless it is too early for another one or this peer's own line is congested.</summary>
-    /// <param name="member">The member.</param>
     /// <param name="budget">A further limit, across members.</param>
     public void Search(PeerId member, RateLimit? budget = null)
     {
@@ -84,7 +83,9 @@ internal sealed class RouteSearches(
     {
         if (Find(found.Peer) is not { } backoff || !backoff.Searches.Contains(found.Search))
             return false;
-        (backoff.Unanswered, backoff.HasHeld, backoff.Searches) = (0, false, Array.FindAll(backoff.Searches, search => search != found.Search));
+        backoff.Unanswered = 0;
+        backoff.HasHeld = false;
+        backoff.Searches = Array.FindAll(backoff.Searches, search => search != found.Search);
         backoff.SendDeferred();
         return true;
     }
@@ -95,7 +96,8 @@ internal sealed class RouteSearches(
         if (!_backoffs.TryGetValue(member, out Backoff? backoff))
             return;
         bool hasHeld = backoff.HasHeld;
-        (backoff.Unanswered, backoff.HasHeld) = (0, false);
+        backoff.Unanswered = 0;
+        backoff.HasHeld = false;
         backoff.SendDeferred();
         if (hasHeld)
             Reachable?.Invoke(member);
@@ -127,7 +129,8 @@ internal sealed class RouteSearches(
 
         public void SendDeferred()
         {
-            (Action? send, Deferred) = (Deferred, null);
+            Action? send = Deferred;
+            Deferred = null;
             send?.Invoke();
         }
     }

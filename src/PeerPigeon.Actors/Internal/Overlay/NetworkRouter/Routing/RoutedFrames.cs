@@ -38,14 +38,19 @@ internal sealed class RoutedFrames
     /// <param name="nextHops">Chooses the next hops.</param>
     /// <param name="queues">Reports whether a link is congested.</param>
     /// <param name="frames">Creates this peer's frames, such as acknowledgements.</param>
-    /// <param name="clock">Schedules the hop timeouts.</param>
     /// <param name="network">The network actor, which probes an unresponsive neighbour.</param>
     public RoutedFrames(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, NextHops nextHops, LinkQueues queues, OwnFrames frames, IActorClock clock,
         IActorRef network)
     {
-        (_mesh, _neighbours, _routes, _frames, _clock, _networkActor) = (mesh, neighbours, routes, frames, clock, network);
-        (_nextHops, _queues) = (nextHops, queues);
+        _mesh = mesh;
+        _neighbours = neighbours;
+        _routes = routes;
+        _frames = frames;
+        _clock = clock;
+        _networkActor = network;
+        _nextHops = nextHops;
+        _queues = queues;
         RouterSettings settings = mesh.Settings.Router;
         _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now.ToCore());
         _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
@@ -61,7 +66,6 @@ internal sealed class RoutedFrames
     public bool IsCongested => _pendingForwards.IsCongested(_clock.Now.ToCore()) || _queues.IsCongested;
 
     /// <summary>Sends a frame of this peer.</summary>
-    /// <param name="frame">The frame.</param>
     /// <param name="firstHopIndex">0 for the best known route; a higher number selects another first hop.</param>
     /// <param name="first">The preferred first hop, used if it is a candidate.</param>
     public void Send(GossipFrame frame, int firstHopIndex = 0, PeerId? first = null)
@@ -232,9 +236,9 @@ internal sealed class RoutedFrames
         if (IsForLegacy(frame, hop))
             link.SendForReceipt(UnderMessageId(frame, from), frame.Message!.Value);
         else if (link.IsNative || frame.Subtype != Subtypes.DirectMessage || frame.Message is null || _routes.IsKeyed(frame.To!.Value))
-            link.Send(new(utf8));
+            link.Send(new RemotePeerProtocol.SendFrame(utf8));
         else
-            link.Send(new(UnderMessageId(frame, from)));
+            link.Send(new RemotePeerProtocol.SendFrame(UnderMessageId(frame, from)));
     }
 
     private bool IsForLegacy(GossipFrame frame, PeerId hop) =>
@@ -266,7 +270,8 @@ internal sealed class RoutedFrames
 
     private void ReportHanded(GossipFrame frame, PeerId? from)
     {
-        (FrameId message, PeerId to) = (frame.Message!.Value, frame.To!.Value);
+        FrameId message = frame.Message!.Value;
+        PeerId to = frame.To!.Value;
         if (from is { } via)
             Notify(frame.From, new RouteNotice.Handed(message, to), via);
         else

@@ -35,7 +35,7 @@ internal sealed class RoutingZone(PeerId self, LinkQueues queues, IActorClock cl
     {
         if (neighbour is not { Role: LinkRole.Peer, AcksHops: true } || _links.Exists(link => link.Neighbour == neighbour))
             return;
-        _links.Add(new(neighbour));
+        _links.Add(new Link(neighbour));
         ScheduleUpdate();
     }
 

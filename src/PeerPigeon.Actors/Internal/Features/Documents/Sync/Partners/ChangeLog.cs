@@ -19,14 +19,13 @@ internal sealed class ChangeLog(EntryTable table)
     /// <summary>The position up to which changes have been discarded.</summary>
     public long Start { get; private set; }
 
-    /// <param name="head">The version.</param>
     /// <param name="source">The member that it came from, if any.</param>
     /// <param name="isFlooded">Whether partners probably get it by gossip.</param>
     public Change Add(EntryHead head, PeerId? source, bool isFlooded)
     {
         if (_changes.Count >= 2 * Capacity)
             Compact();
-        _changes.Add(new(++End, head.Place, head.Id, source, isFlooded));
+        _changes.Add(new Change(++End, head.Place, head.Id, source, isFlooded));
         return _changes[^1];
     }
 

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches the new versions.</summary>
 /// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line does not carry an answer twice.</remarks>
-/// <param name="partner">The partner.</param>
 /// <param name="sync">The bucket's components.</param>
 /// <param name="host">Is notified of the progress.</param>
 internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPartnerHost host)
@@ -53,7 +52,11 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     /// <summary>Starts a new session, with a comparison.</summary>
     public void Compare()
     {
-        (Session, _comparison, _firstAnswer, _position, _wasIdle) = (sync.Context.Random.Next(1 << 30), new(), null, null, false);
+        Session = sync.Context.Random.Next(1 << 30);
+        _comparison = new();
+        _firstAnswer = null;
+        _position = null;
+        _wasIdle = false;
         foreach (ulong place in sync.Intake.Incomplete)
             _wanted.AddParts(place);
         Probe(isLost: _request?.Message.Step == DocumentStep.Compare);
@@ -80,10 +83,15 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     {
         if (position < _position)
             return;
-        (_position, _mustAck) = (position, true);
+        _position = position;
+        _mustAck = true;
         _wanted.SetAnnounced(changes.Versions);
         if (!changes.Entries.IsEmpty && host.Take(partner, changes) is { Taken: 0, Known: > 0 })
-            (partner.IsLazy, _wantsEager) = (true, false);
+        {
+            partner.IsLazy = true;
+            _wantsEager = false;
+        }
+
         Advance();
     }
 
@@ -113,7 +121,11 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
                 sync.Intake.OnInvalid(answered, partner.Id);
             // This partner was the first with a small change, so it should send the next one without asking.
             if (partner.IsLazy && result.Taken > 0 && _wanted.HasAnnounced && bytes <= OutgoingChanges.EagerBytes)
-                (partner.IsLazy, _wantsEager) = (false, true);
+            {
+                partner.IsLazy = false;
+                _wantsEager = true;
+            }
+
             _wanted.OnAnswered(answered);
             OnAnswer(bytes);
         }
@@ -166,11 +178,12 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private void Acknowledge(bool isIdle)
     {
-        sync.Send(partner.Id, new(DocumentStep.Ack, [], [], [])
+        sync.Send(partner.Id, new DocumentMessage(DocumentStep.Ack, [], [], [])
         {
             Session = Session, Position = _position, IsEager = _wantsEager, IsSettled = isIdle,
         });
-        (_mustAck, _wantsEager) = (false, null);
+        _mustAck = false;
+        _wantsEager = null;
     }
 
     // Only a request with the first range starts a session at the partner.
@@ -179,7 +192,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         _mustOpen = false;
         bool isNew = _comparison is { IsNew: true };
         Send(
-            new(DocumentStep.Compare, [], isNew ? _comparison!.Next(sync.Offered, Filter, limit: 1) : [], [])
+            new DocumentMessage(DocumentStep.Compare, [], isNew ? _comparison!.Next(sync.Offered, Filter, limit: 1) : [], [])
             {
                 Interest = (int)partner.Interest, Epoch = partner.Epoch, IsQueuesOnly = Filter.IsQueuesOnly, Without = isNew ? host.Blocked : [],
                 Room = sync.Intake.Room, NeedsSearch = _failures >= FailuresUntilSearch,
@@ -197,13 +210,13 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         if (!versions.IsEmpty)
         {
             sync.Fetching.UnionWith(versions.Select(version => version.Place));
-            Send(new(DocumentStep.Fetch, [], [], []) { Versions = versions }, TimeoutFor(versions.Sum(version => version.Size)));
+            Send(new DocumentMessage(DocumentStep.Fetch, [], [], []) { Versions = versions }, TimeoutFor(versions.Sum(version => version.Size)));
         }
         else if (_comparison is { IsDone: false, IsNew: false } && _wanted.Backlog < MaxBacklog)
         {
             int limit = Math.Min(budget / VersionNotice.TextBytes, MaxBacklog);
             Send(
-                new(DocumentStep.Compare, [], _comparison.Next(sync.Offered, Filter, limit), []) { Limit = limit, Room = sync.Intake.Room },
+                new DocumentMessage(DocumentStep.Compare, [], _comparison.Next(sync.Offered, Filter, limit), []) { Limit = limit, Room = sync.Intake.Room },
                 TimeoutFor(2 * budget));
         }
         else

@@ -17,7 +17,9 @@ internal sealed class OfferedEntries
 
     public OfferedEntries(DocumentTable table, WithheldVersions withheld, Custody custody)
     {
-        (_table, _withheld, _custody) = (table, withheld, custody);
+        _table = table;
+        _withheld = withheld;
+        _custody = custody;
         withheld.Invalidated += leaf => _leaves.Remove(leaf);
     }
 
@@ -36,7 +38,6 @@ internal sealed class OfferedEntries
         new(head.Place, head.Id, head.Size + _table.PartsOf(head).Sum(part => part.Size), head.IsDeletion || head.IsQueued);
 
     /// <summary>The hash and the number of the versions in a range. The hash is 0 if there are none.</summary>
-    /// <param name="range">The range.</param>
     /// <param name="filter">Selects the versions. Blocked owners are included, so that all partners share the hashes of leaves.</param>
     public (ulong Hash, int Count) Summarize(PlaceRange range, PartnerFilter filter)
     {

@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Announces the change log to one partner, one batch at a time.</summary>
 /// <remarks>The partner acknowledges a batch when it has fetched the versions that it wants, so it sets the pace.</remarks>
-/// <param name="partner">The partner.</param>
 /// <param name="session">Chosen by the partner, for one comparison and the changes after its start.</param>
 /// <param name="sync">The bucket's components.</param>
 /// <param name="onSilent">Called with the number of times that a batch went unacknowledged.</param>
@@ -72,7 +71,8 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     /// <summary>Sends the queued changes, and repeats those that may have been lost with a link.</summary>
     public void Hurry()
     {
-        (_sent, _dueAt) = (null, null);
+        _sent = null;
+        _dueAt = null;
         sync.Clock.Cancel(this);
         Schedule(TimeSpan.Zero);
     }
@@ -81,10 +81,12 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     {
         if (_sent is not { } sent || IsReset || position > sent.Position || position < _acknowledged)
             return;
-        (_acknowledged, _failures) = (position, 0);
+        _acknowledged = position;
+        _failures = 0;
         if (position < sent.Position)
             return;
-        (_sent, LastWrite) = (null, Math.Max(LastWrite, sent.LastWrite));
+        _sent = null;
+        LastWrite = Math.Max(LastWrite, sent.LastWrite);
         sync.Clock.Cancel(this);
         if (_dueAt is { } due)
             sync.Clock.Once(this, due - sync.Clock.Now, Flush);
@@ -138,12 +140,13 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
             return;
         }
 
-        (_sent, _hasNewStatus) = (sent, false);
+        _sent = sent;
+        _hasNewStatus = false;
         bool isEager = _failures == 0 && !partner.IsLazy && batch.Sum(item => item.Head.Size) <= EagerBytes
             && Array.TrueForAll(batch, item => IsSmall(item.Head) && DelayOf(item.Change, item.Head) == TimeSpan.Zero);
         ImmutableArray<RawJson> entries =
             isEager ? [.. batch.Select(item => sync.Table.Cache.Find(item.Head)?.Entry.Encode()).OfType<RawJson>()] : [];
-        sync.Send(partner.Id, new(DocumentStep.Changes, [], [], entries)
+        sync.Send(partner.Id, new DocumentMessage(DocumentStep.Changes, [], [], entries)
         {
             Session = session, Position = IsReset ? null : sent.Position,
             Versions = isEager ? [] : [.. batch.Select(item => sync.Offered.NoticeOf(item.Head))],

@@ -16,7 +16,6 @@ internal enum PartnerInterest
 }
 
 /// <summary>The state of the synchronization with one member that has <c>storage/3</c>.</summary>
-/// <param name="id">The member.</param>
 /// <param name="epoch">Identifies this state, so that the member notices when it was lost.</param>
 internal sealed class Partner(PeerId id, int epoch)
 {

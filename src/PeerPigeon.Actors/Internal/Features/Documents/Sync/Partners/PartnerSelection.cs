@@ -32,7 +32,7 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
             _parent = (doAllKeep && !Self.IsLeaf ? ChooseDetour(isSelfPartial) : ChooseParent(linked, isSelfPartial))?.Id;
         // A leaf knows few members, and has to ask for more.
         if (Self.IsLeaf && !isSelfPartial && Memory.Keepers.Count > 0 && Memory.Keepers.Values.All(unreliable.IsPartial))
-            context.Transport.Tell(new MembersProtocol.Need(new() { Bucket = context.Bucket.Id }));
+            context.Transport.Tell(new MembersProtocol.Need(new MemberSelector { Bucket = context.Bucket.Id }));
         IEnumerable<PeerId> prompt = linked.Select(keeper => keeper.Id).Concat(custody.Recruits).Concat(_parent is { } parent ? [parent] : []);
         foreach (PeerId member in prompt.Where(member => Memory.Keepers.ContainsKey(member)))
             interests[member] = PartnerInterest.All;

@@ -19,7 +19,11 @@ internal sealed class Partners : IPartnerHost
     private LinkTable _links = LinkTable.Empty;
     private bool _isStopped;
 
-    public Partners(SyncComponents sync, ISyncHost host) => (_sync, _host) = (sync, host);
+    public Partners(SyncComponents sync, ISyncHost host)
+    {
+        _sync = sync;
+        _host = host;
+    }
 
     /// <summary>Whether a comparison has found versions that have not arrived yet.</summary>
     public bool IsBehind => _partners.Values.Any(partner => partner.Incoming?.IsBehind == true);
@@ -40,8 +44,10 @@ internal sealed class Partners : IPartnerHost
         foreach (PeerIdentity member in _partners.Keys.Union(interests.Keys).ToArray())
         {
             Partner partner = Add(Memory.Keepers.GetValueOrDefault(member)?.Id ?? member.Id);
-            (PartnerInterest before, long? incarnation) = (partner.Interest, partner.Incarnation);
-            (partner.Interest, partner.Incarnation) = (interests.GetValueOrDefault(member), Memory.Keepers.GetValueOrDefault(member)?.Incarnation);
+            PartnerInterest before = partner.Interest;
+            long? incarnation = partner.Incarnation;
+            partner.Interest = interests.GetValueOrDefault(member);
+            partner.Incarnation = Memory.Keepers.GetValueOrDefault(member)?.Incarnation;
             bool hasRestarted = incarnation is not null && partner.Incarnation > incarnation;
             if (partner.Interest > before)
                 partner.Outgoing?.Hurry();
@@ -140,7 +146,7 @@ internal sealed class Partners : IPartnerHost
         if (partner?.Outgoing is { } outgoing && outgoing.Session == session && (!outgoing.IsReset || message.Step == DocumentStep.Close))
             OnRequest(partner, outgoing, message);
         else if (message.Step != DocumentStep.Close && (partner is not null || !isOpening))
-            _sync.Send(from, new(DocumentStep.Changes, [], [], []) { Session = session });
+            _sync.Send(from, new DocumentMessage(DocumentStep.Changes, [], [], []) { Session = session });
     }
 
     public void End()
@@ -178,7 +184,7 @@ internal sealed class Partners : IPartnerHost
     private void OnOtherSession(PeerId from, Partner? partner, DocumentMessage message)
     {
         if (message.Step == DocumentStep.Changes)
-            _sync.Send(from, new(DocumentStep.Close, [], [], []) { Session = message.Session });
+            _sync.Send(from, new DocumentMessage(DocumentStep.Close, [], [], []) { Session = message.Session });
         partner?.Incoming?.Probe(isLost: false);
     }
 
@@ -215,7 +221,8 @@ internal sealed class Partners : IPartnerHost
                 break;
             case DocumentStep.Close:
                 outgoing.End();
-                (partner.Outgoing, partner.TheirInterest) = (null, PartnerInterest.None);
+                partner.Outgoing = null;
+                partner.TheirInterest = PartnerInterest.None;
                 Settle(partner);
                 break;
         }
@@ -223,8 +230,10 @@ internal sealed class Partners : IPartnerHost
 
     private void OnInterest(Partner partner, PartnerInterest interest, int? epoch)
     {
-        (PartnerInterest before, int? known) = (partner.MutualInterest, partner.TheirEpoch);
-        (partner.TheirInterest, partner.TheirEpoch) = (interest, epoch);
+        PartnerInterest before = partner.MutualInterest;
+        int? known = partner.TheirEpoch;
+        partner.TheirInterest = interest;
+        partner.TheirEpoch = epoch;
         if (partner.MutualInterest > before)
             partner.Outgoing?.Hurry();
         if (!Settle(partner) && known is not null && known != epoch)
@@ -297,7 +306,7 @@ internal sealed class Partners : IPartnerHost
         }
         else if (isChanged)
         {
-            _sync.Send(partner.Id, new(DocumentStep.Close, [], [], []) { Session = partner.Incoming!.Session });
+            _sync.Send(partner.Id, new DocumentMessage(DocumentStep.Close, [], [], []) { Session = partner.Incoming!.Session });
             partner.Incoming.End();
             partner.Incoming = null;
         }
@@ -311,7 +320,8 @@ internal sealed class Partners : IPartnerHost
     {
         partner.Incoming?.End();
         partner.Outgoing?.End();
-        (partner.Incoming, partner.Outgoing) = (null, null);
+        partner.Incoming = null;
+        partner.Outgoing = null;
         _partners.Remove(partner.Id);
     }
 }

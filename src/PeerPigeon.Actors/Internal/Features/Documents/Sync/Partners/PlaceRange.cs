@@ -20,7 +20,8 @@ internal readonly record struct PlaceRange(ulong Number)
     /// <summary>Its sixteen equal subranges, in ascending order.</summary>
     public IEnumerable<PlaceRange> Split()
     {
-        (ulong first, ulong half) = (First, Half >> SplitBits);
+        ulong first = First;
+        ulong half = Half >> SplitBits;
         return Enumerable.Range(0, 1 << SplitBits).Select(index => new PlaceRange(first + ((ulong)((2 * index) + 1) * half)));
     }
 }

@@ -28,7 +28,8 @@ internal sealed class RangeComparison
         List<int> split = [];
         for (ulong? last = null; (2 * answered) + 1 < request.Numbers.Length; answered++)
         {
-            (PlaceRange range, ulong theirs) = (new(request.Numbers[2 * answered]), request.Numbers[(2 * answered) + 1]);
+            PlaceRange range = new(request.Numbers[2 * answered]);
+            ulong theirs = request.Numbers[(2 * answered) + 1];
             if (range.Number == 0 || range.First <= last)
                 break;      // overlapping ranges would multiply the work
             last = range.Last;
@@ -62,7 +63,6 @@ internal sealed class RangeComparison
         [.. _ranges.Take(Math.Min(_batch, limit)).SelectMany(range => (ulong[])[range.Number, offered.Summarize(range, filter).Hash])];
 
     /// <param name="asked">The number of ranges in the request.</param>
-    /// <param name="answer">The answer.</param>
     public void OnAnswer(int asked, DocumentMessage answer)
     {
         int answered = Math.Clamp(answer.Answered ?? 0, Math.Min(1, asked), asked);

@@ -33,7 +33,8 @@ internal sealed class Custody
 
     public Custody(StorageContext context, DocumentTable table, UnreliableMembers unreliable)
     {
-        (_context, _unreliable) = (context, unreliable);
+        _context = context;
+        _unreliable = unreliable;
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
         table.Replica.Changed += OnChanged;
@@ -152,7 +153,8 @@ internal sealed class Custody
         // A joining peer knows only its neighbours, and would give them all its private documents.
         if (!_context.Transport.Network.WasComplete)
             return [];
-        (ulong key, int copies) = (OwnerPrefix.Of(owner), CopiesOf(owner));
+        ulong key = OwnerPrefix.Of(owner);
+        int copies = CopiesOf(owner);
         Keeper self = Keeper.Of(_context.Mesh) with { KeepsDefault = !_context.Bucket.KeepsOnlyQueues };
         IEnumerable<Keeper> ranked = _context.Memory.Keepers.Values.Append(self)
             .Where(keeper => !keeper.IsLeaf && (keeper.KeepsDefault || !_context.Bucket.IsDefault) && !keeper.Id.SameBytes(owner))

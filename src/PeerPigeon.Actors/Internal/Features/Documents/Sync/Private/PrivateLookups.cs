@@ -25,7 +25,9 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
         if (lookup.Waiting.Count == 0 || holders.Any(context.Mesh.Self.SameBytes) || context.Transport.Network.Links.Count == 0)
             then(null);
         else if (_lookups.Count >= MaxLookups || !_lookups.TryAdd(lookup.Id, lookup))
-            then(new(MeshErrors.Busy, $"{MaxLookups} reads are already waiting for the holders of private documents; read '{name}' again soon"));
+            then(
+                new MeshProtocol.Refused(
+                    MeshErrors.Busy, $"{MaxLookups} reads are already waiting for the holders of private documents; read '{name}' again soon"));
         else
             Tick(lookup, round: 0);
     }
@@ -70,7 +72,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
         }
         else if (!answer.HasPending)
         {
-            End(lookup, new(
+            End(lookup, new MeshProtocol.Refused(
                 MeshErrors.NotReadable, $"document '{lookup.Name}' is private; ask its owner, {lookup.Owner}, to grant this peer access"));
         }
         else if (!lookup.IsArriving)
@@ -89,7 +91,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
         }
         else if (age >= Timeout)
         {
-            End(lookup, new(
+            End(lookup, new MeshProtocol.Refused(
                 MeshErrors.Busy,
                 lookup.IsArriving ? $"document '{lookup.Name}' is still arriving; read it again soon"
                 : $"document '{lookup.Name}' is not stored here, and no holder of the private documents of {lookup.Owner} answered within "
@@ -104,7 +106,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
     }
 
     private void Ask(Lookup lookup, PeerId holder) =>
-        host.Send(holder, new(DocumentStep.Find, [], [lookup.Place], []) { Request = lookup.Id, Peers = [lookup.Owner] });
+        host.Send(holder, new DocumentMessage(DocumentStep.Find, [], [lookup.Place], []) { Request = lookup.Id, Peers = [lookup.Owner] });
 
     private void End(Lookup lookup, MeshProtocol.Refused? refused)
     {

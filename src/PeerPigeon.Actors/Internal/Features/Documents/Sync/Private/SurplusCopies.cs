@@ -4,8 +4,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Releases the private documents that this peer need not hold, once all their custodians have confirmed them on disk.</summary>
 /// <remarks>Those custodians rank higher than this peer by facts that all members share, so two holders never rely on each other.</remarks>
-/// <param name="context">Has the members.</param>
-/// <param name="table">The documents.</param>
 /// <param name="custody">Knows the surplus and its custodians.</param>
 /// <param name="queries">Asks the custodians.</param>
 /// <param name="partners">Fetches versions that replace the surplus ones.</param>
@@ -29,7 +27,8 @@ internal sealed class SurplusCopies(
 
     private void Begin()
     {
-        (_isRunning, _delay) = (true, TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks)));
+        _isRunning = true;
+        _delay = TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks));
         Custody.Holding[] surplus = [.. custody.Surplus.Where(HasAgreedCustodians)];
         foreach (Custody.Holding holding in surplus.Take(Custody.MaxHandovers))
             holding.Handovers++;
@@ -53,7 +52,7 @@ internal sealed class SurplusCopies(
         if (_pages.TryDequeue(out (PeerId Owner, ulong[] Places) page))
         {
             EntryHead[] documents = [.. page.Places.SelectMany(table.Entries.At).Where(Custody.Covers)];
-            Ask(documents, new(custody.ReliableCustodiansOf(page.Owner)), isConfirmed: false);
+            Ask(documents, new Queue<PeerId>(custody.ReliableCustodiansOf(page.Owner)), isConfirmed: false);
             return;
         }
 
