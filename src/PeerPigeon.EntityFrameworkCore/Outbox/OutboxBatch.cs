@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -15,7 +15,7 @@ internal sealed class OutboxBatch(IReadOnlyList<OutboxMessage> rows, bool follow
     private const int MaxErrorLength = 1000;
 
     // This leaves room for the row that exceeds it, and for the headers that the mesh adds.
-    private const int BytesPerCommit = StorageProtocol.EnqueueBatch.MaxBytes / 2;
+    private const int BytesPerCommit = DurableProtocol.EnqueueBatch.MaxBytes / 2;
 
     public long Bytes { get; } = rows.Sum(row => (long)row.Payload.Length);
 

@@ -33,7 +33,7 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
     {
         QueueKey? key = Of(head);
         bool isPayload = head.IsPrivate || head.Kind == DocumentKind.Part;
-        long limit = mesh.Settings.Documents.QueueBytes;
+        long limit = mesh.Settings.Durable.QueueBytes;
         if (head.Owner == mesh.Self)
             return isPayload ? limit : limit * 4;
         bool isPayloadForAnother = isPayload && key?.To != mesh.Self;

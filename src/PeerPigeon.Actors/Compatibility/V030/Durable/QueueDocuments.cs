@@ -99,7 +99,7 @@ internal sealed class QueueDocuments(BucketStore bucket, Action<IEvent> report)
             IsDeleted = isDeleted,
             HasReceipt = receipt is not null,
             Receipt = isDeleted ? QueueStore.Handled : OutcomeOf(receipt),
-            IsStoreFull = Table.Entries.QueueBytes >= Mesh.Settings.Documents.QueueBytes,
+            IsStoreFull = Table.Entries.QueueBytes >= Mesh.Settings.Durable.QueueBytes,
         };
     }
 

@@ -38,24 +38,6 @@ public sealed record DocumentSettings
     /// <summary>How long a peer waits to catch up without receiving any entries.</summary>
     public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Bytes of waiting durable messages, for each of: outgoing, incoming and in custody.</summary>
-    internal long QueueBytes { get; init; } = 256 << 20;
-
-    /// <summary>The part of it that one sender may use; 0 for no fixed quota.</summary>
-    internal long QueueSenderBytes { get; init; }
-
-    /// <summary>The part of it that one addressee may use; 0 for no fixed quota.</summary>
-    internal long QueueAddresseeBytes { get; init; }
-
-    /// <summary>How long a member may be absent until durable messages to all leave it out; zero for no limit.</summary>
-    internal TimeSpan ForgetAbsentAfter { get; init; }
-
-    /// <summary>The number of waiting durable messages that are indexed in memory, for each of: outgoing, incoming and in custody.</summary>
-    internal int QueueWindow { get; init; } = 8192;
-
-    /// <summary>Whether the time limit of a durable message cancels its handler, unless the call says otherwise.</summary>
-    internal bool CancelOnWorkTimeout { get; init; } = true;
-
     /// <summary>The buckets that this peer keeps.</summary>
     internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
 
@@ -72,12 +54,6 @@ public sealed record DocumentSettings
             CompareEvery = read.Time("storage.compare-every"),
             CompareAfter = read.Time("storage.compare-after"),
             CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
-            QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
-            QueueSenderBytes = read.Size("storage.queue-sender-bytes", 0, 1L << 40),
-            QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
-            ForgetAbsentAfter = read.Days("storage.forget-absent-after", 0, 36_500),
-            QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
-            CancelOnWorkTimeout = read.Switch("storage.cancel-on-work-timeout"),
             Buckets = BucketSettings.Read(read, buckets),
             Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),

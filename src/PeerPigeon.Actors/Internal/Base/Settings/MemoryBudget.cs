@@ -58,12 +58,11 @@ internal sealed record MemoryBudget(long Bytes)
         {
             Memory = this with { LimitsRecords = records != settings.Dht.Store, LimitsDocuments = documents != settings.Documents.Store },
             Dht = settings.Dht with { Store = records },
-            Documents = settings.Documents with
+            Documents = settings.Documents with { Store = documents, CacheBytes = Fit(of => of.Documents.CacheBytes, 32) },
+            Durable = settings.Durable with
             {
-                Store = documents,
-                CacheBytes = Fit(of => of.Documents.CacheBytes, 32),
-                QueueBytes = hasState ? settings.Documents.QueueBytes : Fit(of => of.Documents.QueueBytes, 8),
-                QueueWindow = (int)Fit(of => of.Documents.QueueWindow, 32 * MessageBytes),
+                QueueBytes = hasState ? settings.Durable.QueueBytes : Fit(of => of.Durable.QueueBytes, 8),
+                QueueWindow = (int)Fit(of => of.Durable.QueueWindow, 32 * MessageBytes),
             },
             Router = settings.Router with { InTransitBytes = Fit(of => of.Router.InTransitBytes, 32) },
             Gossip = settings.Gossip with { HistoryBytes = Fit(of => of.Gossip.HistoryBytes, 32) },

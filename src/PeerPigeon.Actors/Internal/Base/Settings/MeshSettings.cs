@@ -30,6 +30,9 @@ public sealed record MeshSettings(
     /// <summary>How documents are kept and compared.</summary>
     public DocumentSettings Documents { get => field ?? DocumentSettings.Default; init; }
 
+    /// <summary>The limits of durable messages.</summary>
+    internal DurableSettings Durable { get => field ?? DurableSettings.Default; init; }
+
     /// <summary>The limits of topics and requests.</summary>
     internal MessagingSettings Messaging { get => field ?? MessagingSettings.Default; init; }
 
@@ -170,6 +173,7 @@ public sealed record MeshSettings(
             Gossip = GossipSettings.Read(read),
             Dht = DhtSettings.Read(read),
             Documents = DocumentSettings.Read(read, options.Buckets),
+            Durable = DurableSettings.Read(read),
             Members = MembersSettings.Read(read),
             EventsWaiting = read.Count("events.waiting", 16, 10_000_000),
         };

@@ -72,13 +72,16 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
         return mesh.Ports.Documents is SqliteDocumentStorage ? props.WithDispatcher(BlockingDispatcher.RegisterIn(system)) : props;
     }
 
-    /// <summary>Whether a call is for this actor. It passes a wait for the copies of the default bucket on to the storage actor.</summary>
-    public static bool Handles(MeshProtocol.UseStorage call) => call.Command switch
+    /// <summary>
+    /// Whether a storage call comes to this actor first. A wait for the copies of the default bucket also covers durable messages, so this actor
+    /// waits for those, and then passes the call on to the storage actor.
+    /// </summary>
+    public static bool Handles(MeshProtocol.UseStorage call)
     {
-        IQueueCommand => true,
-        AwaitCopies => call.BucketId is { } id ? id == BucketName.DefaultId : call.Bucket.IsDefault,
-        _ => false,
-    };
+        if (call.Command is not AwaitCopies)
+            return false;
+        return call.BucketId is { } id ? id == BucketName.DefaultId : call.Bucket.IsDefault;
+    }
 
     /// <inheritdoc />
     protected override void PreStart() => Load();
@@ -115,10 +118,10 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case ActorClock.Due m: m.Call(); break;
             case var _ when _phase == Phase.Switching: Stash.Stash(); break;
             case QueueSessions.Received m: OnPacket(m); break;
-            case QueueCallCollector.Batch or MeshProtocol.UseStorage when _phase != Phase.Running: WaitForLoad(); break;
+            case QueueCallCollector.Batch or MeshProtocol.UseQueues or MeshProtocol.UseStorage when _phase != Phase.Running: WaitForLoad(); break;
             case QueueCallCollector.Batch m: m.Close().ForEach(call => Execute(call.Command, call.Reply)); break;
+            case MeshProtocol.UseQueues m: Execute(m, Sender.Tell); break;
             case MeshProtocol.UseStorage { Command: AwaitCopies wait } m: OnAwaitCopies(m, wait, Sender); break;
-            case MeshProtocol.UseStorage m: Execute(m, Sender.Tell); break;
             case QueueSessions.Sending or QueueSessions.Closed when _phase != Phase.Running: break;
             case QueueSessions.Sending m: Array.ForEach(m.Peers, _queues.OnSending); break;
             case QueueSessions.Closed m: _queues.OnSessionLost(m.Peer); break;
@@ -218,12 +221,12 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
         Load();
     }
 
-    private void Execute(MeshProtocol.UseStorage call, Action<object> reply)
+    private void Execute(MeshProtocol.UseQueues call, Action<object> reply)
     {
         if (call.Network is { } begunIn && begunIn != Network)
             reply(RefusalOf(NetworkRules.Changed(begunIn)));
         else
-            _queues.Commands.Execute((IQueueCommand)call.Command, reply);
+            _queues.Commands.Execute(call.Command, reply);
     }
 
     // Durable messages come first, because those for older members become documents.

@@ -17,8 +17,8 @@ internal sealed class AddressHandler(MeshCalls calls, MeshView view) : RequestHa
             return new(0, ReplyStatus.BadContent);
         try
         {
-            AddressBook.GetKey query = new(Encoding.UTF8.GetString(delivery.Payload.Bytes.Span));
-            string key = await calls.AskAsync<string>(new MeshProtocol.UseStorage(query) { Network = delivery.Network }, cancel);
+            DurableProtocol.GetMemberKey query = new(Encoding.UTF8.GetString(delivery.Payload.Bytes.Span));
+            string key = await calls.AskAsync<string>(new MeshProtocol.UseQueues(query) { Network = delivery.Network }, cancel);
             return new(0, ReplyStatus.Ok, Body: Encoding.UTF8.GetBytes(key));
         }
         catch (Exception error) when (error is MeshException or OperationCanceledException)

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 

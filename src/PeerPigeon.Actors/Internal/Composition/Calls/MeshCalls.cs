@@ -1,7 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -120,7 +119,7 @@ internal sealed class MeshCalls(MeshView view)
 
     private Task<object> AskOnceAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        if (command is MeshProtocol.UseStorage { Command: StorageProtocol.IQueueCommand } call)
+        if (command is MeshProtocol.UseQueues call)
             return _queueCalls.AskAsync(actor, call, cancellationToken);
         _queueCalls.Flush();
         return AskUntilEndedAsync(actor, command, cancellationToken);

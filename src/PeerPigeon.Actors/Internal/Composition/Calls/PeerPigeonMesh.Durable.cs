@@ -2,7 +2,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors;
 
@@ -14,7 +14,7 @@ public sealed partial class PeerPigeonMesh
 
     /// <inheritdoc />
     public async Task<IReadOnlyList<PeerId>> ForgetMembersAsync(To members, CancellationToken cancellationToken = default) =>
-        await AskQueuesAsync<PeerId[]>(new FormerAddressees.ForgetMembers(members), cancellationToken);
+        await AskQueuesAsync<PeerId[]>(new ForgetMembers(members), cancellationToken);
 
     /// <summary>The id that the state directory remembers for a name.</summary>
     internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
@@ -38,7 +38,7 @@ public sealed partial class PeerPigeonMesh
     }
 
     // A peer that is still joining may be about to learn of the member or the message, so such a call gets a second try.
-    private async Task<T> AskQueuesAsync<T>(ICommand command, CancellationToken cancellationToken)
+    private async Task<T> AskQueuesAsync<T>(IQueueCommand command, CancellationToken cancellationToken)
     {
         try
         {
@@ -51,8 +51,8 @@ public sealed partial class PeerPigeonMesh
         }
     }
 
-    private Task<T> CallQueuesAsync<T>(ICommand command, NetworkName? begunIn, CancellationToken cancellationToken) =>
-        _calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Network = begunIn }, cancellationToken);
+    private Task<T> CallQueuesAsync<T>(IQueueCommand command, NetworkName? begunIn, CancellationToken cancellationToken) =>
+        _calls.PublishAsync<T>(new MeshProtocol.UseQueues(command) { Network = begunIn }, cancellationToken);
 
     private async Task WaitForJoinAsync(To wanted, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors;
 
@@ -116,7 +116,7 @@ public sealed partial class PeerPigeonMesh
             {
                 MessagingProtocol.Answer answer = await _messaging.AskBuiltInAsync(
                     server.Id, ServiceNames.Address, query, new CallOptions(), cancellationToken);
-                MeshProtocol.UseStorage add = new(new AddressBook.AddKey(member, Encoding.UTF8.GetString(answer.Body.Span))) { Network = home };
+                MeshProtocol.UseQueues add = new(new AddMemberKey(member, Encoding.UTF8.GetString(answer.Body.Span))) { Network = home };
                 if (!answer.Body.IsEmpty && await _calls.AskAsync<bool>(add, cancellationToken))
                     return true;
             }

@@ -26,7 +26,7 @@ internal sealed class QueueCallCollector(CancellationToken ended)
     private int _resuming;
 
     /// <returns>The answer, or <see cref="MeshProtocol.Refused"/>.</returns>
-    public async Task<object> AskAsync(IActorRef actor, MeshProtocol.UseStorage command, CancellationToken cancellationToken)
+    public async Task<object> AskAsync(IActorRef actor, MeshProtocol.UseQueues command, CancellationToken cancellationToken)
     {
         if (ended.IsCancellationRequested)
             throw MeshShutdown.HasEnded();
@@ -104,10 +104,10 @@ internal sealed class QueueCallCollector(CancellationToken ended)
     }
 
     /// <summary>A call with the promise of its answer. Its caller never continues on the thread that answers.</summary>
-    internal sealed class Call(MeshProtocol.UseStorage command, QueueCallCollector? collector)
+    internal sealed class Call(MeshProtocol.UseQueues command, QueueCallCollector? collector)
         : TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public MeshProtocol.UseStorage Command => command;
+        public MeshProtocol.UseQueues Command => command;
 
         public void Reply(object answer)
         {

@@ -2,7 +2,7 @@ using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
@@ -60,5 +60,5 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
     private static string Required(string messageId) => messageId ?? throw new ArgumentNullException(nameof(messageId));
 
     private async Task<T> AskAsync<T>(IQueueCommand command, CancellationToken cancellationToken) =>
-        await calls.PublishAsync<T>(new MeshProtocol.UseStorage(command), cancellationToken);
+        await calls.PublishAsync<T>(new MeshProtocol.UseQueues(command), cancellationToken);
 }

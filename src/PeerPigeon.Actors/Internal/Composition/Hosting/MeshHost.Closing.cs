@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.Actors;
@@ -125,7 +126,7 @@ internal sealed partial class MeshHost
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
     private Task CommitQueueAsync() => _view.Queue.Usage is null
         ? Task.CompletedTask
-        : AskAsync(_view.Queue.Durable, new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue()));
+        : AskAsync(_view.Queue.Durable, new MeshProtocol.UseQueues(new DurableProtocol.CommitQueue()));
 
     private static async Task AskAsync(IActorRef? actor, object message)
     {

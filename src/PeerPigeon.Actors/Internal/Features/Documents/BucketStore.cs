@@ -258,7 +258,7 @@ internal sealed class BucketStore
         _counterUpkeep.End();
         Sync.End(refused);
         _commits.End($"{reason}, but the change may have been applied; read it again");
-        (_context.Clock as BucketClock)?.Stop();
+        (_context.Clock as ScopedClock)?.Stop();
     }
 
     private void Run(IWrite call, Action<object> end)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Protocol;
@@ -16,7 +17,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 internal sealed class HomeDocuments
 {
     private readonly StorageContext _context;
-    private readonly BucketClock _clock;
+    private readonly ScopedClock _clock;
     private readonly RunClock _run;
     private readonly Capacity _capacity;
     private readonly BucketKeepers _keepers;

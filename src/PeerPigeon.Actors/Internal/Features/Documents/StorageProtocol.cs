@@ -3,7 +3,6 @@ using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
@@ -131,60 +130,8 @@ internal static class StorageProtocol
     /// <summary>Remove every item; answered with <see cref="Changed"/>.</summary>
     public sealed record Clear(DocumentKind Kind, string Name) : IWrite;
 
-    /// <summary>A call about durable messages.</summary>
-    public interface IQueueCommand : ICommand;
-
-    /// <summary>A durable message. Outside a batch, it is for every selected member, and is answered with <see cref="EnqueuedMessage"/>.</summary>
-    public sealed record Enqueue(To To, TopicPayload Payload, long Lifetime, CallOptions Options) : IQueueCommand;
-
-    /// <summary>One or more messages, each for one addressee or worker. Answered with an array of <see cref="EnqueuedMessage"/>.</summary>
-    public sealed record EnqueueBatch(Enqueue[] Messages) : IQueueCommand
-    {
-        /// <summary>The limits, which bound one turn of the actor and one transaction.</summary>
-        public const int MaxMessages = 1000, MaxBytes = 8 << 20;
-    }
-
-    /// <summary>Answered with an array of <see cref="QueuedMessage"/>.</summary>
-    public sealed record ListQueue(QueueQuery Query) : IQueueCommand;
-
-    /// <summary>Answered with <see cref="QueuedMessage"/>.</summary>
-    public sealed record GetMessage(string MessageId) : IQueueCommand;
-
-    /// <summary>Answered with <see cref="TopicPayload"/>.</summary>
-    public sealed record GetContent(string MessageId) : IQueueCommand;
-
-    /// <summary>Answered with <see cref="QueueUsage"/>.</summary>
-    public sealed record GetQueueUsage : IQueueCommand;
-
-    /// <summary>Answered with the <see cref="QueueState"/>.</summary>
-    public sealed record CancelMessage(string MessageId) : IQueueCommand;
-
-    /// <summary>Retries one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
-    public sealed record RetryMessages(string? MessageId, FailedQuery Query, long? Lifetime) : IQueueCommand;
-
-    /// <summary>Deletes one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
-    public sealed record PurgeMessages(string? MessageId, FailedQuery Query) : IQueueCommand;
-
-    /// <summary>Decrypts some of the messages for a replaced machine. Answered with <see cref="Total"/>.</summary>
-    internal sealed record DecryptMessages(IPeerKey OldKey) : IQueueCommand;
-
-    /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
-    public sealed record CommitQueue : IQueueCommand;
-
-    /// <summary>Asks for the id that a name is pinned to in the state directory. The answer is <see cref="PinnedId"/>.</summary>
-    internal sealed record GetPinnedId(string Name) : IQueueCommand;
-
-    /// <summary>Null unless the name has been seen with a member that has a state directory.</summary>
-    internal sealed record PinnedId(PeerId? Id);
-
     /// <summary>Sent to the storage actor itself. Answered with <see cref="Done"/> when no document waits for a commit.</summary>
     public sealed record CommitDocuments : IDeadLetterSuppression;
-
-    /// <summary>Answered with <see cref="ReceiptState"/>, or refused if the message has failed.</summary>
-    public sealed record GetReceipt(string MessageId) : IQueueCommand;
-
-    /// <summary>Without a task, the message was handled. Otherwise ask again when the task completes.</summary>
-    public sealed record ReceiptState(Task? Changed);
 
     /// <summary>Reply with the current items of a map or set.</summary>
     public sealed record Items(ImmutableArray<Item> All);

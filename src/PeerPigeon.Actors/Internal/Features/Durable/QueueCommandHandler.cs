@@ -1,6 +1,6 @@
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -159,9 +159,9 @@ internal sealed class QueueCommandHandler(QueueContext context)
             case RetryMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Retry(m, reply); break;
             case PurgeMessages m when !IsIncoming(m.MessageId, m.Query): Outgoing.Purge(m, reply); break;
             case GetPinnedId m: reply(new PinnedId(CanSend ? Addresses.FindPin(m.Name) : null)); break;
-            case AddressBook.GetKey m: reply(CanSend ? Addresses.FindKey(m.NameOrId) : ""); break;
-            case AddressBook.AddKey m: reply(Addresses.Introduce(m.Member, m.Key)); break;
-            case FormerAddressees.ForgetMembers m: Former.Forget(m.Members, reply); break;
+            case GetMemberKey m: reply(CanSend ? Addresses.FindKey(m.NameOrId) : ""); break;
+            case AddMemberKey m: reply(Addresses.Introduce(m.Member, m.Key)); break;
+            case ForgetMembers m: Former.Forget(m.Members, reply); break;
             case CommitQueue: CommitAll(reply); break;
             default: ReplyAfterCommit(Apply(command), reply); break;
         }

@@ -69,7 +69,7 @@ internal sealed class QueueContext
 
     public ILoggingAdapter Log => Actor.Log;
 
-    public DocumentSettings Settings => Mesh.Settings.Documents;
+    public DurableSettings Settings => Mesh.Settings.Durable;
 
     public NetworkName Network { get; }
 
@@ -78,7 +78,7 @@ internal sealed class QueueContext
 
     public PeerId Self { get; }
 
-    public BucketClock Clock { get; }
+    public ScopedClock Clock { get; }
 
     public QueueJournal Journal { get; }
 
@@ -112,7 +112,7 @@ internal sealed class QueueContext
     /// <remarks>Documents that do not load are awaited only for as long as members that do not answer.</remarks>
     public bool IsCatchingUp => Documents is { IsLoaded: true }
         ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
-        : Clock.Now - _createdAt < Settings.CatchUpTimeout;
+        : Clock.Now - _createdAt < Mesh.Settings.Documents.CatchUpTimeout;
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>

@@ -1,6 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Documents;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -52,7 +51,7 @@ internal sealed class QueueMonitor
     public void Publish()
     {
         QueueUsage usage = Measure();
-        BucketClock clock = _context.Clock;
+        ScopedClock clock = _context.Clock;
         TimeSpan at = clock.Elapsed;
         _context.Queue.Usage = () => usage with
         {

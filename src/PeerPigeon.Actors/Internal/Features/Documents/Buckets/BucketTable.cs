@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -117,7 +118,7 @@ internal sealed class BucketTable
         {
             Bucket = bucket,
             Access = access,
-            Clock = new BucketClock(_context.Clock),
+            Clock = new ScopedClock(_context.Clock),
             Memory = isDefault && access is null ? _context.Memory : new() { IgnoresV030 = access is not null },
         };
         Capacity whole = _shared.Capacity;

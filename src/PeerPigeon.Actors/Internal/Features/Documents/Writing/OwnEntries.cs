@@ -69,7 +69,7 @@ internal sealed class OwnEntries(
                 throw new MeshException(
                     MeshErrors.StoreFull,
                     $"there is no room for {entries.Sum(head => head.Size)} more bytes: durable messages use {table.Entries.QueueBytes} of "
-                    + $"{mesh.Settings.Documents.QueueBytes} (storage.queue-bytes); wait for receipts or expiry, or raise the limit on every member");
+                    + $"{mesh.Settings.Durable.QueueBytes} (storage.queue-bytes); wait for receipts or expiry, or raise the limit on every member");
             makeRoom();
             if (!table.Replica.HasRoom(entries, replaced, isOwn: true))
                 throw new MeshException(

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Compatibility.Legacy;
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -379,10 +378,4 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
             SaveItem(ItemOf(former.Id.ToString()), former with { Tags = null, Name = null });
         SaveItem(ItemOf(name), address with { Name = name == address.Id.ToString() ? null : Labels.NormalizeName(name) });
     }
-
-    /// <summary>Answered with the result of <see cref="FindKey"/>.</summary>
-    public sealed record GetKey(string NameOrId) : StorageProtocol.IQueueCommand;
-
-    /// <summary>Answered with the result of <see cref="Introduce"/>.</summary>
-    public sealed record AddKey(To Member, string Key) : StorageProtocol.IQueueCommand;
 }

@@ -1,4 +1,4 @@
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 

@@ -1,6 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.AddressBook;
 
@@ -154,7 +153,4 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         Table.Update(context.Network, records => records.RemoveRange(members.Keys.Select(id => (PeerIdentity)id)));
         Table.Save(context.Now);
     }
-
-    /// <summary>Answered by <see cref="Forget"/>.</summary>
-    public sealed record ForgetMembers(To Members) : StorageProtocol.IQueueCommand;
 }

@@ -1,6 +1,6 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 

@@ -1,5 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -41,7 +40,7 @@ internal interface IJournaled
 /// A failed commit refuses every new message that is not on the disk yet, so none is stored without its predecessors. All other changes drain the
 /// queues: they may use the disk's reserve, and are repeated until they succeed.
 /// </remarks>
-internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, BucketClock clock, IActorRef self)
+internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, ScopedClock clock, IActorRef self)
 {
     private const int BytesPerCommit = 4 << 20, CacheBytes = 4 << 20, CachedBodies = 4096;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -9,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// long queue always leaves room for the others, however many there are.
 /// </remarks>
 /// <param name="describe">Names a sender or an addressee.</param>
-internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> describe)
+internal sealed class QueueQuota(DurableSettings settings, Func<To, string> describe)
 {
     /// <summary>The bytes charged for a message in addition to its body, for its head on the disk and in memory.</summary>
     public const int Overhead = 256;

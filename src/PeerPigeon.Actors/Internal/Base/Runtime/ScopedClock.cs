@@ -1,10 +1,11 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors.Internal.Features.Documents;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
-/// <summary>An actor's clock for one bucket, or for the queues. Its timer keys are its own, and no callback runs after it has stopped.</summary>
-internal sealed class BucketClock(IActorClock clock) : IActorClock
+/// <summary>
+/// The clock of a component that can end before its actor does. Its timer keys are its own, and no callback runs after it has stopped.
+/// </summary>
+internal sealed class ScopedClock(IActorClock clock) : IActorClock
 {
     private bool _isStopped;
 
