@@ -22,7 +22,7 @@ public sealed class LinkTurnTests
         List<LinkControl.Ping> pings = [];
         var turn = new LinkTurn(scheduler, clock, pings.Add, onStarted: () => { });
         SendScheduler.Ticket[] others = [new(() => { }), new(() => { }), new(() => { })];
-        Array.ForEach(others, other => scheduler.Enter(other, TimeSpan.Zero));
+        Array.ForEach(others, other => scheduler.Enter(other, MonotonicTime.Start));
         turn.TryUse();
         scheduler.Leave(others[2]);
 

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
@@ -7,7 +8,7 @@ public sealed class SendSchedulerTests
     private readonly SendScheduler _scheduler = new();
     private readonly SendScheduler.Ticket[] _links = [.. Enumerable.Range(0, 5).Select(_ => new SendScheduler.Ticket(() => { }))];
 
-    public SendSchedulerTests() => Array.ForEach(_links, link => _scheduler.Enter(link, TimeSpan.Zero));
+    public SendSchedulerTests() => Array.ForEach(_links, link => _scheduler.Enter(link, MonotonicTime.Start));
 
     private int[] Sending => [.. Enumerable.Range(0, _links.Length).Where(index => _scheduler.StateOf(_links[index]).HasTurn)];
 
@@ -19,7 +20,7 @@ public sealed class SendSchedulerTests
         Assert.Equal([0, 1], Sending);
 
         _scheduler.Leave(_links[0]);
-        _scheduler.Enter(_links[0], TimeSpan.Zero);
+        _scheduler.Enter(_links[0], MonotonicTime.Start);
         _scheduler.Leave(_links[1]);
 
         Assert.Equal([2, 3], Sending);
@@ -28,11 +29,11 @@ public sealed class SendSchedulerTests
     [Fact]
     public void Fast_line_needs_no_turns()
     {
-        _scheduler.OnSent(1_000_000, TimeSpan.Zero);
-        _scheduler.OnSent(1, TimeSpan.FromSeconds(1));
+        _scheduler.OnSent(1_000_000, MonotonicTime.Start);
+        _scheduler.OnSent(1, MonotonicTime.Start + TimeSpan.FromSeconds(1));
 
         Assert.Equal(_links.Length, Sending.Length);
-        Assert.False(_scheduler.IsOver(_links[0], TimeSpan.FromHours(1), TimeSpan.FromHours(1)));
+        Assert.False(_scheduler.IsOver(_links[0], TimeSpan.FromHours(1), MonotonicTime.Start + TimeSpan.FromHours(1)));
     }
 
     [Fact]
@@ -62,12 +63,12 @@ public sealed class SendSchedulerTests
     [Fact]
     public void Only_a_few_sessions_send_large_messages_without_a_turn()
     {
-        Assert.Equal([true, true, false], _links[..3].Select(session => _scheduler.TryExempt(session, TimeSpan.Zero)));
+        Assert.Equal([true, true, false], _links[..3].Select(session => _scheduler.TryExempt(session, MonotonicTime.Start)));
 
         _scheduler.EndExemption(_links[0]);
 
-        Assert.True(_scheduler.TryExempt(_links[2], TimeSpan.Zero));
-        Assert.True(_scheduler.TryExempt(_links[3], TimeSpan.FromSeconds(1)));
+        Assert.True(_scheduler.TryExempt(_links[2], MonotonicTime.Start));
+        Assert.True(_scheduler.TryExempt(_links[3], MonotonicTime.Start + TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

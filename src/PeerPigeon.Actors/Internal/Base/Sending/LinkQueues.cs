@@ -29,7 +29,7 @@ internal sealed class LinkQueues
     private readonly Dictionary<ILink, bool> _isOnDemand = [];
     private readonly Dictionary<PeerIdentity, List<ILink>> _byPeer = [];
     private IActorClock? _clock;      // that of any link's actor, since they all tell the same time
-    private TimeSpan? _sampledAt, _movedAt, _congestedAt;
+    private MonotonicTime? _sampledAt, _movedAt, _congestedAt;
     private bool? _isLineQueued;
     private (int Count, int Of)? _delayed;
 
@@ -41,7 +41,7 @@ internal sealed class LinkQueues
             lock (_gate)
             {
                 Update();
-                return _isLineQueued ??= Count(IsQueued) is var (queued, links) && 2 * queued > links;
+                return _isLineQueued ??= AreMostQueued();
             }
         }
     }
@@ -56,7 +56,8 @@ internal sealed class LinkQueues
             {
                 Update();
                 (int delayed, int links) = _delayed ??= Count(IsDelayed);
-                return delayed >= (WasCongested ? 1 : Math.Clamp(links, 1, 2)) && 3 * delayed >= links;
+                int required = WasCongested ? 1 : Math.Clamp(links, 1, 2);
+                return delayed >= required && 3 * delayed >= links;
             }
         }
     }
@@ -78,7 +79,7 @@ internal sealed class LinkQueues
 
     private bool WasCongested => Now - _congestedAt < CongestionMemory;
 
-    private TimeSpan Now => _clock?.Elapsed ?? TimeSpan.Zero;
+    private MonotonicTime Now => _clock?.Now ?? MonotonicTime.Start;
 
     /// <summary>Adds a link that has opened.</summary>
     public void Add(ILink link, bool isOnDemand, IActorClock clock)
@@ -97,7 +98,12 @@ internal sealed class LinkQueues
         lock (_gate)
         {
             _samples.Remove(link);
-            if (_isOnDemand.Remove(link) && _byPeer[link.Remote].Remove(link) && _byPeer[link.Remote].Count == 0)
+            if (!_isOnDemand.Remove(link))
+                return;
+
+            List<ILink> links = _byPeer[link.Remote];
+            links.Remove(link);
+            if (links.Count == 0)
                 _byPeer.Remove(link.Remote);
         }
     }
@@ -123,7 +129,11 @@ internal sealed class LinkQueues
         {
             Update();
             if (!_samples.TryGetValue(link, out Sample? sample))
-                _samples[link] = sample = new() { Sent = link.BytesOut - unsent, At = Now };
+            {
+                sample = new() { Sent = link.BytesOut - unsent, At = Now };
+                _samples[link] = sample;
+            }
+
             sample.AskedAt = Now;
             return sample.IsLong ?? Now - _movedAt < StallTime;
         }
@@ -136,14 +146,22 @@ internal sealed class LinkQueues
             return (IsQueued(link) && _samples[link!].IsStanding) || (link as IRoamingLink)?.QueueDelay > LongRouterQueue;
     }
 
-    private (int Count, int Of) Count(Func<ILink, bool> isSo)
+    private bool AreMostQueued()
+    {
+        (int queued, int links) = Count(IsQueued);
+        return 2 * queued > links;
+    }
+
+    private (int Count, int Of) Count(Func<ILink, bool> predicate)
     {
         int count = 0, links = 0;
         foreach ((ILink link, bool isOnDemand) in _isOnDemand)
         {
-            bool counts = isSo(link);
-            count = count + (counts ? 1 : 0);
-            links = links + (counts || !isOnDemand ? 1 : 0);
+            bool matches = predicate(link);
+            if (matches)
+                count++;
+            if (matches || !isOnDemand)
+                links++;
         }
 
         return (count, links);
@@ -151,7 +169,7 @@ internal sealed class LinkQueues
 
     private void Update()
     {
-        TimeSpan now = Now;
+        MonotonicTime now = Now;
         if (now - _sampledAt < Interval)
             return;
         _sampledAt = now;
@@ -159,7 +177,8 @@ internal sealed class LinkQueues
         _delayed = null;
         foreach ((ILink link, Sample sample) in _samples)
         {
-            long unsent = link.UnsentBytes, moved = link.BytesOut - unsent - sample.Sent;
+            long unsent = link.UnsentBytes;
+            long moved = link.BytesOut - unsent - sample.Sent;
             bool isForgotten = now - sample.AskedAt > MaxWait;
             if (moved > 0 && !isForgotten)
                 _movedAt = now;
@@ -169,7 +188,7 @@ internal sealed class LinkQueues
             sample.IsStanding = sample.IsLong == true && unsent >= MinStandingBytes;
             if (moved > 0)
             {
-                sample.Sent = sample.Sent + moved;
+                sample.Sent += moved;
                 sample.At = now;
             }
         }
@@ -179,9 +198,9 @@ internal sealed class LinkQueues
     {
         public long Sent { get; set; }
 
-        public TimeSpan At { get; set; }
+        public MonotonicTime At { get; set; }
 
-        public TimeSpan AskedAt { get; set; }
+        public MonotonicTime AskedAt { get; set; }
 
         /// <summary>Whether the queue drains slowly, which is assumed at first. Null if the link has sent nothing since the last sample.</summary>
         public bool? IsLong { get; set; } = true;

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Base.Sending;
 
 /// <summary>Shares a peer's line among all links of its mesh, by deciding which of them may send bulk data. It is thread-safe.</summary>
@@ -27,9 +29,10 @@ internal sealed class SendScheduler
     private readonly Lock _gate = new();
     private readonly List<Ticket> _sending = [];      // the oldest turn first
     private readonly List<Ticket> _waiting = [];
-    private readonly Dictionary<object, TimeSpan> _exempt = [];      // sessions, and when each last sent
+    private readonly Dictionary<object, MonotonicTime> _exempt = [];      // sessions, and when each last sent
     private Ticket? _prober, _rechecker;
-    private TimeSpan _countedSince, _recheckedAt, _queueDelay;
+    private MonotonicTime _countedSince = MonotonicTime.Start, _recheckedAt = MonotonicTime.Start;
+    private TimeSpan _queueDelay;
     private int _granted, _queueVotes;
     private long _countedBytes;
     private double _bytesPerSecond;
@@ -60,13 +63,13 @@ internal sealed class SendScheduler
     private int Turns => Math.Max(TurnsByRate, _granted);
 
     /// <summary>Whether a session may send a full segment of interactive data without a turn. Only as many may as the rate allows turns.</summary>
-    public bool TryExempt(object session, TimeSpan now)
+    public bool TryExempt(object session, MonotonicTime now)
     {
         lock (_gate)
         {
             if (!_exempt.ContainsKey(session))
             {
-                foreach ((object other, TimeSpan sentAt) in _exempt)
+                foreach ((object other, MonotonicTime sentAt) in _exempt)
                 {
                     if (now - sentAt >= ExemptionTime)
                         _exempt.Remove(other);
@@ -89,14 +92,15 @@ internal sealed class SendScheduler
 
     /// <summary>Starts a turn, or queues the link for one. <see cref="Leave"/> must follow in both cases.</summary>
     /// <returns>Whether the turn has started.</returns>
-    public bool Enter(Ticket ticket, TimeSpan now)
+    public bool Enter(Ticket ticket, MonotonicTime now)
     {
         lock (_gate)
         {
             Measure(now);
             if (_waiting.Count == 0 && _sending.Count < Turns)
             {
-                _rechecker = _rechecker == ticket ? null : _rechecker;
+                if (_rechecker == ticket)
+                    _rechecker = null;
                 _sending.Add(ticket);
                 return true;
             }
@@ -136,7 +140,7 @@ internal sealed class SendScheduler
     }
 
     /// <summary>Whether a turn of this age must end. That happens only while more links want to send than the rate allows.</summary>
-    public bool IsOver(Ticket ticket, TimeSpan age, TimeSpan now)
+    public bool IsOver(Ticket ticket, TimeSpan age, MonotonicTime now)
     {
         lock (_gate)
         {
@@ -160,7 +164,7 @@ internal sealed class SendScheduler
     }
 
     /// <summary>Counts bulk data that a link has accepted.</summary>
-    public void OnSent(int bytes, TimeSpan now)
+    public void OnSent(int bytes, MonotonicTime now)
     {
         lock (_gate)
         {
@@ -185,7 +189,7 @@ internal sealed class SendScheduler
                 return;
             if (isClear && _queueVotes > 0)
             {
-                _queueVotes = _queueVotes - 1;
+                _queueVotes--;
                 isClear = false;
             }
 
@@ -200,7 +204,7 @@ internal sealed class SendScheduler
         }
     }
 
-    private void Measure(TimeSpan now)
+    private void Measure(MonotonicTime now)
     {
         TimeSpan elapsed = now - _countedSince;
         if (elapsed < RateInterval)
@@ -225,7 +229,10 @@ internal sealed class SendScheduler
         }
 
         if (_prober is null && _waiting is [var first, ..])
-            (_prober = first).Notify();
+        {
+            _prober = first;
+            first.Notify();
+        }
     }
 
     /// <summary>Identifies a link.</summary>

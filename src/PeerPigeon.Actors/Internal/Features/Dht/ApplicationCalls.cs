@@ -59,8 +59,10 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     public void FailAll()
     {
         foreach ((_, IActorRef replyTo) in _callers.OrderBy(pair => pair.Key))
-            replyTo.Tell(
-                new Refused(
-                    MeshErrors.NotConnected, $"the mesh left network '{network}' before the record was found or written; try again in the current network"));
+        {
+            replyTo.Tell(new Refused(
+                MeshErrors.NotConnected,
+                $"the mesh left network '{network}' before the record was found or written; try again in the current network"));
+        }
     }
 }

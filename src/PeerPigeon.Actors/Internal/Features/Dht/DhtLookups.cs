@@ -106,8 +106,7 @@ internal sealed class DhtLookups(
         if (found is { Record.IsAbsent: false })
         {
             search.Observe(peer, found.Record, json => Validate(search.Key, json, answer.Originator));
-            if (!search.Seen.ContainsKey(peer) && DhtRecord.TryRead(found.Record, out DhtRecord? refused, out _) && refused.Key.Equals(search.Key)
-                && checks.IsOnlyUntimely(refused))
+            if (!search.Seen.ContainsKey(peer) && IsOnlyUntimely(search.Key, found.Record))
                 search.Untimely++;
         }
 
@@ -115,6 +114,9 @@ internal sealed class DhtLookups(
         search.Lookup.Answered(peer, named.Length > MaxNearerPeers ? named[..MaxNearerPeers] : named);
         Advance(search);
     }
+
+    private bool IsOnlyUntimely(DhtKey key, RawJson json) =>
+        DhtRecord.TryRead(json, out DhtRecord? record, out _) && record.Key.Equals(key) && checks.IsOnlyUntimely(record);
 
     private ProvenRecord? Validate(DhtKey key, RawJson json, PeerId? originator)
     {

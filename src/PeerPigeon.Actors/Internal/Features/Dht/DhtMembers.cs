@@ -29,12 +29,15 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     /// <summary>Applies a new member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
     {
-        (_known, _former) = (_former, _known);
+        Dictionary<PeerIdentity, MemberFact> reused = _former;
+        _former = _known;
+        _known = reused;
         _known.Clear();
         foreach (MemberFact member in members)
         {
             _known[member.Id] = member;
-            if (!(_former.TryGetValue(member.Id, out MemberFact? former) && former.Incarnation == member.Incarnation))
+            bool isSameRun = _former.TryGetValue(member.Id, out MemberFact? former) && former.Incarnation == member.Incarnation;
+            if (!isSameRun)
                 MemberStarted?.Invoke(member.Id);
         }
 
@@ -66,8 +69,11 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 
         foreach ((PeerId peer, LinkEntry link) in links().Entries)
         {
-            if (link.Role != LinkRole.Leaf && HoldsRecords(peer, link.Capabilities ?? [])
-                && !(_known.TryGetValue(peer, out MemberFact? reported) && HoldsRecords(reported)))
+            if (link.Role == LinkRole.Leaf || !HoldsRecords(peer, link.Capabilities ?? []))
+                continue;
+
+            bool isAlreadyListed = _known.TryGetValue(peer, out MemberFact? reported) && HoldsRecords(reported);
+            if (!isAlreadyListed)
                 others.Add(peer);
         }
 

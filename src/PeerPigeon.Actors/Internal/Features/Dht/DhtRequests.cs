@@ -170,7 +170,9 @@ internal sealed class DhtRequests : IDhtWork
     {
         _batcher.SendUnbatched(request.To, request.Content, attempt: request.Tries);
         request.Due = now + _settings.RequestTimeout;
-        if (request.Tries++ == 1)
+        bool isFirstRetry = request.Tries == 1;
+        request.Tries++;
+        if (isFirstRetry)
             request.Slowed?.Invoke();
     }
 

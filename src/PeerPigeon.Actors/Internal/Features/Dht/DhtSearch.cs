@@ -32,7 +32,7 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started
     public bool IsTimedOut { get; set; }
 
     /// <summary>Whether at least one member and all possible holders responded, so no nearby member has a later record.</summary>
-    public bool AllHoldersResponded => !IsTimedOut && !lookup.MissedSomebody && lookup.LeftOut.IsEmpty && !lookup.Nearest(1).IsEmpty;
+    public bool AllHoldersResponded => !IsTimedOut && !HasSkippedMembers && !lookup.Nearest(1).IsEmpty;
 
     /// <summary>The locally stored record.</summary>
     public ProvenRecord? Own { get; private set; }
@@ -49,12 +49,19 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started
     /// <summary>Whether this peer's clock disagrees with most holders of the record. It takes two, if there are two.</summary>
     public bool IsClockWrong => Untimely > Seen.Count && Untimely >= lookup.Nearest(2).Length;
 
+    private bool HasSkippedMembers => lookup.MissedSomebody || !lookup.LeftOut.IsEmpty;
+
     /// <summary>Adds the locally stored record to the result.</summary>
     public void ObserveLocal(ProvenRecord? held)
     {
         Own = held;
         if (held is not null)
-            (_lastRead, _last) = (held.Record.Encode(), held);      // most often others hold the same
+        {
+            // Most often, other members hold the same record.
+            _lastRead = held.Record.Encode();
+            _last = held;
+        }
+
         Observe(held);
     }
 
@@ -62,7 +69,7 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, MonotonicTime started
     public void Observe(ProvenRecord? record) => Best = RecordValidator.Better(Best, record);
 
     /// <summary>Adds a member's record to the result.</summary>
-    /// <param name="validate">Validates the record. Skipped if the previous record had the same bytes, to avoid verifying the signature again.</param>
+    /// <param name="validate">Validates the record. Skipped if the previous record had the same bytes, which saves a signature check.</param>
     public void Observe(PeerId peer, RawJson json, Func<RawJson, ProvenRecord?> validate)
     {
         if (_lastRead != json)

@@ -85,7 +85,8 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
         {
             if (held is not null)
                 records.Add(held);
-            if (--left == 0)
+            left--;
+            if (left == 0)
                 then(records);
         }
     }

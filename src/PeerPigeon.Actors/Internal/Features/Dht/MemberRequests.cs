@@ -83,7 +83,8 @@ internal sealed class MemberRequests(
                 causes.Add(StoreShortfall.CauseOf(verdict));
             if (verdict.IsBeaten() && held is not null)
                 better.Add(held.Record.Encode());
-            if (--left == 0)
+            left--;
+            if (left == 0)
                 batcher.Tell(from, new RecordMessage.Stored(store.Request, [.. kept], [.. refused], [.. better]) { Causes = [.. causes] });
         }
     }
@@ -113,9 +114,15 @@ internal sealed class MemberRequests(
         void Done(int index, bool isHeld, ProvenRecord? instead)
         {
             (isHeld ? kept : wanted).Add(index);
-            if (instead?.Record.Encode() is { } encoded && (bytes += encoded.Utf8.Length + DhtRecord.EnvelopeBytes) < 3 * settings.BatchBytes)
-                better.Add(encoded);
-            if (--left == 0)
+            if (instead?.Record.Encode() is { } encoded)
+            {
+                bytes += encoded.Utf8.Length + DhtRecord.EnvelopeBytes;
+                if (bytes < 3 * settings.BatchBytes)
+                    better.Add(encoded);
+            }
+
+            left--;
+            if (left == 0)
                 batcher.Tell(from, new RecordMessage.Lacking(digest.Request, kept.ToImmutable(), wanted.ToImmutable(), better.ToImmutable()));
         }
     }

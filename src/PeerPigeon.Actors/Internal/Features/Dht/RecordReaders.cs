@@ -35,8 +35,12 @@ internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
         foreach (PeerId reader in readers.Append(mesh.Self).Select(id => id.ToLowerCase()).Distinct())
         {
             if (Wrap(mesh, reader, key, label, now) is not { } shared)
+            {
                 throw new MeshException(
-                    MeshErrors.NotEncrypted, $"peer {reader} has announced no key, so the record cannot be encrypted for it; try again when it is online");
+                    MeshErrors.NotEncrypted,
+                    $"peer {reader} has announced no key, so the record cannot be encrypted for it; try again when it is online");
+            }
+
             keys[reader.ToString()] = shared.Encode().ToToken();
         }
 
@@ -54,11 +58,14 @@ internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
         if (found.Json.Raw is JRaw { Value: RawJson raw } && !raw.TryGetMember("readers", out _))
             return found;
 
-        // The writer is always among the readers. What only looks like this form is a value like any other.
-        if (found.Value is not JObject { Count: 2 } json || json["readers"] is not JObject keys || json["value"] is not JValue { Value: string text }
-            || EntryOf(keys, found.Publisher) is null
-            || !Base64Url.IsValid(text) || Base64Url.DecodeFromChars(text) is not { Length: >= TagBytes } encrypted)
+        // The writer is always among the readers. A value that only resembles this form is returned unchanged.
+        if (found.Value is not JObject { Count: 2 } json || json["readers"] is not JObject keys || json["value"] is not JValue { Value: string text })
             return found;
+        if (EntryOf(keys, found.Publisher) is null)
+            return found;
+        if (!Base64Url.IsValid(text) || Base64Url.DecodeFromChars(text) is not { Length: >= TagBytes } encrypted)
+            return found;
+
         if (TryUnwrap(mesh, keys, found.Publisher, label, out byte[]? key) && TryDecrypt(key, encrypted, out RawJson value))
             return found with { Value = RawTokens.Of(value) };
         throw new MeshException(
@@ -86,9 +93,11 @@ internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
     public static RawJson? Rewrap(MeshContext mesh, RawJson stored, string label, DateTimeOffset now)
     {
         PeerId[] readers = [.. ReadersOf(stored)];
-        if (readers.Length == 0 || stored.ToToken() is not JObject json || json["readers"] is not JObject keys
-            || !TryUnwrap(mesh, keys, mesh.Self, label, out byte[]? key))
+        if (readers.Length == 0 || stored.ToToken() is not JObject json || json["readers"] is not JObject keys)
             return null;
+        if (!TryUnwrap(mesh, keys, mesh.Self, label, out byte[]? key))
+            return null;
+
         var hasChanged = false;
         foreach (PeerId reader in readers)
         {
@@ -109,8 +118,10 @@ internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
     private static bool TryUnwrap(MeshContext mesh, JObject keys, PeerId writer, string label, [NotNullWhen(true)] out byte[]? key)
     {
         key = null;
-        return mesh.Ports.Cipher is { } cipher && EntryOf(keys, mesh.Self) is { } own
-            && cipher.TryOpen(own, Info(writer, mesh.Self), Encoding.UTF8.GetBytes(label), out key) && key.Length == KeyBytes;
+        if (mesh.Ports.Cipher is not { } cipher || EntryOf(keys, mesh.Self) is not { } own)
+            return false;
+
+        return cipher.TryOpen(own, Info(writer, mesh.Self), Encoding.UTF8.GetBytes(label), out key) && key.Length == KeyBytes;
     }
 
     private static SealedContent? EntryOf(JObject keys, PeerId reader) =>

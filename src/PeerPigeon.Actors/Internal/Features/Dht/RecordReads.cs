@@ -69,7 +69,8 @@ internal sealed class RecordReads(
             return;
         }
 
-        if (best is null && !search.Lookup.LeftOut.IsEmpty && clock.Now < read.Until && TryLookUp(read, Answer, includeUnreachable: true))
+        bool mayAskSkipped = best is null && !search.Lookup.LeftOut.IsEmpty && clock.Now < read.Until;
+        if (mayAskSkipped && TryLookUp(read, Answer, includeUnreachable: true))
             return;
         Answer(read, search, best);
     }

@@ -96,12 +96,18 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     // The signature itself is verified later. Records that outlive their publisher's right are not a denial of anything that it does now.
     private bool IsPermitted(DhtRecord record)
     {
-        if (mesh.ManagedIn(network) is not { } managed || (record.Signature?.Key is { } key
-            && managed.Roster.Find(record.Publisher) is { } publisher && publisher.Allows(Permission.Use, PolicyFeatures.Records)
-            && key == publisher.Admission.Statement.SubjectKeyText))
+        if (mesh.ManagedIn(network) is not { } managed || NamesKeyOfPermittedMember(record, managed.Roster))
             return true;
         mesh.Counters.Drop(DropReason.Forbidden);
         return false;
+    }
+
+    private static bool NamesKeyOfPermittedMember(DhtRecord record, Roster roster)
+    {
+        if (record.Signature?.Key is not { } key || roster.Find(record.Publisher) is not { } publisher)
+            return false;
+
+        return publisher.Allows(Permission.Use, PolicyFeatures.Records) && key == publisher.Admission.Statement.SubjectKeyText;
     }
 
     private ProvenRecord Prove(DhtRecord record) => new(record, mesh.Ports.Verifier.Prove(record));

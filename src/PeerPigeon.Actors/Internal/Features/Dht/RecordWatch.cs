@@ -35,8 +35,11 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
         {
             bool isBaseline = isLookup && !_hasBaseline;
             _hasBaseline |= isLookup;
-            if (record is null || record.Record.Key.Network != Network || (_last is not null && RecordOrder.Compare(record, _last) <= 0))
+            if (record is null || record.Record.Key.Network != Network)
                 return;
+            if (_last is not null && RecordOrder.Compare(record, _last) <= 0)
+                return;
+
             bool isSame = _last?.Record is { } seen && HasSameValue(record.Record, seen);
             _last = record;
 
@@ -47,6 +50,9 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
     }
 
     // A renewal has other bytes if it was encrypted for the new keys of its readers.
-    private static bool HasSameValue(DhtRecord next, DhtRecord seen) => next.IsTombstone == seen.IsTombstone
-        && (next.Value == seen.Value || (next.IsRenewal && next.Written == seen.Written && next.Publisher == seen.Publisher));
+    private static bool HasSameValue(DhtRecord next, DhtRecord seen)
+    {
+        bool renewsSeen = next.IsRenewal && next.Written == seen.Written && next.Publisher == seen.Publisher;
+        return next.IsTombstone == seen.IsTombstone && (next.Value == seen.Value || renewsSeen);
+    }
 }

@@ -110,7 +110,8 @@ internal sealed class RecordWrites(
         own.Write(write.Make(timestamp, version), (record, written) =>
         {
             // The application wrote twice within a millisecond. This is the later write, so retry with a later timestamp.
-            if (!record.Key.IsFrozen && written.Verdict.IsBeaten() && written.Held is { Record: var held } && held.Publisher.SameBytes(mesh.Self))
+            bool mayRetry = !record.Key.IsFrozen && written.Verdict.IsBeaten();
+            if (mayRetry && written.Held?.Record is { } held && held.Publisher.SameBytes(mesh.Self))
                 Publish(write, held);
             else if (written.Verdict.IsHeld())
                 spreading.Spread(record, write.Lookup, first => OnSpread(write, record, first));

@@ -26,7 +26,8 @@ internal sealed class Renewals(
         lookups.Start(old.Key, static () => false, search =>
         {
             _inFlight.Remove(old.StoredKey);
-            if (search.Best is { } best && best.Mark == due.Mark && (search.AllHoldersResponded || IsAboutToExpire(old)))
+            bool isStillLatest = search.Best is { } best && best.Mark == due.Mark;
+            if (isStillLatest && (search.AllHoldersResponded || IsAboutToExpire(old)))
                 Renew(old, old.Timestamp, renewal => spreading.Spread(renewal, search.Lookup, static _ => { }));
         });
     }

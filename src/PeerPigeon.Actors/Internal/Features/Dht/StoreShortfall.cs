@@ -44,7 +44,7 @@ internal sealed class StoreShortfall
     /// <summary>Describes the causes and their remedies in a sentence.</summary>
     public string Describe() => _members.Count == 0
         ? "no other member is available to store it"
-        : string.Join("; ", _members.Select(counted => $"{counted.Value} {(counted.Value == 1 ? "member" : "members")} {DescribeCause(counted.Key)}"));
+        : string.Join("; ", _members.Select(cause => $"{cause.Value} {(cause.Value == 1 ? "member" : "members")} {DescribeCause(cause.Key)}"));
 
     private static string DescribeCause(string cause) => cause switch
     {

@@ -64,5 +64,9 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
         IsBlocked = IsBlocked && (isBlocked || _hasReportedSinceFetch);
     }
 
-    public void Reset() => _isFetching = IsBlocked = false;
+    public void Reset()
+    {
+        _isFetching = false;
+        IsBlocked = false;
+    }
 }

@@ -1,6 +1,8 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
-/// <summary>The packets of one sender that wait for a link, and the sender's standing in <see cref="LinkFlows"/>.</summary>
+/// <summary>The packets of one sender that wait for a link, and the sender's state in <see cref="LinkFlows"/>.</summary>
 internal sealed class FlowQueue
 {
     // A flow is sparse while its interactive packets stay below this rate and burst.
@@ -8,7 +10,7 @@ internal sealed class FlowQueue
 
     private readonly Queue<Packet> _packets = [];
     private double _credit = SparseBurstBytes;
-    private TimeSpan _creditedAt;
+    private MonotonicTime _creditedAt = MonotonicTime.Start;
     private int _interactive;
 
     public bool IsEmpty => _packets.Count == 0;
@@ -36,14 +38,14 @@ internal sealed class FlowQueue
     public Packet Remove()
     {
         Packet packet = _packets.Dequeue();
-        Bytes = Bytes - packet.Bytes.Length;
+        Bytes -= packet.Bytes.Length;
         Offset = 0;
         _interactive -= packet.Classes.HasFlag(TrafficClasses.Interactive) ? 1 : 0;
         return packet;
     }
 
     /// <summary>Whether the first packet may be sent outside the round.</summary>
-    public bool IsSparse(TimeSpan now)
+    public bool IsSparse(MonotonicTime now)
     {
         if (!IsInteractive)
             return false;

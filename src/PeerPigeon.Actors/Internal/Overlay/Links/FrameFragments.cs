@@ -68,16 +68,19 @@ internal sealed class FrameFragments(MeshCounters counters)
 
     private bool TryAppend(ReadOnlySpan<byte> fragment, int maxFrameBytes)
     {
-        int length = BinaryPrimitives.ReadInt32BigEndian(fragment[2..]), offset = BinaryPrimitives.ReadInt32BigEndian(fragment[6..]);
+        int length = BinaryPrimitives.ReadInt32BigEndian(fragment[2..]);
+        int offset = BinaryPrimitives.ReadInt32BigEndian(fragment[6..]);
         ReadOnlySpan<byte> bytes = fragment[HeaderBytes..];
-        if (offset == 0 && length >= bytes.Length && length <= maxFrameBytes && Volatile.Read(ref _unreleased) <= MaxUnreleasedBytes)
+        bool hasValidLength = length >= bytes.Length && length <= maxFrameBytes;
+        if (offset == 0 && hasValidLength && Volatile.Read(ref _unreleased) <= MaxUnreleasedBytes)
         {
             _frame = GC.AllocateUninitializedArray<byte>(length);
             _number = fragment[1];
             _received = 0;
         }
 
-        if (_frame?.Length != length || fragment[1] != _number || offset != _received || bytes.Length > length - offset)
+        bool isNextFragment = fragment[1] == _number && offset == _received;
+        if (_frame?.Length != length || !isNextFragment || bytes.Length > length - offset)
         {
             counters.Drop(DropReason.InvalidContent);
             return false;

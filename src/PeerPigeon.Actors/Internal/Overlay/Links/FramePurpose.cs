@@ -65,13 +65,19 @@ internal static class FramePurpose
     {
         if (content.StartsWith("{\"kind\":\"batch\""u8))
             content = After(content, "\"messages\":["u8);
-        bool isOwn = TrySkip(ref content, "{\"kind\":\""u8)
-            && (content.StartsWith("session\""u8) || content.StartsWith("store\""u8) || content.StartsWith("stored\""u8)
-                || content.StartsWith("find\""u8) || content.StartsWith("found\""u8) || content.StartsWith("watch\""u8)
-                || content.StartsWith("changed\""u8)
-                || (content.StartsWith("documents\""u8) && CarriesEntries(After(content, "\"step\":\""u8))));
+        if (!TrySkip(ref content, "{\"kind\":\""u8))
+            return TrafficPurpose.Upkeep;
+
+        bool isDocumentData = content.StartsWith("documents\""u8) && CarriesEntries(After(content, "\"step\":\""u8));
+        bool isOwn = content.StartsWith("session\""u8) || isDocumentData || IsRecordCall(content);
         return isOwn ? TrafficPurpose.Own : TrafficPurpose.Upkeep;
     }
+
+    private static bool IsRecordCall(ReadOnlySpan<byte> kind) =>
+        IsExchange(kind, "store\""u8, "stored\""u8) || IsExchange(kind, "find\""u8, "found\""u8) || IsExchange(kind, "watch\""u8, "changed\""u8);
+
+    private static bool IsExchange(ReadOnlySpan<byte> kind, ReadOnlySpan<byte> request, ReadOnlySpan<byte> reply) =>
+        kind.StartsWith(request) || kind.StartsWith(reply);
 
     private static bool CarriesEntries(ReadOnlySpan<byte> step) =>
         step.StartsWith("entries\""u8) || step.StartsWith("changes\""u8) || step.StartsWith("fetched\""u8);

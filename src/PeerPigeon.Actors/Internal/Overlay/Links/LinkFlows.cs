@@ -61,7 +61,8 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
 
     public void OnChunkRefused()
     {
-        _areFilesWaiting = IsBlocked = true;
+        _areFilesWaiting = true;
+        IsBlocked = true;
         if (!_round.Contains(_files))
             Join(_files);
     }
@@ -78,7 +79,9 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
         for (int i = 0; i < _round.Count;)
         {
             FlowQueue flow = _round[i];
-            if (flow.IsSparse(clock.Elapsed) && writer.HasRoom(link, FlowWindow.Sparse) && Write(link, flow) is > 0 and int bytes)
+            bool maySendAhead = flow.IsSparse(clock.Now) && writer.HasRoom(link, FlowWindow.Sparse);
+            int bytes = maySendAhead ? Write(link, flow) : 0;
+            if (bytes > 0)
                 flow.OnSentAhead(bytes);
             else
                 i++;
@@ -127,7 +130,7 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
     {
         // Once a flow lacks room, a later one must not take the room that appears meanwhile.
         bool hasRoom = !IsBlocked && writer.HasRoom(link, HasBulk ? FlowWindow.Bulk : FlowWindow.Interactive);
-        if (!hasRoom && (_owed <= 0 || flow == _files || !writer.HasRoom(link, FlowWindow.Sparse)))
+        if (!hasRoom && !MayCatchUp(link, flow))
         {
             IsBlocked = true;
             return false;
@@ -149,6 +152,8 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
         return bytes > 0;
     }
 
+    private bool MayCatchUp(ILink link, FlowQueue flow) => _owed > 0 && flow != _files && writer.HasRoom(link, FlowWindow.Sparse);
+
     private bool TryServeFiles()
     {
         // Files send nothing on a link that is being closed, and must not keep the other flows from emptying.
@@ -167,10 +172,12 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
     private int Write(ILink link, FlowQueue flow)
     {
         FlowQueue.Packet packet = flow.First;
-        bool isBulk = packet.Classes.HasFlag(TrafficClasses.Bulk), hasTurn = isBulk && turn.TryUse();
+        bool isBulk = packet.Classes.HasFlag(TrafficClasses.Bulk);
+        bool hasTurn = isBulk && turn.TryUse();
+        bool lacksTurn = isBulk && !hasTurn;
 
         // Without this, every request would take another packet of bulk data past the scheduler.
-        if (isBulk && !hasTurn && packet.Sender is { } sender && !_held.Contains(sender))
+        if (lacksTurn && packet.Sender is { } sender && !_held.Contains(sender))
         {
             _held.Add(sender);
             sender.Hold(isHeld: true);

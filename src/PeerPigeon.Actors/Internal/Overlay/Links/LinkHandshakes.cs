@@ -81,9 +81,16 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             if (refusal.Reason == MeshErrors.KeyMissing && mesh.Ports.Key is null)
                 network.Tell(new KeyMissed(remote.Id));
             HandshakeFailed failed = Failure(refusal.Reason, refusal.Try);
-            network.Tell(refusal.Reason == DirectLinkTransport.UnreachableReason
-                ? failed with { Kind = _current.Kind, Diagnosis = DirectLinkTransport.Diagnose("the other peer cannot call this one, and does not listen") }
-                : failed);
+            if (refusal.Reason == DirectLinkTransport.UnreachableReason)
+            {
+                failed = failed with
+                {
+                    Kind = _current.Kind,
+                    Diagnosis = DirectLinkTransport.Diagnose("the other peer cannot call this one, and does not listen"),
+                };
+            }
+
+            network.Tell(failed);
             Stop();
             return;
         }

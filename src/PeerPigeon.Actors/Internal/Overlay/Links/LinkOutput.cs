@@ -73,9 +73,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (LinkFor(utf8) is not { } link)
             return false;
         SendQueue queue = isControl ? _controls : _routed;
-        SendOutcome outcome = _controls.IsEmpty && queue.IsEmpty && (isControl || HasRoom(link, RoutedHeadroom))
-            ? Write(link, new OutgoingFrame(null, utf8), isControl)
-            : SendOutcome.Full;
+        bool isFirstInLine = _controls.IsEmpty && queue.IsEmpty;
+        bool maySend = isFirstInLine && (isControl || HasRoom(link, RoutedHeadroom));
+        SendOutcome outcome = maySend ? Write(link, new OutgoingFrame(null, utf8), isControl) : SendOutcome.Full;
         if (outcome != SendOutcome.Full)
             return outcome == SendOutcome.Sent;
         int shed = queue.Add(utf8, isControl);
@@ -150,7 +150,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (remote.Link is not { } link)
             return SendOutcome.Closed;
         var chunk = new OutgoingFrame(header, bytes);
-        bool maySend = !HasFrames && Flows.IsTimeForFiles && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost;
+        bool isFirstInLine = !HasFrames && Flows.IsTimeForFiles;
+        bool maySend = isFirstInLine && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost;
         SendOutcome outcome = maySend && (_isLeaving || Turn.TryUse()) ? Write(link, chunk, isControl: false) : SendOutcome.Full;
         if (outcome == SendOutcome.Sent)
         {

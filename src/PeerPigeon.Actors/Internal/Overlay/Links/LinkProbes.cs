@@ -76,7 +76,8 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     /// <summary>Ends the current probe.</summary>
     public void Stop()
     {
-        _isProbing = _isPresumedDead = false;
+        _isProbing = false;
+        _isPresumedDead = false;
         clock.Cancel("probe");
         _reportsSilence = false;
         clock.Cancel("overdue");
@@ -114,13 +115,31 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     }
 
     // A link that moves to another path delivers the ping and its answer late. If it finds no path, it closes by itself.
-    private bool IsMoving() => remote.Link is IRoamingLink link && (link.PathChanges != _pathChanges || (link.IsRecovering && !_isPresumedDead));
+    private bool IsMoving()
+    {
+        if (remote.Link is not IRoamingLink link)
+            return false;
+
+        return link.PathChanges != _pathChanges || (link.IsRecovering && !_isPresumedDead);
+    }
+
+    private bool TryExtendWait()
+    {
+        // The ping may wait behind data, and a neighbour that acknowledges data is alive.
+        if (IsMoving() || output.Progress > _progress + ProofBytes)
+            return true;
+
+        bool isSlow = _allowsSlowLine || (!_isPresumedDead && clock.Now < _slowUntil);
+        if (!isSlow)
+            return false;
+
+        _timeoutsLeft--;
+        return _timeoutsLeft > 0;
+    }
 
     private void OnExpired()
     {
-        // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        bool isSlow = _allowsSlowLine || (!_isPresumedDead && clock.Now < _slowUntil);
-        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (isSlow && --_timeoutsLeft > 0)))
+        if (!_hasReceived && TryExtendWait())
         {
             Wait();
             return;

@@ -33,8 +33,9 @@ internal sealed class LinkTurn
     private readonly Action<LinkControl.Ping> _ping;
     private readonly Action _onStarted;
     private State _state;
-    private TimeSpan _startedAt, _writtenAt;
-    private TimeSpan? _probedAt, _measuredAt, _baseRoundTrip;
+    private MonotonicTime _startedAt = MonotonicTime.Start, _writtenAt = MonotonicTime.Start;
+    private MonotonicTime? _probedAt, _measuredAt;
+    private TimeSpan? _baseRoundTrip;
     private long _writtenUpTo, _nonce = FirstNonce, _baseNonce;
 
     /// <param name="clock">The clock of the link's actor.</param>
@@ -67,15 +68,19 @@ internal sealed class LinkTurn
     {
         if (_state != State.Idle)
             return _state == State.Sending;
-        TimeSpan now = _clock.Elapsed;
+        MonotonicTime now = _clock.Now;
         if (now - _startedAt > BaseLifetime)
-            _measuredAt = _baseRoundTrip = null;
+        {
+            _measuredAt = null;
+            _baseRoundTrip = null;
+        }
+
         _state = _scheduler.Enter(_ticket, now) ? State.Sending : State.Waiting;
         _startedAt = now;
         if (_state == State.Waiting && _measuredAt is null)
         {
             _measuredAt = now;
-            _baseNonce = _baseNonce + 1;
+            _baseNonce++;
             _ping(new LinkControl.Ping(FirstNonce + BaseNonces + _baseNonce));
         }
 
@@ -85,7 +90,7 @@ internal sealed class LinkTurn
     public void OnWritten(ILink link, int bytes)
     {
         _writtenUpTo = link.BytesOut;
-        _writtenAt = _clock.Elapsed;
+        _writtenAt = _clock.Now;
         _scheduler.OnSent(bytes, _writtenAt);
     }
 
@@ -94,22 +99,31 @@ internal sealed class LinkTurn
     {
         if (!IsHeld)
             return;
-        TimeSpan now = _clock.Elapsed;
+        MonotonicTime now = _clock.Now;
         if (_state == State.Sending && _scheduler.IsOver(_ticket, now - _startedAt, now))
             _state = State.Delivering;
-        if ((_state == State.Delivering || !hasBulk) && (link.BytesOut - link.PendingBytes >= _writtenUpTo || now - _writtenAt >= MaxDeliveryTime))
+        if (_state == State.Sending && hasBulk)
+            return;
+
+        bool isDelivered = link.BytesOut - link.PendingBytes >= _writtenUpTo;
+        if (isDelivered || now - _writtenAt >= MaxDeliveryTime)
             End();
     }
 
     public void OnPong(LinkControl.Pong pong, ILink? link)
     {
-        TimeSpan now = _clock.Elapsed;
+        MonotonicTime now = _clock.Now;
         if (pong.Nonce == FirstNonce + BaseNonces + _baseNonce && _measuredAt is { } measuredAt)
             _baseRoundTrip = TimeSpan.FromTicks(Math.Clamp((now - measuredAt - _scheduler.QueueDelay).Ticks, 0, MaxBaseRoundTrip.Ticks));
         if (pong.Nonce != _nonce || now - _probedAt is not { } roundTrip)
             return;
         if (_baseRoundTrip is { } shortest)
-            (_baseRoundTrip, _scheduler.QueueDelay) = roundTrip < shortest ? (roundTrip, TimeSpan.Zero) : (shortest, roundTrip - shortest);
+        {
+            TimeSpan baseRoundTrip = roundTrip < shortest ? roundTrip : shortest;
+            _baseRoundTrip = baseRoundTrip;
+            _scheduler.QueueDelay = roundTrip - baseRoundTrip;
+        }
+
         if (link is IRoamingLink roaming && roundTrip > link.RoundTrip - roaming.QueueDelay + ClearWebRtcQueueDelay)
             _scheduler.OnQueueSeen();
         else if (roundTrip <= ProbeLimit)
@@ -134,7 +148,7 @@ internal sealed class LinkTurn
         // A probe stays valid when the link's turn starts, because it is ahead of the data. A distant link could not complete one otherwise.
         if (mustProbe && _probedAt is null)
         {
-            _probedAt = _clock.Elapsed;
+            _probedAt = _clock.Now;
             _clock.Once(this, ProbeLimit + ClearRoundTrip, () => Report(isClear: false));
             _ping(new LinkControl.Ping(++_nonce));
         }
@@ -142,7 +156,7 @@ internal sealed class LinkTurn
         if (hasTurn && _state == State.Waiting)
         {
             _state = State.Sending;
-            _startedAt = _clock.Elapsed;
+            _startedAt = _clock.Now;
             _onStarted();
         }
     }

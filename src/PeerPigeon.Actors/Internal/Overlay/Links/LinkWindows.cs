@@ -19,7 +19,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     private SendWindow _window = new();
     private StreamWindow _streamWindow = new();
     private long _unsent;
-    private TimeSpan _flowWrittenAt;
+    private MonotonicTime _flowWrittenAt = MonotonicTime.Start;
     private bool _awaitsLowWater;
 
     public bool IsMeasuring { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
 
     public void OnFlowWritten(int bytes)
     {
-        _flowWrittenAt = clock.Elapsed;
+        _flowWrittenAt = clock.Now;
         _window.OnAccepted(bytes, _flowWrittenAt);
     }
 
@@ -96,7 +96,7 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
     /// <param name="isOnlyFlows">Whether only flows wait, which hand over one small frame at a time.</param>
     public void Update(ILink link, bool isOnlyFlows)
     {
-        bool ranDry = Observe(link) == 0 && (!isOnlyFlows || clock.Elapsed - _flowWrittenAt <= QuickDrain);
+        bool ranDry = Observe(link) == 0 && (!isOnlyFlows || clock.Now - _flowWrittenAt <= QuickDrain);
         _window.Update(Progress, ranDry, link.RoundTrip, clock.Now);
     }
 
@@ -124,10 +124,11 @@ internal sealed class LinkWindows(RemoteEnd remote, IActorClock clock, Action<IL
         long unsent = link.UnsentBytes;
         if (unsent < _unsent && IsMeasuring)
         {
-            Progress = Progress + _unsent - unsent;
+            Progress += _unsent - unsent;
             ProgressAt = clock.Now;
         }
 
-        return _unsent = unsent;
+        _unsent = unsent;
+        return unsent;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class SendFlow(Action wake)
     /// <summary>Only the link's actor may use it.</summary>
     public FlowQueue Queue { get; } = new();
 
-    /// <summary>For the sender: the classes that it may add. It is woken when there is room for the others.</summary>
+    /// <summary>The classes that the sender may add. The sender is woken when there is room for the others.</summary>
     public TrafficClasses CheckRoom()
     {
         lock (_gate)
@@ -41,7 +41,7 @@ internal sealed class SendFlow(Action wake)
         }
     }
 
-    /// <summary>For the sender: whether all of its overdue packets still wait for the link's turn, or did so until recently.</summary>
+    /// <summary>Whether all of the sender's overdue packets still wait for the link's turn, or did so until recently.</summary>
     public bool ExplainsDelay(long overduePackets)
     {
         lock (_gate)
@@ -52,14 +52,14 @@ internal sealed class SendFlow(Action wake)
         }
     }
 
-    /// <summary>For the sender, before it passes a packet to the link.</summary>
+    /// <summary>Counts a packet. The sender calls it before it passes the packet to the link.</summary>
     public void Add(int bytes, TrafficClasses classes)
     {
         lock (_gate)
             Count(bytes, classes, packets: 1);
     }
 
-    /// <summary>For the link: a packet was written or dropped.</summary>
+    /// <summary>Called by the link when it has written or dropped a packet.</summary>
     public void Remove(int bytes, TrafficClasses classes, int packetBytes, long allowance)
     {
         lock (_gate)
@@ -73,14 +73,17 @@ internal sealed class SendFlow(Action wake)
         }
     }
 
-    /// <summary>For the link: the flow's packets wait for its turn.</summary>
+    /// <summary>Called by the link when the flow's packets wait for its turn.</summary>
     public void OnAwaitingTurn()
     {
         lock (_gate)
-            _awaitsTurn = _hasAwaitedTurn = true;
+        {
+            _awaitsTurn = true;
+            _hasAwaitedTurn = true;
+        }
     }
 
-    /// <summary>For the link: refuses or allows further bulk data, whatever is queued.</summary>
+    /// <summary>Lets the link refuse or allow further bulk data, whatever is queued.</summary>
     public void Hold(bool isHeld)
     {
         lock (_gate)

@@ -14,7 +14,7 @@ internal sealed class SendWindow
     private static readonly TimeSpan MinQueue = TimeSpan.FromMilliseconds(25), MaxQueue = TimeSpan.FromMilliseconds(100);
 
     private MonotonicTime _measuredAt;
-    private TimeSpan _burstStart;
+    private MonotonicTime _burstStart = MonotonicTime.Start;
     private long _sentBefore, _burstBytes;
     private bool _hasCarriedBulk;
 
@@ -32,12 +32,13 @@ internal sealed class SendWindow
     /// <summary>Bulk data does not get the initial window, which it would fill at once, and which takes half a second at 256 kbit/s.</summary>
     public void OnBulk()
     {
-        Bytes = _hasCarriedBulk || Bytes != InitialBytes ? Bytes : MinBytes;
+        if (!_hasCarriedBulk && Bytes == InitialBytes)
+            Bytes = MinBytes;
         _hasCarriedBulk = true;
     }
 
     /// <summary>Counts data that did not have to wait. A link that never queues is not measured, but should still get large frames.</summary>
-    public void OnAccepted(int bytes, TimeSpan now)
+    public void OnAccepted(int bytes, MonotonicTime now)
     {
         if (now - _burstStart > MaxQueue)
         {
@@ -58,9 +59,9 @@ internal sealed class SendWindow
     }
 
     /// <summary>Adjusts the window to the measured throughput, before queued data is written.</summary>
-    /// <param name="sent">Bytes that it has sent so far.</param>
-    /// <param name="ranDry">Whether it has nothing left to send.</param>
-    /// <param name="roundTrip">Its round-trip time, if known.</param>
+    /// <param name="sent">Bytes that the link has sent so far.</param>
+    /// <param name="ranDry">Whether the link has nothing left to send.</param>
+    /// <param name="roundTrip">The link's round-trip time, if known.</param>
     public void Update(long sent, bool ranDry, TimeSpan? roundTrip, MonotonicTime now)
     {
         TimeSpan elapsed = now - _measuredAt;

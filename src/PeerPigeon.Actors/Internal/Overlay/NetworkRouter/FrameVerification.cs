@@ -35,12 +35,17 @@ public static class FrameVerification
             : FrameStanding.NotSigned;
     }
 
-    private static bool IsBy(ISignatureVerifier verifier, GossipFrame frame, FrameSignature signature) =>
-        verifier.TryGetId(signature.Key, out PeerId signer)
-        && signer.SameBytes(frame.From)
-        && TryDecode(signature.Value, out byte[] value)
-        && (signature.Place is not { } place ? verifier.VerifyFrame(frame, signature.Key, value)
-            : place.TryGetSignedBytes(frame, out byte[]? signed) && verifier.VerifyShared(signature.Key, signed, value));
+    private static bool IsBy(ISignatureVerifier verifier, GossipFrame frame, FrameSignature signature)
+    {
+        bool isAuthorsKey = verifier.TryGetId(signature.Key, out PeerId signer) && signer.SameBytes(frame.From);
+        if (!isAuthorsKey || !TryDecode(signature.Value, out byte[] value))
+            return false;
+
+        if (signature.Place is not { } place)
+            return verifier.VerifyFrame(frame, signature.Key, value);
+
+        return place.TryGetSignedBytes(frame, out byte[]? signed) && verifier.VerifyShared(signature.Key, signed, value);
+    }
 
     private static bool TryDecode(string base64Url, out byte[] bytes)
     {

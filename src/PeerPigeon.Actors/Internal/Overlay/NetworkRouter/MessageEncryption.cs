@@ -26,8 +26,15 @@ internal sealed class MessageEncryption(
         mesh.Ports.Cipher is not null && (HasKey(to) || neighbours.Find(to) is { OpensMessages: true });
 
     /// <summary>Whether encryption for the peer is known to be impossible, because one side does not support it.</summary>
-    public bool IsImpossible(PeerId to) => mesh.Ports.Cipher is null
-        || (!HasKey(to) && neighbours.Find(to) is { OpensMessages: false } link && (link.IsNative || link.IsKindKnown(clock.Now)));
+    public bool IsImpossible(PeerId to)
+    {
+        if (mesh.Ports.Cipher is null)
+            return true;
+        if (HasKey(to) || neighbours.Find(to) is not { OpensMessages: false } link)
+            return false;
+
+        return link.IsNative || link.IsKindKnown(clock.Now);
+    }
 
     /// <summary>Encrypts content for one recipient.</summary>
     /// <returns>Null if the peer has not announced a valid key.</returns>

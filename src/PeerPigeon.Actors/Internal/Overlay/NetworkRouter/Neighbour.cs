@@ -36,7 +36,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     /// <summary>Whether the neighbour exchanges frame ids. A leaf does so without a slot, because a server has more leaves than slots.</summary>
     public bool UsesLazyGossip => Slot != LinkSet.None || (Role == LinkRole.Leaf && IsNative);
 
-    /// <summary>For a leaf: the origins whose frames it gets from its other uplink.</summary>
+    /// <summary>The origins whose frames this neighbour, if it is a leaf, gets from its other uplink.</summary>
     public HashSet<PeerIdentity> PrunedOrigins => field ??= [];
 
     /// <summary>
@@ -153,8 +153,12 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
         Supports(Subtypes.CapabilityFor(subtype)) && (Role != LinkRole.Leaf || subtype is not (Subtypes.Member or Subtypes.Search));
 
     /// <summary>Whether the neighbour was a member when the frame was published. A leaf offers its uplinks only its own frames.</summary>
-    public bool Needs(KeptFrame frame) =>
-        Since.ToCore() <= frame.AcceptedAt && peer != frame.Origin && Receives(frame.Subtype) && (Role != LinkRole.Uplink || frame.Hops == 0);
+    public bool Needs(KeptFrame frame)
+    {
+        bool wasMember = Since.ToCore() <= frame.AcceptedAt;
+        bool isOffered = peer != frame.Origin && (Role != LinkRole.Uplink || frame.Hops == 0);
+        return wasMember && isOffered && Receives(frame.Subtype);
+    }
 
     /// <summary>Whether the neighbour needs the frame, and has sent neither the frame nor its id.</summary>
     public bool Lacks(KeptFrame frame) => Slot != LinkSet.None && !frame.Known.Contains(Slot) && Needs(frame);

@@ -96,7 +96,11 @@ internal sealed class Neighbours
         _candidates.Clear();
         if (neighbour.Role == LinkRole.Leaf)
             return wasLazy ? null : neighbour;
-        if (neighbour.Slot != LinkSet.None || !neighbour.Supports(Capabilities.LazyGossip) || (neighbour.Slot = Slots.FirstFree()) == LinkSet.None)
+        if (neighbour.Slot != LinkSet.None || !neighbour.Supports(Capabilities.LazyGossip))
+            return null;
+
+        neighbour.Slot = Slots.FirstFree();
+        if (neighbour.Slot == LinkSet.None)
             return null;
         Slots = Slots.With(neighbour.Slot);
         _bySlot[neighbour.Slot] = neighbour;

@@ -27,7 +27,8 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
         {
             replyTo.Tell(new PublishFailed(
                 MeshErrors.OutboxFull,
-                $"{_settings.OutboxMessages} messages (outbox.messages) are already waiting for a link in network '{network}'; wait, or raise the limit"));
+                $"{_settings.OutboxMessages} messages (outbox.messages) are already waiting for a link in network '{network}'; "
+                + "wait, or raise the limit"));
         }
         else if (!clock.IsRunning("outbox"))
             clock.Every("outbox", Tick, Expire);

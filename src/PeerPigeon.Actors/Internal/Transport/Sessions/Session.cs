@@ -240,7 +240,7 @@ internal abstract class Session
         SendScheduler scheduler = Transport.Mesh.Sending;
         if (_isExempt && !isBacklog)
             scheduler.EndExemption(this);
-        _isExempt = isBacklog && scheduler.TryExempt(this, Now);
+        _isExempt = isBacklog && scheduler.TryExempt(this, Transport.Clock.Now);
         _isDemoted = isBacklog && !_isExempt;
         if (_isDemoted)
             _inSegment = TrafficClasses.Bulk;

@@ -79,9 +79,16 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     public void Forget(int slot) => _branches.Forget(slot);
 
     // Peers that cannot pause keep sending beacons, which must not spread through a quiet network.
-    private bool IsUnwanted(Neighbour? via) => via is not null
-        && (via.Role != LinkRole.Peer
-            || (!via.Supports(Capabilities.Quiet) && _wakes.Count > 0 && clock.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod));
+    private bool IsUnwanted(Neighbour? via)
+    {
+        if (via is null)
+            return false;
+        if (via.Role != LinkRole.Peer)
+            return true;
+
+        bool isQuiet = _wakes.Count > 0 && clock.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod;
+        return isQuiet && !via.Supports(Capabilities.Quiet);
+    }
 
     private void Forward(LinkControl.Wake wake, Neighbour? via)
     {
@@ -103,7 +110,8 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         string? capability = Subtypes.CapabilityFor(frame.Subtype);
         foreach (Neighbour link in neighbours.All)
         {
-            if (link.Peer == via || link.Peer == frame.From || link.Role != LinkRole.Peer || !link.Supports(capability))
+            bool hasFrame = link.Peer == via || link.Peer == frame.From;
+            if (hasFrame || link.Role != LinkRole.Peer || !link.Supports(capability))
                 continue;
             link.Send(send);
             count++;

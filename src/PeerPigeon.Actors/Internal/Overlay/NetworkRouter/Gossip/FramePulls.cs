@@ -169,11 +169,15 @@ internal sealed class FramePulls(
             }
 
             // The first request is probably still queued, and each further one would bring another copy.
-            if (isCongested && _requested.Contains(pull.Id) && neighbours.InSlot(pull.Slot) is { } asked && queues.IsQueuedFor(asked.Peer))
+            bool isRepeatedInCongestion = isCongested && _requested.Contains(pull.Id);
+            if (isRepeatedInCongestion && neighbours.InSlot(pull.Slot) is { } asked && queues.IsQueuedFor(asked.Peer))
                 continue;
 
             if (!wanted.TryGetValue((pull.Slot, pull.Grafts), out ImmutableArray<FrameId>.Builder? ids))
-                wanted.Add((pull.Slot, pull.Grafts), ids = ImmutableArray.CreateBuilder<FrameId>());
+            {
+                ids = ImmutableArray.CreateBuilder<FrameId>();
+                wanted.Add((pull.Slot, pull.Grafts), ids);
+            }
             ids.Add(pull.Id);
             _requested.Add(pull.Id, now.ToCore());
         }

@@ -270,7 +270,8 @@ internal sealed class GossipRelay
                 kept.Known = kept.Known.With(link.Slot);
                 _credit.RecordRelaying(link.Peer, kept.Origin, kept.Subtype);
                 _routes.LearnAlternative(kept.Origin, id, link.Peer, (have.Hops.IsEmpty ? kept.Hops : have.Hops[i]) + 1);
-                if (!have.Hops.IsEmpty && (have.Ages.IsEmpty || now - acceptedAt < _rules.LateAfter) && kept.Origin != _mesh.Self)
+                bool isTimely = have.Ages.IsEmpty || now - acceptedAt < _rules.LateAfter;
+                if (!have.Hops.IsEmpty && isTimely && kept.Origin != _mesh.Self)
                     SwitchToShorterPath(kept, link.Slot, have.Hops[i]);
             }
             else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt.ToCore() >= _seen.CompleteSince)
@@ -362,25 +363,31 @@ internal sealed class GossipRelay
     {
         string? capability = Subtypes.CapabilityFor(kept.Subtype);
         LinkSet lazy = LazyFor(kept, capability, via, now);
-        bool late = now.ToCore() - kept.AcceptedAt >= _rules.LateAfter, canWait = IdAdvertiser.CanWait(kept.Subtype);
+        bool isLate = now.ToCore() - kept.AcceptedAt >= _rules.LateAfter;
+        bool canWait = IdAdvertiser.CanWait(kept.Subtype);
         if (kept.Utf8.Length >= _rules.LargeFrame && via is not null)
             SendDontWant(kept, via, capability);
 
+        bool IsKnownOrLazy(int slot) => kept.Known.Contains(slot) || lazy.Contains(slot);
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
-            if (!link.Receives(kept.Subtype) || (late && link.Since.ToCore() > kept.AcceptedAt))
+            if (!link.Receives(kept.Subtype) || (isLate && link.Since.ToCore() > kept.AcceptedAt))
                 continue;
-            if (link.Role == LinkRole.Leaf && link.UsesLazyGossip && (late || link.Peer == kept.Origin || link.PrunedOrigins.Contains(kept.Origin)))
+
+            bool isOrigin = link.Peer == kept.Origin;
+            bool needsOnlyId = isLate || isOrigin;
+            bool isLazyLeaf = link.Role == LinkRole.Leaf && link.UsesLazyGossip;
+            if (isLazyLeaf && (needsOnlyId || link.PrunedOrigins.Contains(kept.Origin)))
             {
                 _ids.Add(link, kept);
             }
-            else if (link.Slot != LinkSet.None && (late || kept.Known.Contains(link.Slot) || lazy.Contains(link.Slot) || link.Peer == kept.Origin))
+            else if (link.Slot != LinkSet.None && (needsOnlyId || IsKnownOrLazy(link.Slot)))
             {
-                if (!canWait || link.Peer != kept.Origin || _advertisesAll)
+                if (!canWait || !isOrigin || _advertisesAll)
                     _ids.Add(link, kept);
             }
-            else if (link.Peer != via && link.Peer != kept.Origin)
+            else if (link.Peer != via && !isOrigin)
             {
                 Send(link, kept);
                 count++;

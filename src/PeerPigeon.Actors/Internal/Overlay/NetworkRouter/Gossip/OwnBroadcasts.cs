@@ -35,11 +35,11 @@ internal sealed class OwnBroadcasts(
 
         FrameId id = frames.NewId();
         RawJson content = encryption.SealForMembers(id, to: null, command.Content);
-        _unsent.Add(
-            new UnsentBroadcast(
-                frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, replyTo));
+        GossipFrame frame = frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id);
+        _unsent.Add(new UnsentBroadcast(frame, command.Options, replyTo));
         bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // only the newest frame can be discarded
-        if (isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
+        bool endsBatch = isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames;
+        if (endsBatch || !frames.MayShareSignature)
             Flush();
         else if (_unsent.Count == 1)
             clock.Next(Flush);

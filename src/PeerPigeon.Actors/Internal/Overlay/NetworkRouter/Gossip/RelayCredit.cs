@@ -27,10 +27,14 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
 
     public void RecordFirstDelivery(PeerId neighbour, GossipFrame frame, MonotonicTime now)
     {
-        if (neighbours.Find(neighbour) is { } link && ++link.FirstDeliveries >= CreditBatchSize)
+        if (neighbours.Find(neighbour) is { } link)
         {
-            network.Tell(new ScoringProtocol.DeservedWell(neighbour, link.FirstDeliveries));
-            link.FirstDeliveries = 0;
+            link.FirstDeliveries++;
+            if (link.FirstDeliveries >= CreditBatchSize)
+            {
+                network.Tell(new ScoringProtocol.DeservedWell(neighbour, link.FirstDeliveries));
+                link.FirstDeliveries = 0;
+            }
         }
 
         // Beacons do not count, because a peer could forward only those to appear useful.

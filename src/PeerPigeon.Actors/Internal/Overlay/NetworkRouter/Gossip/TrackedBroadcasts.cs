@@ -29,11 +29,10 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
     /// <summary>Records a member's confirmation.</summary>
     public void OnConfirmed(GossipFrame frame, SignatureCheck signature)
     {
-        if (frame.Message is not { } id || !_tracked.TryGetValue(id, out Tracked? tracked)
-            || tracked.Members.Contains(frame.From) || !signature.IsVerified)
-        {
+        if (frame.Message is not { } id || !_tracked.TryGetValue(id, out Tracked? tracked))
             return;
-        }
+        if (tracked.Members.Contains(frame.From) || !signature.IsVerified)
+            return;
 
         tracked.Members.Add(frame.From);
         tracked.After.Add(clock.Now - tracked.SentAt);

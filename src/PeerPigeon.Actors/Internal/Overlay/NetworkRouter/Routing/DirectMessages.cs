@@ -203,13 +203,21 @@ internal sealed class DirectMessages
         && _searches.HasFailed(pending.Command.To) && IsUnknown(pending);
 
     // Near its deadline a message is retried anyway, in case it was lost and the queue holds other traffic.
-    private bool IsQueued(PendingMessage pending, MonotonicTime now) =>
-        pending.Attempts > 0 && now + (2 * _settings.RetryAfter) < pending.Deadline
-        && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
+    private bool IsQueued(PendingMessage pending, MonotonicTime now)
+    {
+        bool mayWait = pending.Attempts > 0 && now + (2 * _settings.RetryAfter) < pending.Deadline;
+        return mayWait && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
+    }
 
     // A message must not go unencrypted just because this peer does not keep every member's announcement.
-    private bool MayHaveUnknownKey(PeerId to, MonotonicTime now) => _mesh.Ports.Cipher is not null && !_encryption.HasKey(to)
-        && !_neighbours.Contains(to) && !_keyless.Contains(to, now.ToCore()) && !_legacy.Contains(to, now.ToCore()) && _members.MayOmit(to);
+    private bool MayHaveUnknownKey(PeerId to, MonotonicTime now)
+    {
+        if (_mesh.Ports.Cipher is null || _encryption.HasKey(to) || _neighbours.Contains(to))
+            return false;
+
+        bool isKnownToHaveNoKey = _keyless.Contains(to, now.ToCore()) || _legacy.Contains(to, now.ToCore());
+        return !isKnownToHaveNoKey && _members.MayOmit(to);
+    }
 
     private PendingMessage[] PendingTo(PeerId peer) => [.. _pending.Values.Where(pending => pending.Command.To.SameBytes(peer))];
 
@@ -293,8 +301,11 @@ internal sealed class DirectMessages
     }
 
     // Only a native neighbour can prove that a legacy peer has received a message.
-    private bool MayHaveReachedLegacyPeer(PendingMessage pending) =>
-        pending.Attempts > 0 && !MustSign(pending) && !_neighbours.Contains(pending.Command.To) && _neighbours.HasLegacy;
+    private bool MayHaveReachedLegacyPeer(PendingMessage pending)
+    {
+        bool wasSentToPossibleLegacyPeer = pending.Attempts > 0 && !MustSign(pending);
+        return wasSentToPossibleLegacyPeer && !_neighbours.Contains(pending.Command.To) && _neighbours.HasLegacy;
+    }
 
     // Every first hop has been tried without success.
     private void OnNoNextHop(GossipFrame frame)

@@ -30,13 +30,22 @@ internal sealed class RouteSearches(
     {
         MonotonicTime now = clock.Now;
         Backoff? backoff = Find(member);
-        if (now < backoff?.SearchedAt + Interval(backoff?.Unanswered - 2 ?? 0, MaxSearchDoublings)
-            || neighbours.Contains(member) || queues.IsLineQueued || budget?.TryTake(now) == false)
+        bool isTooEarly = now < backoff?.SearchedAt + Interval(backoff?.Unanswered - 2 ?? 0, MaxSearchDoublings);
+        if (isTooEarly || neighbours.Contains(member) || queues.IsLineQueued)
             return;
+        if (budget?.TryTake(now) == false)
+            return;
+
         GossipFrame frame = frames.Make(Subtypes.Search, RawJson.From(new JObject { ["peer"] = member.ToString() }));
-        _backoffs.Set(member, backoff ??= new());
-        if (backoff.Unanswered++ == 0)
-            backoff.NextProbeAt = backoff.UnreachableAt = now + _settings.SearchTimeout;
+        backoff ??= new();
+        _backoffs.Set(member, backoff);
+        if (backoff.Unanswered == 0)
+        {
+            backoff.UnreachableAt = now + _settings.SearchTimeout;
+            backoff.NextProbeAt = backoff.UnreachableAt;
+        }
+
+        backoff.Unanswered++;
         if (backoff.Unanswered == SearchesBeforeSuspicion && routes.IsKeyed(member))
             members.Doubt(member);
         backoff.SearchedAt = now;
@@ -50,7 +59,9 @@ internal sealed class RouteSearches(
     public bool TrySend(PeerId member)
     {
         MonotonicTime now = clock.Now;
-        if (Find(member) is not { Unanswered: > 0 } backoff || now < backoff.UnreachableAt || !routes.IsKeyed(member) || neighbours.Contains(member))
+        if (Find(member) is not { Unanswered: > 0 } backoff || now < backoff.UnreachableAt)
+            return true;
+        if (!routes.IsKeyed(member) || neighbours.Contains(member))
             return true;
         if (now < backoff.NextProbeAt)
         {
@@ -74,8 +85,12 @@ internal sealed class RouteSearches(
     }
 
     /// <summary>Whether two searches in a row have timed out.</summary>
-    public bool HasFailed(PeerId member) => Find(member) is { } backoff
-        && (backoff.Unanswered > 2 || (backoff.Unanswered == 2 && backoff.SearchedAt + _settings.SearchTimeout <= clock.Now));
+    public bool HasFailed(PeerId member) => Find(member) switch
+    {
+        { Unanswered: > 2 } => true,
+        { Unanswered: 2 } backoff => backoff.SearchedAt + _settings.SearchTimeout <= clock.Now,
+        _ => false,
+    };
 
     /// <summary>Handles the response to a search.</summary>
     /// <returns>Whether it is the first response to a search of this peer.</returns>

@@ -235,14 +235,15 @@ internal sealed class RoutedFrames
             return;
         if (IsForLegacy(frame, hop))
             link.SendForReceipt(UnderMessageId(frame, from), frame.Message!.Value);
-        else if (link.IsNative || frame.Subtype != Subtypes.DirectMessage || frame.Message is null || _routes.IsKeyed(frame.To!.Value))
+        else if (link.IsNative || !IsDirectMessage(frame) || _routes.IsKeyed(frame.To!.Value))
             link.Send(new RemotePeerProtocol.SendFrame(utf8));
         else
             link.Send(new RemotePeerProtocol.SendFrame(UnderMessageId(frame, from)));
     }
 
-    private bool IsForLegacy(GossipFrame frame, PeerId hop) =>
-        frame.Subtype == Subtypes.DirectMessage && frame.Message is not null && hop.SameBytes(frame.To!.Value) && !_neighbours.IsNative(hop);
+    private static bool IsDirectMessage(GossipFrame frame) => frame.Subtype == Subtypes.DirectMessage && frame.Message is not null;
+
+    private bool IsForLegacy(GossipFrame frame, PeerId hop) => IsDirectMessage(frame) && hop.SameBytes(frame.To!.Value) && !_neighbours.IsNative(hop);
 
     // A legacy peer deduplicates by frame id. Using the message id as frame id lets it recognize retries and copies from other routes.
     private ReadOnlyMemory<byte> UnderMessageId(GossipFrame frame, PeerId? from)
@@ -321,9 +322,14 @@ internal sealed class RoutedFrames
         Arm();
     }
 
-    private bool IsQueued(Transit transit) => AgeOf(transit) < LinkQueues.MaxWait
-        && (_pendingForwards.IsBehindOthers(transit, _clock.Now.ToCore()) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit)
-            || _queues.IsCongested);
+    private bool IsQueued(Transit transit)
+    {
+        if (AgeOf(transit) >= LinkQueues.MaxWait)
+            return false;
+
+        bool waitsForHop = _pendingForwards.IsBehindOthers(transit, _clock.Now.ToCore()) || _queues.IsQueuedFor(transit.Hop);
+        return waitsForHop || IsAckBehindData(transit) || _queues.IsCongested;
+    }
 
     // The queue in which the next hop's acknowledgement waits shows only in the data that keeps arriving from it.
     private bool IsAckBehindData(Transit transit)
