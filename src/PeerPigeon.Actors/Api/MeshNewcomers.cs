@@ -19,7 +19,11 @@ public static class MeshNewcomers
     {
         ArgumentNullException.ThrowIfNull(hub);
         if (mesh is not PeerPigeonMesh implementation)
-            throw new ArgumentException($"{mesh?.GetType().Name ?? "null"} cannot accept joining peers; pass a mesh created by WithPeerPigeon", nameof(mesh));
+        {
+            throw new ArgumentException(
+                $"{mesh?.GetType().Name ?? "null"} cannot accept joining peers; pass a mesh created by WithPeerPigeon", nameof(mesh));
+        }
+
         try
         {
             await implementation.MeetNewcomersAsync(hub, cancellationToken);

@@ -29,7 +29,9 @@ public sealed partial class MeshRoster
     /// <param name="Revision">The number of statements.</param>
     public sealed record Snapshot(ImmutableArray<Member> Members, ImmutableArray<Invitation> Invitations, string? Policy, int Revision)
     {
-        /// <summary>The void admissions, role changes, removals and policies that await <see cref="RepairAsync"/> or <see cref="DismissAsync"/>.</summary>
+        /// <summary>
+        /// The void admissions, role changes, removals and policies that await <see cref="RepairAsync"/> or <see cref="DismissAsync"/>.
+        /// </summary>
         public ImmutableArray<Statement> Voided { get; init; } = [];
 
         /// <summary>At an admin, what needs its attention, each with the remedy. They also degrade its health check.</summary>

@@ -139,7 +139,13 @@ public sealed partial class MeshRoster
     public Task<string> InviteAsync(
         string name, IEnumerable<string> roles, TimeSpan? expiresIn = null, bool replace = false, CancellationToken cancellationToken = default) =>
         InviteAsync(
-            new InviteOptions { Name = name, Roles = [.. roles ?? throw new ArgumentNullException(nameof(roles))], ExpiresIn = expiresIn, Replace = replace },
+            new InviteOptions
+            {
+                Name = name,
+                Roles = [.. roles ?? throw new ArgumentNullException(nameof(roles))],
+                ExpiresIn = expiresIn,
+                Replace = replace,
+            },
             cancellationToken);
 
     /// <summary>Issues an invitation, with further options.</summary>

@@ -141,7 +141,8 @@ public sealed partial record MeshStatus
         ? "private: only peers with the network key can join and read"
         : EncryptsDirectMessages
             ? "open: anyone who knows the network's name can join and read, except for direct messages, which are encrypted"
-            : "open: anyone who knows the network's name can join and read, including direct messages, because this peer has an explicit id and no key";
+            : "open: anyone who knows the network's name can join and read, including direct messages, "
+                + "because this peer has an explicit id and no key";
 
     /// <summary>
     /// The DTLS implementation that encrypts WebRTC links: <c>openssl</c> or <c>managed</c>. Null before the mesh starts, if WebRTC is disabled, or

@@ -114,11 +114,16 @@ public sealed class MeshStream
             }
 
             if (Volatile.Read(ref _abandoned) is { } reason)
-                throw Aborted(failure = reason);
+            {
+                failure = reason;
+                throw Aborted(failure);
+            }
+
             if (_transfer?.IsIntact() == false)
             {
                 _abort(Corrupt);
-                throw Aborted(failure = Corrupt);
+                failure = Corrupt;
+                throw Aborted(failure);
             }
 
             // A buffered destination reports a full disk only when it is flushed.
@@ -168,7 +173,8 @@ public sealed class MeshStream
         }
 
         partial.SetLength(kept);
-        return partial.Position = kept;
+        partial.Position = kept;
+        return kept;
     }
 
     /// <summary>Confirms receipt to the sender when <see cref="ConfirmsManually"/> is set. Senders of older versions get no confirmation.</summary>

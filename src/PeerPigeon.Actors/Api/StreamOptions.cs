@@ -29,7 +29,9 @@ public sealed record StreamOptions
     public long? BytesPerSecond
     {
         get;
-        init => field = value is null or > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "the rate must be at least 1, or null for no limit");
+        init => field = value is null or > 0
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "the rate must be at least 1, or null for no limit");
     }
 }
 

@@ -139,7 +139,15 @@ public sealed record ReceiveOptions
     /// one with a wildcard leaves them to handlers during its first 30 seconds.
     /// </summary>
     /// <remarks>A <see cref="MeshPubSub.Source{T}"/> whose stream has a buffer gets them only if this is set explicitly.</remarks>
-    public bool AcceptDurable { get; init => (field, IsDurableChosen) = (value, true); } = true;
+    public bool AcceptDurable
+    {
+        get;
+        init
+        {
+            field = value;
+            IsDurableChosen = true;
+        }
+    } = true;
 
     /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>
     public int? MaxAttempts { get; init => field = CheckAttempts(value); }

@@ -20,7 +20,9 @@ internal sealed class GroupKeys
     public bool TryOpen(RawJson content, out RawJson message)
     {
         message = default;
-        return !_keys.IsEmpty && content.TryGetMember("groupId", out RawJson value) && value.TryGetString(out string? groupId)
-            && TryFind(groupId, out GroupKey? key) && key.TryOpen(content, out message);
+        if (_keys.IsEmpty || !content.TryGetMember("groupId", out RawJson value) || !value.TryGetString(out string? groupId))
+            return false;
+
+        return TryFind(groupId, out GroupKey? key) && key.TryOpen(content, out message);
     }
 }

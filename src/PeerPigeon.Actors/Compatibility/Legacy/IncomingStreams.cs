@@ -170,7 +170,8 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         /// <summary>Whether it has unread bytes and none were read since the last check.</summary>
         public bool IsReaderStalled()
         {
-            long read = stream.BytesRead, before = _readBefore;
+            long read = stream.BytesRead;
+            long before = _readBefore;
             _readBefore = read;
             return read == before && stream.BytesReceived > read;
         }

@@ -30,8 +30,9 @@ internal sealed class LegacyDocument
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out LegacyDocument? document)
     {
         document = null;
-        if (json.Kind != RawJsonKind.Object || !json.TryGetMember("metadata", out RawJson metadata) || metadata.Kind != RawJsonKind.Object
-            || !metadata.TryGetMember("type", out RawJson type) || !type.TryGetString(out string? named) || named != StorageType)
+        if (json.Kind != RawJsonKind.Object || !json.TryGetMember("metadata", out RawJson metadata) || metadata.Kind != RawJsonKind.Object)
+            return false;
+        if (!metadata.TryGetMember("type", out RawJson type) || !type.TryGetString(out string? named) || named != StorageType)
             return false;
         if (json.ToToken() is JObject { Count: <= 4 } read && read["value"] is not null)
             document = new(read);

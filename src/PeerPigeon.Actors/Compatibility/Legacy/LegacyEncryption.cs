@@ -35,10 +35,13 @@ internal sealed class LegacyEncryption(
     {
         if (frame.From == via && !neighbours.Contains(via) && frame.Utf8.Length <= MaxEarlyBytes)
             _early.Set(via, frame);
-        if (_cipher is null || frame.From != via || neighbours.Find(via) is not { IsNative: false } legacy
-            || !frame.Content.TryGetMember("publicKey", out RawJson pair) || !pair.TryGetMember("epub", out RawJson value)
-            || !value.TryGetString(out string? key) || !BrowserCipher.IsKey(key))
+        if (_cipher is null || frame.From != via || neighbours.Find(via) is not { IsNative: false } legacy)
             return;
+        if (!frame.Content.TryGetMember("publicKey", out RawJson pair) || !pair.TryGetMember("epub", out RawJson value))
+            return;
+        if (!value.TryGetString(out string? key) || !BrowserCipher.IsKey(key))
+            return;
+
         legacyKeys.Learn(via, key);
         if (frame.Subtype == Subtypes.KeyExchange && legacy.KeyAnswers.TryTake(clock.Now))
             legacy.Send(new RemotePeerProtocol.SendFrame(frames.Make(Subtypes.KeyExchangeResponse, CreateResponse(_cipher), to: via).Utf8));
@@ -67,7 +70,10 @@ internal sealed class LegacyEncryption(
     public bool TryOpen(RawJson content, out RawJson opened)
     {
         opened = default;
-        return _cipher is not null && content.TryGetMember("encrypted", out _) && _opened.TryTake(clock.Now) && _cipher.TryOpen(content, out opened);
+        if (_cipher is null || !content.TryGetMember("encrypted", out _))
+            return false;
+
+        return _opened.TryTake(clock.Now) && _cipher.TryOpen(content, out opened);
     }
 
     private RawJson CreateResponse(BrowserCipher cipher) => RawJson.From(new JObject

@@ -40,7 +40,8 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
 
         long now = clock.UnixTime;
         var id = string.Create(CultureInfo.InvariantCulture, $"stream-{now}-{remote.LinkNumber}x{++_lastNumber}");
-        TaskCompletionSource<string> broken = _open[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<string> broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _open[id] = broken;
         output.Send(open.Init(id, now).Encode(), isControl: true);
         asker.Tell(new StreamTaken(id, self, broken.Task));
     }

@@ -172,7 +172,8 @@ internal sealed class ManagedNetwork : IMessageKeys
             }
             catch (IOException error)
             {
-                throw new MeshException(MeshErrors.StoreFull, $"nothing was changed, because the roster cannot be written: {error.Message}; free disk space");
+                throw new MeshException(
+                    MeshErrors.StoreFull, $"nothing was changed, because the roster cannot be written: {error.Message}; free disk space");
             }
         });
         return signed;
@@ -293,7 +294,8 @@ internal sealed class ManagedNetwork : IMessageKeys
             Snapshot after = TakeSnapshot(before);
 
             // An admin's key spares every other member from creating its own.
-            if (mayCreateKey && after.Roster.IsAdmin(Self) && (after.Current is null || !after.Roster.IsAdmin(after.Current.Creator)))
+            bool hasAdminsKey = after.Current is not null && after.Roster.IsAdmin(after.Current.Creator);
+            if (mayCreateKey && after.Roster.IsAdmin(Self) && !hasAdminsKey)
             {
                 AddOwnKey(after.Roster);
                 after = TakeSnapshot(after);
@@ -338,9 +340,15 @@ internal sealed class ManagedNetwork : IMessageKeys
     private SignedKey CreateKey(byte[] secret, bool isAdopted) =>
         SignedKey.Create(Profile.Root, Self, secret, isAdopted, _journal.Graph.Heads, bytes => _key.Sign(bytes));
 
-    private bool TryAccept(RosterStatement? statement) => statement is not null
-        && (_journal.Graph.Find(statement.Id) is not null
-            || (Signatures.IsSigned(statement, _journal.Graph.Find(statement.Grant)?.Statement) && _journal.TryAdd(statement)));
+    private bool TryAccept(RosterStatement? statement)
+    {
+        if (statement is null)
+            return false;
+        if (_journal.Graph.Find(statement.Id) is not null)
+            return true;
+
+        return Signatures.IsSigned(statement, _journal.Graph.Find(statement.Grant)?.Statement) && _journal.TryAdd(statement);
+    }
 
     // A key beyond its creator's limit is ignored, because an honest neighbour may have been given other ones.
     private bool TryAccept(SignedKey? key)

@@ -35,16 +35,20 @@ internal sealed class OwnAdmission(ManagedNetwork network)
             $"this peer has been removed from '{network.Profile.Network}'; to join again, it needs a new invitation and a new state directory. "
             + "Its documents and unsent messages can still be read here",
         MeshRoster.Admission.Refused => _refusal,
-        _ when IsWaiting => $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it; it has to be running",
+        _ when IsWaiting =>
+            $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it; it has to be running",
         _ when network.Roster.Revision > 0 && _invitation is null =>
             $"the roster of '{network.Profile.Network}' does not list this peer; if that lasts, ask an admin for a new invitation",
         _ => $"waiting for a member of '{network.Profile.Network}' to send the roster",
     };
 
     /// <summary>The error of a call that needs membership; null for a member.</summary>
-    public MeshException? Error => State is var state && state == MeshRoster.Admission.Member
-        ? null
-        : new(state == MeshRoster.Admission.Waiting ? MeshErrors.NotConnected : MeshErrors.Forbidden, Reason ?? "try again");
+    public MeshException? Error => State switch
+    {
+        MeshRoster.Admission.Member => null,
+        MeshRoster.Admission.Waiting => new(MeshErrors.NotConnected, Reason ?? "try again"),
+        _ => new(MeshErrors.Forbidden, Reason ?? "try again"),
+    };
 
     /// <summary>Waits until the state no longer meets a condition. Returns false if the shutdown came first.</summary>
     public async Task<bool> WaitWhileAsync(Func<MeshRoster.Admission, bool> condition, CancellationToken shutdown, CancellationToken cancel)

@@ -18,7 +18,8 @@ internal class RosterAccess(ManagedNetwork network)
     /// <summary>Names the rule that a member lacks.</summary>
     public static string Explain(RosterEntry member, Permission permission, string subject)
     {
-        string rule = AccessPolicy.NameOf(permission), what = Labels.Escape(subject, Topics.MaxBytes);
+        string rule = AccessPolicy.NameOf(permission);
+        string what = Labels.Escape(subject, Topics.MaxBytes);
         string roles = member.Roles.IsEmpty ? "it has no role" : $"its roles ({string.Join(", ", member.Roles)}) have no \"{rule}\" rule for it";
         return $"member '{member.Name}' may not {rule} '{what}': {roles}"
             + (member.SharesName ? ", and {name} grants nothing while another member has its name" : "")
@@ -26,9 +27,11 @@ internal class RosterAccess(ManagedNetwork network)
     }
 
     /// <summary>Whether a member's endpoint could receive anything. Durable messages need the rule for subscribing, also at a handler.</summary>
-    public static bool CanReceive(RosterEntry member, Permission permission, string pattern, ReceiveOptions options) =>
-        member.AllowsSomeOf(permission, pattern)
-        || ((options.AcceptDurable || options.AcceptsPublications) && member.AllowsSomeOf(Permission.Subscribe, pattern));
+    public static bool CanReceive(RosterEntry member, Permission permission, string pattern, ReceiveOptions options)
+    {
+        bool receivesAsSubscriber = options.AcceptDurable || options.AcceptsPublications;
+        return member.AllowsSomeOf(permission, pattern) || (receivesAsSubscriber && member.AllowsSomeOf(Permission.Subscribe, pattern));
+    }
 
     /// <summary>Checks without reporting, for choosing among members.</summary>
     public virtual bool Allows(PeerId member, Permission permission, string subject) => network.Roster.Allows(member, permission, subject);
@@ -106,10 +109,13 @@ internal class RosterAccess(ManagedNetwork network)
     public ImmutableArray<string> RolesOf(PeerId member) => network.Roster.Find(member)?.Roles ?? [];
 
     /// <summary>Replaces the name that a member claims with its name and roles in the roster. An equal profile is returned as it is.</summary>
-    public MemberProfile Prove(PeerId member, MemberProfile profile) =>
-        (NameOf(member), RolesOf(member)) is var (name, roles) && profile.Name == name && profile.Roles.SequenceEqual(roles)
-            ? profile
-            : profile with { Name = name, Roles = roles };
+    public MemberProfile Prove(PeerId member, MemberProfile profile)
+    {
+        string? name = NameOf(member);
+        ImmutableArray<string> roles = RolesOf(member);
+        bool isCorrect = profile.Name == name && profile.Roles.SequenceEqual(roles);
+        return isCorrect ? profile : profile with { Name = name, Roles = roles };
+    }
 
     /// <summary>Removes the claim to be a server from the capabilities of a member that the roster does not allow to be one.</summary>
     public ImmutableArray<string> Prove(PeerId member, ImmutableArray<string> capabilities) =>

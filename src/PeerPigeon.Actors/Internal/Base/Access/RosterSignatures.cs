@@ -30,8 +30,10 @@ internal sealed class RosterSignatures(PeerId root, ISignatureVerifier verifier)
         RosterStatement?[] chain = [.. credential.Select(RosterStatement.Read)];
         if (chain is not [{ Kind: StatementKind.Admit } first, ..] || !first.Subject.SameBytes(peer))
             return false;
-        for (var i = 0; i < chain.Length && chain[i] is { } link && graph.Find(link.Id) is null && roster.RemovalOf(link.Subject) is null; i++)
+        for (var i = 0; i < chain.Length; i++)
         {
+            if (chain[i] is not { } link || graph.Find(link.Id) is not null || roster.RemovalOf(link.Subject) is not null)
+                break;
             StatementNode? known = graph.Find(link.Grant);
             if (!IsSigned(link, known?.Statement ?? chain.ElementAtOrDefault(i + 1)))
                 return false;

@@ -37,7 +37,8 @@ internal sealed record SavedProfile(NetworkProfile Profile, Invitation? Invitati
         catch (Exception error) when (error is JsonException or FormatException or ArgumentException or OverflowException)
         {
             throw new InvalidDataException(
-                $"{RosterFiles.ProfileName} in the state directory cannot be read: {error.Message}; restore it, or use a new directory and invitation",
+                $"{RosterFiles.ProfileName} in the state directory cannot be read: {error.Message}; "
+                + "restore it, or use a new directory and invitation",
                 error);
         }
 

@@ -122,7 +122,8 @@ internal sealed class MeshShutdown
 
         private void Start()
         {
-            _linkedAt = _advancedAt = _shutdown._time.GetTimestamp();
+            _advancedAt = _shutdown._time.GetTimestamp();
+            _linkedAt = _advancedAt;
             _timer = _shutdown._time.CreateTimer(static watchdog => ((Watchdog)watchdog!).Check(), this, Never, Never);
             _timer.Change(TimeSpan.Zero, Never);
         }

@@ -41,8 +41,11 @@ internal static class NetworkRules
     public static InFallback ForRecord(bool homeOnly, bool inGlobal, MeshStatus status) => homeOnly ? InFallback.Fails : ForMessage(inGlobal, status);
 
     /// <summary>Whether a message that still waits for a link in a network moves with the peer.</summary>
-    public static bool IsCarried(SendOptions options, bool isBridged, NetworkName network, FallbackSettings settings) =>
-        !network.IsPrivate && !isBridged && (settings.CarryOver || options.Carry);
+    public static bool IsCarried(SendOptions options, bool isBridged, NetworkName network, FallbackSettings settings)
+    {
+        bool isRequested = settings.CarryOver || options.Carry;
+        return isRequested && !network.IsPrivate && !isBridged;
+    }
 
     /// <summary>Whether the members of a network reach a subscription or handler.</summary>
     public static bool Exposes(ReceiveOptions options, bool isFallback) => !isFallback || options.InGlobal;

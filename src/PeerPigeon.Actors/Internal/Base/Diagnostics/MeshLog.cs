@@ -88,7 +88,8 @@ public static class MeshLog
     public static readonly LogLine EventsLeftOut = new(
         new EventId(1005, nameof(EventsLeftOut)),
         LogLevel.WarningLevel,
-        "{Waiting} events (events.waiting) are waiting for an application handler to return; further events are dropped, except for messages. Avoid blocking in handlers");
+        "{Waiting} events (events.waiting) are waiting for an application handler to return; further events are dropped, "
+        + "except for messages. Avoid blocking in handlers");
 
     /// <summary>An action scheduled with the actor system threw.</summary>
     /// <remarks>Fix the action; the event includes its exception.</remarks>
@@ -100,7 +101,8 @@ public static class MeshLog
     public static readonly LogLine FellBackUnasked = new(
         new EventId(1202, nameof(FellBackUnasked)),
         LogLevel.WarningLevel,
-        "Network '{Home}' is empty, so this service's broadcasts, direct messages and records now go to the peers in 'global'; set AllowGlobalFallback = false to prevent this, or true to allow it");
+        "Network '{Home}' is empty, so this service's broadcasts, direct messages and records now go to the peers in 'global'; "
+        + "set AllowGlobalFallback = false to prevent this, or true to allow it");
 
     /// <summary>The WebRTC stack reported a problem, such as a failing STUN or TURN server, or a fixed port that another mesh has.</summary>
     /// <remarks>Check the server or port that the message names.</remarks>
@@ -124,7 +126,8 @@ public static class MeshLog
     public static readonly LogLine IdInUse = new(
         new EventId(1603, nameof(IdInUse)),
         LogLevel.WarningLevel,
-        "Another process uses peer id {Peer}, and hub {Hub} accepts only one of them; a copied state directory holds the same key: give each process its own directory or id");
+        "Another process uses peer id {Peer}, and hub {Hub} accepts only one of them; a copied state directory holds the same key: "
+        + "give each process its own directory or id");
 
     /// <summary>LAN discovery is impaired, for example by a firewall. Each cause is logged once.</summary>
     /// <remarks>Follow the remedy in the message.</remarks>
@@ -135,7 +138,8 @@ public static class MeshLog
     public static readonly LogLine KeyMissed = new(
         new EventId(1302, nameof(KeyMissed)),
         LogLevel.WarningLevel,
-        "Members know peer id {Peer} by its key and ignore its unsigned messages; start it with the state directory that has the key, or under another id");
+        "Members know peer id {Peer} by its key and ignore its unsigned messages; start it with the state directory that has the key, "
+        + "or under another id");
 
     /// <summary>A state directory that an earlier version created in the current directory is still in use.</summary>
     /// <remarks>Make StatePath absolute, or move the directory while the peer is stopped.</remarks>
@@ -197,7 +201,8 @@ public static class MeshLog
     /// <remarks>Delete documents, or raise <c>storage.documents</c> and <c>storage.bytes</c> on every member.</remarks>
     public static readonly LogLine DocumentsFull = new(
         new EventId(1505, nameof(DocumentsFull)), LogLevel.WarningLevel,
-        "Documents of other members are missing here, because the store is full (storage.documents, storage.bytes): delete some, or raise the limit at every member");
+        "Documents of other members are missing here, because the store is full (storage.documents, storage.bytes): delete some, "
+        + "or raise the limit at every member");
 
     /// <summary>This peer was away for longer than the others remember deletions (<c>storage.deletions-kept</c>).</summary>
     /// <remarks>No action is needed. Its own unsent writes are kept.</remarks>
@@ -222,7 +227,8 @@ public static class MeshLog
     /// <remarks>Synchronize the clocks.</remarks>
     public static readonly LogLine ClockDiffers = new(
         new EventId(1508, nameof(ClockDiffers)), LogLevel.WarningLevel,
-        "The clock of member {Peer} is {Seconds} s {Direction} this peer's; synchronize the clocks, because they order concurrent writes and expire documents");
+        "The clock of member {Peer} is {Seconds} s {Direction} this peer's; synchronize the clocks, "
+        + "because they order concurrent writes and expire documents");
 
     /// <summary>A stored bucket is no longer among this peer's buckets.</summary>
     /// <remarks>Connect the peer to a keeper with a state directory, list the bucket again, or run <c>pigeon store prune --dropped</c>.</remarks>
@@ -239,7 +245,8 @@ public static class MeshLog
     /// <remarks>Raise <c>storage.max-buckets</c>, or list the buckets that the peer needs.</remarks>
     public static readonly LogLine TooManyBuckets = new(
         new EventId(1522, nameof(TooManyBuckets)), LogLevel.WarningLevel,
-        "Buckets of other members are missing here, because this peer has {Count} (storage.max-buckets); raise the limit, or list the buckets to keep");
+        "Buckets of other members are missing here, because this peer has {Count} (storage.max-buckets); raise the limit, "
+        + "or list the buckets to keep");
 
     /// <summary>Stored entries need a network key that this peer lacks; logged after the start and every six hours.</summary>
     /// <remarks>Check the peer's key file. If the key was dropped on purpose, run <c>pigeon store prune --unreadable</c>.</remarks>
@@ -274,7 +281,8 @@ public static class MeshLog
     /// <remarks>Set <c>--direct-listen</c> to an address that other machines can reach.</remarks>
     public static readonly LogLine DirectLinksLocal = new(
         new EventId(1102, nameof(DirectLinksLocal)), LogLevel.WarningLevel,
-        "Direct links listen on loopback only, but hub {Hub} is on another machine, so its peers cannot connect to this one; unless this peer can connect to them, use --direct-listen 0.0.0.0:PORT or peerpigeon.direct.listen");
+        "Direct links listen on loopback only, but hub {Hub} is on another machine, so its peers cannot connect to this one; "
+        + "unless this peer can connect to them, use --direct-listen 0.0.0.0:PORT or peerpigeon.direct.listen");
 
     /// <summary>The hub URL points to this peer, which waits for others to join; logged once until it connects to a hub.</summary>
     public static readonly LogLine WaitingForOthers = new(
@@ -304,7 +312,8 @@ public static class MeshLog
     /// <remarks>Speed up that member's handlers or its connection, or send less. If it is the only neighbour, check this peer's connection.</remarks>
     public static readonly LogLine PublisherThrottled = new(
         new EventId(1310, nameof(PublisherThrottled)), LogLevel.WarningLevel,
-        "Broadcasts in '{Network}' are slowed down to the pace of {Peer}, whose handlers or link cannot keep up; send less, or set link.pace-publishers = off to let it skip messages");
+        "Broadcasts in '{Network}' are slowed down to the pace of {Peer}, whose handlers or link cannot keep up; send less, "
+        + "or set link.pace-publishers = off to let it skip messages");
 
     /// <summary>A stream failed after the call that sent it had completed.</summary>
     /// <remarks>Set <c>StreamOptions.Confirm</c>, so that the call reports the failure.</remarks>
@@ -334,7 +343,8 @@ public static class MeshLog
     /// <remarks>Set <c>NetworkKey</c> to make the network private.</remarks>
     public static readonly LogLine ServingInOpenNetwork = new(
         new EventId(1704, nameof(ServingInOpenNetwork)), LogLevel.WarningLevel,
-        "Serving '{Topic}' in '{Network}', which has no key: any peer that knows the network's name can call it; set NetworkKey or --network-key-file");
+        "Serving '{Topic}' in '{Network}', which has no key: any peer that knows the network's name can call it; "
+        + "set NetworkKey or --network-key-file");
 
     /// <summary>A member with a name became known.</summary>
     public static readonly LogLine NamedMemberJoined = new(
@@ -429,7 +439,8 @@ public static class MeshLog
     /// <remarks>Add the attribute of the library in use, or choose the other serializer.</remarks>
     public static readonly LogLine AttributeIgnored = new(
         new EventId(1740, nameof(AttributeIgnored)), LogLevel.WarningLevel,
-        "Type {Type} has {Attribute} from {Other}, which has no effect, because the serializer is {Library}; add that library's attribute, or set MeshOptions.Serializer");
+        "Type {Type} has {Attribute} from {Other}, which has no effect, because the serializer is {Library}; add that library's attribute, "
+        + "or set MeshOptions.Serializer");
 
     /// <summary>The mesh's serializer does not write JSON, which direct messages, records and documents need; logged once for each type.</summary>
     /// <remarks>Give the type Newtonsoft.Json's attributes, above all for the members that must not be sent.</remarks>
@@ -449,7 +460,9 @@ public static class MeshLog
     /// <remarks>Versions up to 0.4.0 sent them. To keep that, add JsonProperty (Newtonsoft.Json) or JsonInclude (System.Text.Json).</remarks>
     public static readonly LogLine MemberOmitted = new(
         new EventId(1743, nameof(MemberOmitted)), LogLevel.WarningLevel,
-        "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent, and is stored only in documents and records that already have it; confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
+        "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent, "
+        + "and is stored only in documents and records that already have it; "
+        + "confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
 
     /// <summary>A call was given an option that only another kind of call uses; logged once for each option and kind of call.</summary>
     /// <remarks>Remove the option, or use a call to which it applies.</remarks>

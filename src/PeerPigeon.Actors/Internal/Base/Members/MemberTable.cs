@@ -67,7 +67,8 @@ internal sealed class MemberTable
             ImmutableSortedDictionary<PeerIdentity, MemberRecord> before = In(network);
             ImmutableSortedDictionary<PeerIdentity, MemberRecord>.Builder records = before.ToBuilder();
             change(records);
-            if (records.ToImmutable() is var after && !ReferenceEquals(after, before))
+            ImmutableSortedDictionary<PeerIdentity, MemberRecord> after = records.ToImmutable();
+            if (!ReferenceEquals(after, before))
                 _current = new(network.Value, after);
         }
     }
@@ -83,8 +84,11 @@ internal sealed class MemberTable
         }
     }
 
-    private Snapshot SnapshotOf(NetworkName network) =>
-        _current is var current && current.Network == network.Value ? current : new(network.Value, current.Records.Clear());
+    private Snapshot SnapshotOf(NetworkName network)
+    {
+        Snapshot current = _current;
+        return current.Network == network.Value ? current : new(network.Value, current.Records.Clear());
+    }
 
     private sealed record Snapshot(string Network, ImmutableSortedDictionary<PeerIdentity, MemberRecord> Records)
     {

@@ -20,7 +20,8 @@ internal static class ProblemCodes
         Problem.Memory => new(code, "memory is short, so new data may be refused", MemoryBudget.Remedy),
         Problem.DamagedState => new(
             code, "a damaged file has lost data", "restore what is missing from a backup, and run `pigeon store clear-losses`"),
-        Problem.Messages => new(code, "durable messages have failed, are blocked or fill their quota", "see `pigeon queue`, and retry or cancel them"),
+        Problem.Messages => new(
+            code, "durable messages have failed, are blocked or fill their quota", "see `pigeon queue`, and retry or cancel them"),
         Problem.WrongClock => new(code, "the clock is wrong", "set the clock, and turn on its synchronization"),
         Problem.Cloned => new(
             code, "two machines run with copies of one state directory", "give one of them an empty directory and an invitation of its own"),

@@ -96,9 +96,14 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     /// <summary>Returns why a document index with this many entries does not fit into the heap, or null if it does.</summary>
     public string? RefuseIndex(long entries)
     {
-        long bytes = entries * LoadingEntryBytes, maxUsed = limit - ((limit - _usable) / 2) - bytes;
-        return bytes < SmallBytes || measure(false) <= maxUsed || (maxUsed > 0 && MeasureLive(bytes) <= maxUsed) ? null
-            : $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {limit >> 20} MiB does not have free; {Remedy}";
+        long bytes = entries * LoadingEntryBytes;
+        long maxUsed = limit - ((limit - _usable) / 2) - bytes;
+        if (bytes < SmallBytes || measure(false) <= maxUsed)
+            return null;
+        if (maxUsed > 0 && MeasureLive(bytes) <= maxUsed)
+            return null;
+
+        return $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {limit >> 20} MiB does not have free; {Remedy}";
     }
 
     public bool Admits(long bytes)
@@ -138,7 +143,8 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
 
     private static (long Index, long Survivors) FindLastCollection()
     {
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
+        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+        GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background);
         GCMemoryInfo last = blocking.Index > background.Index ? blocking : background;
         return (last.Index, Math.Min(last.PromotedBytes, GC.GetTotalMemory(forceFullCollection: false)));
     }

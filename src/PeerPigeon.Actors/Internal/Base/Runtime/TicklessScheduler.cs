@@ -108,7 +108,11 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     // While RunDue is running, it sets the alarm itself when it finishes.
     private void SetAlarm(long now)
     {
-        if (_isRunning || _timers.First is not { } first || (first.Due >= _alarmAt && now - _alarmSetAt < MaxAlarmAge.Ticks))
+        if (_isRunning || _timers.First is not { } first)
+            return;
+
+        bool isSetInTime = first.Due >= _alarmAt && now - _alarmSetAt < MaxAlarmAge.Ticks;
+        if (isSetInTime)
             return;
         _alarmAt = first.Due;
         _alarmSetAt = now;

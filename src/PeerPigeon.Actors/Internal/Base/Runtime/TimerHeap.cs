@@ -103,10 +103,10 @@ internal sealed class TimerHeap
                 break;
             int end = Math.Min(child + Arity, Count);
             int least = child;
-            while (++child < end)
+            for (int sibling = child + 1; sibling < end; sibling++)
             {
-                if (_entries[child].IsBefore(_entries[least]))
-                    least = child;
+                if (_entries[sibling].IsBefore(_entries[least]))
+                    least = sibling;
             }
 
             if (!_entries[least].IsBefore(entry))

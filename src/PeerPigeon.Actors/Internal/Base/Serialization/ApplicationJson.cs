@@ -17,8 +17,11 @@ internal static class ApplicationJson
     /// <summary>Converts a value to JSON.</summary>
     /// <param name="serializer">The mesh's serializer; null for the default one.</param>
     /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
-    public static JToken ToToken(object? value, PayloadSerializer? serializer = null) =>
-        ToRawToken(value, serializer) is var token && token is JRaw { Value: RawJson json } ? json.ToToken() : token;
+    public static JToken ToToken(object? value, PayloadSerializer? serializer = null)
+    {
+        JToken token = ToRawToken(value, serializer);
+        return token is JRaw { Value: RawJson json } ? json.ToToken() : token;
+    }
 
     /// <summary>Like <see cref="ToToken"/>, but builds no tree. The result is only for <see cref="Write"/>.</summary>
     public static JToken ToRawToken(object? value, PayloadSerializer? serializer)
@@ -69,7 +72,7 @@ internal static class ApplicationJson
             return (T)(object)text;
         MeshSerializer serializer = MeshSerializer.Of(value.Annotation<PayloadSerializer>());
         PayloadSerializer chosen = serializer.Chosen;
-        if (chosen.Library is null && (chosen == PayloadSerializer.Raw || (value is not (JContainer or JRaw) && !IsJson(chosen))))
+        if (chosen.Library is null && !CanRead(chosen, value))
             serializer = serializer.Or(PayloadSerializer.NewtonsoftJson);
         try
         {
@@ -80,6 +83,9 @@ internal static class ApplicationJson
             throw new JsonSerializationException(Payloads.DescribeUnreadable(typeof(T), error), error);
         }
     }
+
+    private static bool CanRead(PayloadSerializer custom, JToken value) =>
+        custom != PayloadSerializer.Raw && (value is JContainer or JRaw || IsJson(custom));
 
     // Binary output can look like a JSON number or string by chance, but not like an object or an array.
     private static RawJson? WriteChosen(object value, MeshSerializer serializer)

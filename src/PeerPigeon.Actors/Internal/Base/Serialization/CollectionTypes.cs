@@ -17,9 +17,15 @@ internal static class CollectionTypes
     public static Type? ArgumentOf(Type type, Type definition) => type.GetInterfaces().Prepend(type)
         .FirstOrDefault(candidate => candidate.IsGenericType && candidate.GetGenericTypeDefinition() == definition)?.GenericTypeArguments[0];
 
-    public static bool IsStack(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() is var definition
-        && (definition == typeof(Stack<>) || definition == typeof(ConcurrentStack<>) || definition == typeof(ImmutableStack<>)
-            || definition == typeof(IImmutableStack<>));
+    public static bool IsStack(Type type)
+    {
+        if (!type.IsGenericType)
+            return false;
+
+        Type definition = type.GetGenericTypeDefinition();
+        bool isMutableStack = definition == typeof(Stack<>) || definition == typeof(ConcurrentStack<>);
+        return isMutableStack || definition == typeof(ImmutableStack<>) || definition == typeof(IImmutableStack<>);
+    }
 
     /// <summary>Creates a stack from its items, the top one first.</summary>
     public static object? ToStack<T>(Type type, List<T>? items)
@@ -41,11 +47,13 @@ internal static class CollectionTypes
         collection is not null && FillerOf(collection.GetType())?.TryRefill(collection, items) == true;
 
     /// <summary>Gives received items the type and comparer of a member's initial collection, which may be shared and is not modified.</summary>
-    public static object? Like(object? initial, object? items) =>
-        initial is not null && items is not null && FillerOf(initial.GetType()) is { } filler && filler.CreateLike(initial, items) is { } copy
-        && filler.TryRefill(copy, items)
-            ? copy
-            : items;
+    public static object? Like(object? initial, object? items)
+    {
+        if (initial is null || items is null || FillerOf(initial.GetType()) is not { } filler)
+            return items;
+
+        return filler.CreateLike(initial, items) is { } copy && filler.TryRefill(copy, items) ? copy : items;
+    }
 
     private static Filler? FillerOf(Type type) => Fillers.GetOrAdd(type, static type => ArgumentOf(type, typeof(ICollection<>)) is { } item
         ? (Filler?)Activator.CreateInstance(typeof(Filler<>).MakeGenericType(item), type)

@@ -27,9 +27,10 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
     {
         if (MemberSetters.IsFramework(type) || type.BaseType is not { } parent || !CollectionTypes.IsCollection(parent))
             return null;
-        MemberInfo? lost = type.GetMembers(BindingFlags.Instance | BindingFlags.Public).FirstOrDefault(member =>
-            member is FieldInfo or PropertyInfo && !MemberSetters.IsFramework(member.DeclaringType!) && MemberSetters.HasField(member)
-            && !member.CustomAttributes.Any(data => data.AttributeType.Name == "JsonIgnoreAttribute"));
+        MemberInfo? lost = type.GetMembers(BindingFlags.Instance | BindingFlags.Public)
+            .Where(member => member is FieldInfo or PropertyInfo && !MemberSetters.IsFramework(member.DeclaringType!))
+            .Where(MemberSetters.HasField)
+            .FirstOrDefault(member => !member.CustomAttributes.Any(data => data.AttributeType.Name == "JsonIgnoreAttribute"));
         return lost is null
             ? null
             : $"{type.Name} is written as its items, without {lost.Name}; put the items in a property, or mark {lost.Name} with [JsonIgnore]";
@@ -40,9 +41,11 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
         type is not null && (type.GetFields(MemberSetters.Instance | BindingFlags.DeclaredOnly).Length > 0 || HasState(type.BaseType));
 
     /// <summary>Whether trimming has removed the properties of some items of a <see cref="Tuple"/>.</summary>
-    public static bool IsTrimmedTuple(Type type, int properties) =>
-        type.IsClass && MemberSetters.IsFramework(type) && type.Name.StartsWith("Tuple`", StringComparison.Ordinal)
-        && properties < type.GenericTypeArguments.Length;
+    public static bool IsTrimmedTuple(Type type, int properties)
+    {
+        bool isTuple = type.IsClass && MemberSetters.IsFramework(type) && type.Name.StartsWith("Tuple`", StringComparison.Ordinal);
+        return isTuple && properties < type.GenericTypeArguments.Length;
+    }
 
     public static string HiddenState(Type type) =>
         $"{type.Name} keeps its data in members that JSON cannot restore; give it public properties or a converter";
@@ -76,7 +79,9 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
     // A run-time proxy, such as Entity Framework's, stands for its base type.
     private Action<object?> Exact(Type declared) => value =>
     {
-        if (value?.GetType() is { } type && type != declared && !type.Assembly.IsDynamic && losesDerivedTypes(declared))
+        if (value?.GetType() is not { } type || type == declared)
+            return;
+        if (!type.Assembly.IsDynamic && losesDerivedTypes(declared))
             throw new NotSupportedException($"a {type.Name} would arrive as its base type {declared.Name}; declare the derived type, or {remedy}");
     };
 }

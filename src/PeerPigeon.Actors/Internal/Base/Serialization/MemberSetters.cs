@@ -21,10 +21,11 @@ internal static class MemberSetters
     public static Action<object, object?>? For(MemberInfo member, Func<object, object?> get, Action<object, object?>? set, CarryingMembers carriers)
     {
         bool isCollection = CollectionTypes.IsCollection(TypeOf(member));
+        bool mayHavePrivateSetter = set is null && member is PropertyInfo && !IsFramework(member.DeclaringType!);
+
         // Only the declaring type sees a private setter.
-        if (set is null && member is PropertyInfo && !IsFramework(member.DeclaringType!)
-            && member.DeclaringType!.GetProperty(member.Name, Instance | BindingFlags.DeclaredOnly) is { CanWrite: true } declared)
-            set = declared.SetValue;
+        if (mayHavePrivateSetter && member.DeclaringType!.GetProperty(member.Name, Instance | BindingFlags.DeclaredOnly) is { CanWrite: true } own)
+            set = own.SetValue;
         FieldInfo? field = FieldOf(member, isCollection);
         if (set is not null)
             return isCollection && field is not null ? (target, items) => set(target, CollectionTypes.Like(field.GetValue(target), items)) : set;

@@ -44,7 +44,10 @@ internal sealed class MeshSerializer : PayloadSerializer
             return this;
         if (_lastOther is { } other && other.Chosen == chosen)
             return other;
-        return _lastOther = new(chosen, _warnings);
+
+        MeshSerializer created = new(chosen, _warnings);
+        _lastOther = created;
+        return created;
     }
 
     public override ReadOnlyMemory<byte> Serialize(object? value) => SerializeWithin(value, int.MaxValue);

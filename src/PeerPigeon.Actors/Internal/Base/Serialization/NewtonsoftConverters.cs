@@ -22,9 +22,11 @@ internal sealed class JsonTreeConverter : JsonConverter
 {
     public static readonly JsonTreeConverter Instance = new();
 
-    public override bool CanConvert(Type objectType) =>
-        objectType.IsAssignableTo(typeof(JToken)) || objectType.IsAssignableTo(typeof(JsonNode))
-        || objectType == typeof(Stj.JsonElement) || objectType == typeof(Stj.JsonDocument);
+    public override bool CanConvert(Type objectType)
+    {
+        bool isMutableTree = objectType.IsAssignableTo(typeof(JToken)) || objectType.IsAssignableTo(typeof(JsonNode));
+        return isMutableTree || objectType == typeof(Stj.JsonElement) || objectType == typeof(Stj.JsonDocument);
+    }
 
     public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
     {
@@ -44,11 +46,19 @@ internal sealed class JsonTreeConverter : JsonConverter
     public static RawJson ToJson(JToken token) =>
         token is JRaw { Value: string text } ? PayloadReader.Parse(System.Text.Encoding.UTF8.GetBytes(text)) : RawTokens.ToJson(token);
 
-    public static JToken? ToToken(RawJson json, Type type) =>
-        type == typeof(JRaw) ? new JRaw(json.ToString())
-        : json.ToToken() is var token && type.IsInstanceOfType(token) ? token
-        : json.Kind == RawJsonKind.Null ? null
-        : throw new JsonSerializationException($"a JSON {json.Kind} is not a {type.Name}; declare it as a JToken");
+    public static JToken? ToToken(RawJson json, Type type)
+    {
+        if (type == typeof(JRaw))
+            return new JRaw(json.ToString());
+
+        JToken token = json.ToToken();
+        if (type.IsInstanceOfType(token))
+            return token;
+
+        return json.Kind == RawJsonKind.Null
+            ? null
+            : throw new JsonSerializationException($"a JSON {json.Kind} is not a {type.Name}; declare it as a JToken");
+    }
 }
 
 /// <summary>Carries a <see cref="Memory{T}"/> or a <see cref="ReadOnlyMemory{T}"/> like an array.</summary>

@@ -92,10 +92,11 @@ internal sealed class NumberConverter : ReadingConverter
     private static decimal? Decimal(ReadOnlySpan<byte> text)
     {
         const int SafeLength = 28;
-        return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal value)
-            && ((text.Length <= SafeLength && !text.ContainsAny("eE"u8)) || NumberLiteral.TryDecimal(text, out value))
-                ? value
-                : null;
+        if (!decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal value))
+            return null;
+
+        bool isSurelyExact = text.Length <= SafeLength && !text.ContainsAny("eE"u8);
+        return isSurelyExact || NumberLiteral.TryDecimal(text, out value) ? value : null;
     }
 
     // A fraction is rounded, because hardly any has an exact binary form. An overflow, an underflow or another integer is refused.

@@ -66,8 +66,11 @@ internal sealed class OmittedMembers
         return MemberSetters.HasField(member.Info) && TypeGraph.From(type).TrueForAll(part => part.IsEnum || IsPlainFrameworkType(part));
     }
 
-    private static bool IsPlainFrameworkType(Type type) =>
-        type.IsArray || (MemberSetters.IsFramework(type) && (type.IsValueType || type == typeof(string)));
+    private static bool IsPlainFrameworkType(Type type)
+    {
+        bool isScalar = type.IsValueType || type == typeof(string);
+        return type.IsArray || (isScalar && MemberSetters.IsFramework(type));
+    }
 
     // The caller may change the value once the call has returned its task. But an ignored member can also be a cycle, or load data when it is read,
     // so only plain data is written before it is known to be needed.

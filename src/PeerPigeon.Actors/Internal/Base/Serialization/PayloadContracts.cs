@@ -87,11 +87,12 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
         foreach (JsonProperty property in contract.Properties.Where(property => property is { Ignored: false, Readable: true }))
         {
             var accessor = (Accessor)property.ValueProvider!;
-            bool mayBeOmitted = property.ShouldSerialize is not null || property.GetIsSpecified is not null
-                || (property.NullValueHandling ?? contract.ItemNullValueHandling) == NullValueHandling.Ignore
-                || property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Ignore) == true;
-            bool isRequired = (!setsRequired && accessor.Member.IsDefined(typeof(RequiredMemberAttribute)))
-                || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
+            bool isConditional = property.ShouldSerialize is not null || property.GetIsSpecified is not null;
+            bool omitsNull = (property.NullValueHandling ?? contract.ItemNullValueHandling) == NullValueHandling.Ignore;
+            bool omitsDefault = property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Ignore) == true;
+            bool mayBeOmitted = isConditional || omitsNull || omitsDefault;
+            bool isRequiredByKeyword = !setsRequired && accessor.Member.IsDefined(typeof(RequiredMemberAttribute));
+            bool isRequired = isRequiredByKeyword || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
             if (isRequired && !mayBeOmitted && !property.IsRequiredSpecified)
                 property.Required = Required.AllowNull;
             if (!ForeignAttributes.IsOmitted(accessor.Member, JsonLibrary.Newtonsoft))
@@ -141,13 +142,14 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
     {
         var accessor = (Accessor)property.ValueProvider!;
         Type type = property.PropertyType!;
-        bool isCollection = CollectionTypes.IsCollection(type), hadSetter = property.Writable;
+        bool isCollection = CollectionTypes.IsCollection(type);
+        bool hadSetter = property.Writable;
         accessor.Check = isPlain ? Lossy.CheckFor(type) : null;
         accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null, carriers);
         accessor.Set ??= named.AddSetter(accessor.Member);
         property.Writable = accessor.Set is not null;
-        bool onlyOwnerCreatesIt = isCollection && type is { IsClass: true, IsArray: false } && !MemberSetters.IsFramework(type)
-            && type.GetConstructor([]) is null;
+        bool isCustomCollection = isCollection && type is { IsClass: true, IsArray: false } && !MemberSetters.IsFramework(type);
+        bool onlyOwnerCreatesIt = isCustomCollection && type.GetConstructor([]) is null;
         if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false })
             property.ShouldDeserialize ??= ReadCondition(accessor, carriers, onlyOwnerCreatesIt);
         if (onlyOwnerCreatesIt && accessor.Member is FieldInfo or PropertyInfo { CanWrite: true })
@@ -156,7 +158,8 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
             return;
 
         // By default the initial value is populated, which appends to a collection and changes an instance that may be shared.
-        if (isPlain && type.IsAbstract && !isCollection && property.Writable && ConverterOf(type) is null)
+        bool needsConcreteType = type.IsAbstract && !isCollection && property.Writable;
+        if (isPlain && needsConcreteType && ConverterOf(type) is null)
             property.Converter = InitialTypeConverter.Instance;
         else
             property.ObjectCreationHandling ??= ObjectCreationHandling.Replace;
@@ -170,9 +173,14 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
         if (!onlyOwnerCreatesIt)
             return hasField ? null : target => CollectionTypes.IsMutable(get(target));
         CollectionOwnership ownership = new();
-        return hasField
-            ? target => get(target) is var initial && (!CollectionTypes.IsMutable(initial) || ownership.IsOwnField(initial!))
-            : target => ownership.FindOwn(target, get, carriers) is not null;
+        if (!hasField)
+            return target => ownership.FindOwn(target, get, carriers) is not null;
+
+        return target =>
+        {
+            object? initial = get(target);
+            return !CollectionTypes.IsMutable(initial) || ownership.IsOwnField(initial!);
+        };
     }
 
     /// <summary>Gets and sets one member.</summary>

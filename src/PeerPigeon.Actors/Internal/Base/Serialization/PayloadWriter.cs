@@ -239,7 +239,8 @@ internal sealed class PayloadWriter : JsonWriter
             return;
         }
 
-        room[0] = room[written + 1] = (byte)'"';
+        room[0] = (byte)'"';
+        room[written + 1] = (byte)'"';
         _buffer.Advance(written + 2);
     }
 

@@ -58,7 +58,8 @@ internal static class ReadBack
             return "";
         if (!JsonChildren.IsContainer(sent))
             return CanonicalJson.AreEqual(sent, copy) ? null : "";
-        OrderedDictionary<string, RawJson> before = ChildrenOf(sent), after = ChildrenOf(copy);
+        OrderedDictionary<string, RawJson> before = ChildrenOf(sent);
+        OrderedDictionary<string, RawJson> after = ChildrenOf(copy);
         foreach (string step in before.Keys.Union(after.Keys, StringComparer.Ordinal))
         {
             if (FindDifference(before.GetValueOrDefault(step), after.GetValueOrDefault(step)) is { } rest)

@@ -132,10 +132,12 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
         bool isCollection = CollectionTypes.IsCollection(property.PropertyType);
         if (property.Set is not null)
             return isCollection;
-        bool isComputedSequence = isCollection && member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(member)
-            && CollectionTypes.ArgumentOf(property.PropertyType, typeof(ICollection<>)) is null;
-        return !isComputedSequence && !(member is PropertyInfo ? _given.IgnoreReadOnlyProperties : _given.IgnoreReadOnlyFields)
-            && member is not (PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsInitOnly: false })
-            && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading;
+        bool isComputed = member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(member);
+        if (isCollection && isComputed && CollectionTypes.ArgumentOf(property.PropertyType, typeof(ICollection<>)) is null)
+            return false;
+
+        bool ignoresReadOnly = member is PropertyInfo ? _given.IgnoreReadOnlyProperties : _given.IgnoreReadOnlyFields;
+        bool isWritable = member is PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsInitOnly: false };
+        return !ignoresReadOnly && !isWritable && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading;
     }
 }

@@ -42,7 +42,8 @@ public sealed class BridgeAcceptance
             if (secret.Length < BridgeGrant.MinSecretLength)
             {
                 throw new ConfigurationException(
-                    $"peerpigeon.bridge.secrets has {secret.Length} characters for network '{network}'; it must have at least {BridgeGrant.MinSecretLength}, so that it cannot be guessed");
+                    $"peerpigeon.bridge.secrets has {secret.Length} characters for network '{network}'; "
+                    + $"it must have at least {BridgeGrant.MinSecretLength}, so that it cannot be guessed");
             }
 
             secrets[network] = secret;

@@ -20,15 +20,18 @@ public sealed class BridgeSettings
 
     private BridgeSettings(SettingsReader read)
     {
-        bool aToB = read.Switch("bridge.a-to-b"), bToA = read.Switch("bridge.b-to-a");
+        bool aToB = read.Switch("bridge.a-to-b");
+        bool bToA = read.Switch("bridge.b-to-a");
         if (!aToB && !bToA)
             throw new ConfigurationException("peerpigeon.bridge.a-to-b and b-to-a are both off; a bridge needs a direction");
         ImmutableSortedSet<string> subtypes = [.. read.Texts("bridge.subtypes")];
         if (subtypes.IsEmpty || !subtypes.IsSubsetOf(Carried))
             throw new ConfigurationException(
                 $"peerpigeon.bridge.subtypes ({string.Join(", ", subtypes)}) must name one or both of {string.Join(", ", Carried)}");
-        int hops = read.Count("bridge.hops", 1, BridgeTrail.MostBridges), perSecond = read.Count("bridge.messages-per-second", 1, 100_000);
-        int burst = read.Count("bridge.burst", 1, 1_000_000), remembered = read.Count("bridge.remembered", 16, 10_000_000);
+        int hops = read.Count("bridge.hops", 1, BridgeTrail.MostBridges);
+        int perSecond = read.Count("bridge.messages-per-second", 1, 100_000);
+        int burst = read.Count("bridge.burst", 1, 1_000_000);
+        int remembered = read.Count("bridge.remembered", 16, 10_000_000);
         TimeSpan rememberedFor = read.Time("bridge.remembered-for");
         _rules = (a, b) => new()
         {
@@ -79,7 +82,10 @@ public sealed class BridgeSettings
             if (network.IsGlobal)
                 throw new ConfigurationException("the network 'global' cannot be bridged: it has no owner to issue a grant");
             if (network.IsPrivate)
-                throw new ConfigurationException($"the network '{network}' is private, and a bridge would expose its messages; only open networks can be bridged");
+            {
+                throw new ConfigurationException(
+                    $"the network '{network}' is private, and a bridge would expose its messages; only open networks can be bridged");
+            }
         }
 
         if (a.Network == b.Network)
@@ -91,8 +97,9 @@ public sealed class BridgeSettings
             if (grants.Missing(route, now) is not [var missing, ..])
                 continue;
             throw new ConfigurationException(
-                $"network '{missing}' has not granted the direction '{route.From.Network}' to '{route.To.Network}' to the bridge {route.From.Self} {route.To.Self}"
-                + $"{Unused()}; put its bridge secret into peerpigeon.bridge.secrets, or a grant by its owner into peerpigeon.bridge.grants, or switch the direction off");
+                $"network '{missing}' has not granted the direction '{route.From.Network}' to '{route.To.Network}' "
+                + $"to the bridge {route.From.Self} {route.To.Self}{Unused()}; put its bridge secret into peerpigeon.bridge.secrets, "
+                + "or a grant by its owner into peerpigeon.bridge.grants, or switch the direction off");
         }
 
         return (rules, grants);

@@ -10,6 +10,8 @@ internal sealed record ExposeRule(string Service, string Host, int Port)
     public const string NeedsPrivateNetwork = "anyone who knows the network's name could reach an exposed port; use a private network "
         + "(--network-key-file) or a managed one";
 
+    private const string DefaultHost = "127.0.0.1";
+
     public string Address => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 
     /// <exception cref="FormatException">The message says what is wrong.</exception>
@@ -17,9 +19,9 @@ internal sealed record ExposeRule(string Service, string Host, int Port)
     {
         if (text.Split('=', 2, StringSplitOptions.TrimEntries) is not [var service, var target]
             || PortText.Split(target) is not (var host, > 0 and var port)
-            || Uri.CheckHostName(host ??= "127.0.0.1") == UriHostNameType.Unknown)
+            || Uri.CheckHostName(host ?? DefaultHost) == UriHostNameType.Unknown)
             throw new FormatException($"{Labels.Quote(text)} must be SERVICE=HOST:PORT with a port from 1 to 65535, such as ssh=127.0.0.1:22");
-        return ServiceNames.Validate(service) is { } error ? throw new FormatException(error) : new(service, host, port);
+        return ServiceNames.Validate(service) is { } error ? throw new FormatException(error) : new(service, host ?? DefaultHost, port);
     }
 }
 

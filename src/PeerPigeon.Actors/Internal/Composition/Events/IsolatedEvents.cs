@@ -17,7 +17,8 @@ internal static class IsolatedEvents
             }
             catch (Exception error)
             {
-                (errors ??= []).Add(error);
+                errors ??= [];
+                errors.Add(error);
             }
         }
 

@@ -8,10 +8,8 @@ namespace PeerPigeon.Actors.Internal.Composition.Events;
 /// <param name="capacity">The number of buffered messages above which their links get backpressure.</param>
 internal sealed class MessageFeed(int capacity)
 {
-    private readonly Channel<(MeshMessage Message, FrameClaim? Claim)> _messages = Channel.CreateUnbounded<(MeshMessage, FrameClaim?)>(new UnboundedChannelOptions
-    {
-        SingleReader = true
-    });
+    private readonly Channel<(MeshMessage Message, FrameClaim? Claim)> _messages =
+        Channel.CreateUnbounded<(MeshMessage, FrameClaim?)>(new UnboundedChannelOptions { SingleReader = true });
     private int _waiting;
 
     /// <summary>Queues a message. Above the capacity, its frame is released only when the message is read.</summary>

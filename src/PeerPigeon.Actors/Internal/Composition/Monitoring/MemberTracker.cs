@@ -133,8 +133,10 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         MemberRecord? lastServer = records.Values.Where(record => record.NodeType == NodeType.Server)
             .MaxBy(record => record.OfflineSince ?? long.MaxValue);
         IEnumerable<MemberRecord> former = offline.Where(record => record != lastServer && IsGoneForGood(record));
-        return offline.Where((record, index) => record.OfflineSince < oldest || index < records.Count - MaxUnmanaged
-            || (record.Profile?.Name is { } name && names.Contains(name))).Concat(former);
+        return offline.Where((record, index) => record.OfflineSince < oldest || index < records.Count - MaxUnmanaged || IsReplaced(record))
+            .Concat(former);
+
+        bool IsReplaced(MemberRecord record) => record.Profile?.Name is { } name && names.Contains(name);
     }
 
     private bool IsGoneForGood(MemberRecord offline)

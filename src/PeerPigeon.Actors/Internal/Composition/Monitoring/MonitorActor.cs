@@ -114,7 +114,10 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             return;
         ImmutableArray<Uri> hubs = [.. network.Hubs.All.Select(_view.HubTokens.Remove)];
         if (!hubs.SequenceEqual(_hubs))
-            Context.Parent.Tell(new SignalingProtocol.SetHubs(_hubs = hubs));
+        {
+            _hubs = hubs;
+            Context.Parent.Tell(new SignalingProtocol.SetHubs(hubs));
+        }
     }
 
     private void Review()

@@ -11,7 +11,9 @@ using static PeerPigeon.Actors.MeshStatus;
 
 namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
-/// <summary>Computes the problems of a peer. The <see cref="MonitorActor"/> supplies those that depend on time, and any thread may read them.</summary>
+/// <summary>
+/// Computes the problems of a peer. The <see cref="MonitorActor"/> supplies those that depend on time, and any thread may read them.
+/// </summary>
 internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock clock)
 {
     /// <summary>Whether the hub or the servers have been gone for longer than a restart takes.</summary>
@@ -76,7 +78,11 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
         if (mesh.Counters.Dht.ShardsShortOfMemory > 0)
             yield return new(Problem.Memory, $"records nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);
         if (view.Documents.IsShortOfMemory)
-            yield return new(Problem.Memory, $"documents nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);
+        {
+            yield return new(
+                Problem.Memory, $"documents nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);
+        }
+
         if (mesh.Ports.Heap?.Shortage is { } shortage)
             yield return ProblemCodes.From(Problem.Memory, shortage);
     }
@@ -88,7 +94,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
             yield return ProblemCodes.Describe(Problem.WrongClock) with
             {
                 Detail = string.Create(
-                    CultureInfo.InvariantCulture, $"the clock is {Math.Abs(seconds):0} s {(seconds > 0 ? "ahead of" : "behind")} those of most members"),
+                    CultureInfo.InvariantCulture,
+                    $"the clock is {Math.Abs(seconds):0} s {(seconds > 0 ? "ahead of" : "behind")} those of most members"),
             };
         }
     }

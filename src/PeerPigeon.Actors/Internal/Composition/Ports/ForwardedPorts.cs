@@ -52,8 +52,11 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
     public void Dispose() => _listeners.ForEach(listener => listener.Dispose());
 
     /// <summary>Whether a wildcard address makes two listeners compete for clients. A server at <c>[::]</c> may accept IPv4 too.</summary>
-    internal static bool Overlaps(IPEndPoint own, IPEndPoint server) => own.Port == server.Port
-        && (server.Address.Equals(IPAddress.IPv6Any) || (own.AddressFamily == server.AddressFamily && (IsWildcard(own) || IsWildcard(server))));
+    internal static bool Overlaps(IPEndPoint own, IPEndPoint server)
+    {
+        bool overlapsInFamily = own.AddressFamily == server.AddressFamily && (IsWildcard(own) || IsWildcard(server));
+        return own.Port == server.Port && (overlapsInFamily || server.Address.Equals(IPAddress.IPv6Any));
+    }
 
     private static bool IsWildcard(IPEndPoint listener) => listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any);
 
@@ -143,7 +146,12 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         async Task RunAsync(Socket socket) => Report(rule.Service, rule.Member.Label, await forward(socket));
     }
 
-    private PortTraffic Add(MeshStatus.Port port) => (_ports = _ports.Add(new PortTraffic(port)))[^1];
+    private PortTraffic Add(MeshStatus.Port port)
+    {
+        PortTraffic traffic = new(port);
+        _ports = _ports.Add(traffic);
+        return traffic;
+    }
 
     private void Report(string service, string member, string? failure)
     {

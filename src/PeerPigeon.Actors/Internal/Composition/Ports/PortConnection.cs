@@ -34,9 +34,13 @@ internal sealed class PortConnection : IDisposable
     /// <returns>Why the stream broke; null if it did not, or only because a program reset its TCP connection, as many do.</returns>
     public async Task<string?> CopyAsync(ServiceStream stream)
     {
-        using CancellationTokenSource ended = new(), broken = new();
-        Task download = DownloadAsync(stream, broken.Token), upload = UploadAsync(stream, ended.Token), both = Task.WhenAll(download, upload);
-        Task vanished = WaitUntilVanishedAsync(upload, ended.Token), end = Task.WhenAny(both, stream.Tunnel.Ended, vanished);
+        using CancellationTokenSource ended = new();
+        using CancellationTokenSource broken = new();
+        Task download = DownloadAsync(stream, broken.Token);
+        Task upload = UploadAsync(stream, ended.Token);
+        Task both = Task.WhenAll(download, upload);
+        Task vanished = WaitUntilVanishedAsync(upload, ended.Token);
+        Task end = Task.WhenAny(both, stream.Tunnel.Ended, vanished);
         if (await Task.WhenAny(end, download) == download && download.Exception?.InnerException is SocketException)
         {
             // The upload may wait for a reader that in turn waits for the download.

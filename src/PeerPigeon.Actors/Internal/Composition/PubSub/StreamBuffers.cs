@@ -25,8 +25,10 @@ internal static class StreamBuffers
             string name = stage.GetType().Assembly == typeof(GraphAssembly).Assembly ? stage.GetType().Name.Split('`')[0] : $"{stage.GetType()}";
 
             // SelectAsync demands the next element as soon as it has emitted its result, so no later stage may take time.
-            bool awaits = name is "SelectAsync" or "SelectAsyncUnordered", takesTime = awaits || name == "Throttle";
-            if (IsBuffer(name) || (awaits && ParallelismOf(stage) > 1) || (takesTime && hasAwaited))
+            bool awaits = name is "SelectAsync" or "SelectAsyncUnordered";
+            bool takesTime = awaits || name == "Throttle";
+            bool holdsSeveral = IsBuffer(name) || (awaits && ParallelismOf(stage) > 1);
+            if (holdsSeveral || (takesTime && hasAwaited))
                 return (name, null);
             if (!takesTime && !IsSynchronous(name))
                 unknown ??= name == "SubSink" ? "RestartSource (or another nested stream)" : name;

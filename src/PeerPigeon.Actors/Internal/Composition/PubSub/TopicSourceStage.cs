@@ -61,8 +61,10 @@ internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : Grap
         {
             if (_reader is not null)
                 return _reader;
-            (string? buffer, _unknownStage) = _messages.IsDurableChosen ? default : StreamBuffers.Find(GraphInterpreter.Current, this);
-            return _reader = _messages.OpenForStream(buffer);
+            (string? buffer, string? unknown) = _messages.IsDurableChosen ? default : StreamBuffers.Find(GraphInterpreter.Current, this);
+            _unknownStage = unknown;
+            _reader = _messages.OpenForStream(buffer);
+            return _reader;
         }
 
         // Demand can overtake the later stages, and their failure. The next read confirms the message, so it waits until the stream is at rest.

@@ -26,7 +26,8 @@ internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
                 return;
             }
 
-            _byKey[key] = watchers = [];
+            watchers = [];
+            _byKey[key] = watchers;
         }
 
         if (watchers!.ContainsKey(peer) || watchers.Count < settings.Watchers)

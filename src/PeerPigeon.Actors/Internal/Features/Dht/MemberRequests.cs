@@ -66,7 +66,8 @@ internal sealed class MemberRequests(
     private void Store(RecordMessage.Store store, PeerId from, PeerId? originator)
     {
         int left = store.Records.Length;
-        List<int> kept = [], refused = [];
+        List<int> kept = [];
+        List<int> refused = [];
         List<RawJson> better = [];
         List<string> causes = [];
         for (var i = 0; i < store.Records.Length; i++)
@@ -92,7 +93,8 @@ internal sealed class MemberRequests(
     private void Compare(RecordMessage.Digest digest, PeerId from)
     {
         int left = digest.Entries.Length;
-        ImmutableArray<int>.Builder kept = ImmutableArray.CreateBuilder<int>(), wanted = ImmutableArray.CreateBuilder<int>();
+        ImmutableArray<int>.Builder kept = ImmutableArray.CreateBuilder<int>();
+        ImmutableArray<int>.Builder wanted = ImmutableArray.CreateBuilder<int>();
         ImmutableArray<RawJson>.Builder better = ImmutableArray.CreateBuilder<RawJson>();
         long bytes = 0;
         for (var i = 0; i < digest.Entries.Length; i++)

@@ -27,7 +27,8 @@ internal sealed class RecordReaders(MeshContext mesh, IMeshClock clock)
     {
         if (mesh.Ports.Cipher is null)
             throw new MeshException(MeshErrors.NotEncrypted, "this peer has no key, because it has an explicit id (PeerId, --peer-id); omit the id");
-        byte[] key = new byte[KeyBytes], encrypted = new byte[value.Utf8.Length + TagBytes];
+        byte[] key = new byte[KeyBytes];
+        byte[] encrypted = new byte[value.Utf8.Length + TagBytes];
         lock (_random)
             _random.NextBytes(key);
         DateTimeOffset now = clock.UtcNow;

@@ -32,7 +32,8 @@ internal sealed class RecordWrites(
 
         calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search =>
         {
-            DhtRecord? best = search.Best?.Record, first = key.IsFrozen && best is { IsTombstone: false } ? best : null;
+            DhtRecord? best = search.Best?.Record;
+            DhtRecord? first = key.IsFrozen && best is { IsTombstone: false } ? best : null;
             Refused? unwritable = Revise(ref put, key, search.Best);
             if (unwritable is not null)
                 calls.Answer(call, unwritable);

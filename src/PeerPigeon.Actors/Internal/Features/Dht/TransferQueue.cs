@@ -19,7 +19,11 @@ internal sealed class TransferQueue
     public void Add(PeerId peer, ImmutableArray<RecordVersion> versions)
     {
         if (!_waiting.TryGetValue(peer, out List<RecordVersion>? waiting))
-            _waiting[peer] = waiting = [];
+        {
+            waiting = [];
+            _waiting[peer] = waiting;
+        }
+
         SortedSet<string> keys = new(versions.Select(version => version.Key), StringComparer.Ordinal);
         waiting.RemoveAll(version => keys.Contains(version.Key));
         waiting.AddRange(versions);

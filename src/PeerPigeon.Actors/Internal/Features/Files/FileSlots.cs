@@ -17,7 +17,11 @@ internal sealed class FileSlots(int limit)
         lock (_gate)
         {
             if (!_byReceiver.TryGetValue(receiver, out List<Slot>? slots))
-                _byReceiver[receiver] = slots = [];
+            {
+                slots = [];
+                _byReceiver[receiver] = slots;
+            }
+
             slots.Insert(mayWait ? slots.Count : 0, slot);
             if (!mayWait || slots.Count <= Math.Max(limit, 1))
                 slot.Grant();

@@ -113,7 +113,11 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     {
         long read = stream.BytesRead;
         if (read > 0 && reader.Start + read > _acknowledged)
-            Send(new LinkControl.TransferAck(stream.Id, _acknowledged = reader.Start + read));
+        {
+            _acknowledged = reader.Start + read;
+            Send(new LinkControl.TransferAck(stream.Id, _acknowledged));
+        }
+
         if (IsComplete && read + reader.Activity != _activity)
             ChangedAt = at;
         bool isWaiting = Accept is null || stream.BytesReceived > read;

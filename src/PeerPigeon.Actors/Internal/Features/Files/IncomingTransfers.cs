@@ -107,7 +107,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         {
             IsProven = received.IsProven,
         };
-        IncomingTransfer transfer = _transfers[(received.Peer, open.Id)] = new(stream, reader, clock.Now);
+        IncomingTransfer transfer = new(stream, reader, clock.Now);
+        _transfers[(received.Peer, open.Id)] = transfer;
         transfer.Attach(link);
         if (!open.IsRestartable)
             transfer.OnReader(new LinkControl.TransferAccept(open.Id, 0, Sha256: null), clock.Now);
@@ -162,6 +163,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         transfer.Fail(reason, clock.Now);
     }
 
+    private static bool IsFinished(IncomingTransfer transfer) =>
+        !transfer.IsArriving && (transfer.Result is not null || transfer.Stream.BytesRead == transfer.Stream.BytesReceived);
     private void Tick()
     {
         MonotonicTime now = clock.Now;
@@ -173,7 +176,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
                 Refuse(transfer, $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)");
             else if (isOld && transfer is { IsArriving: true, Link: null })
                 transfer.Fail($"the link ended, and the sender did not resume within {_settings.ResumeTimeout.TotalSeconds} s", now);
-            else if (isOld && !transfer.IsArriving && (transfer.Result is not null || transfer.Stream.BytesRead == transfer.Stream.BytesReceived))
+            else if (isOld && IsFinished(transfer))
                 _transfers.Remove(key);
         }
 

@@ -31,7 +31,11 @@ internal sealed class StreamContext(MeshContext mesh, IMeshClock clock, ISchedul
     {
         Span<byte> bytes = stackalloc byte[FrameId.ByteLength];
         lock (_gate)
-            (_random ??= mesh.Ports.NewRandom()).NextBytes(bytes);
+        {
+            _random ??= mesh.Ports.NewRandom();
+            _random.NextBytes(bytes);
+        }
+
         return $"stream-{Convert.ToHexStringLower(bytes)}";
     }
 

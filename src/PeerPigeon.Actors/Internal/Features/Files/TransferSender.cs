@@ -153,7 +153,8 @@ internal sealed class TransferSender(
         _unread.Clear();
         _lastOffer = offer.Sha256 is null ? null : offer;
         _isExhausted = false;
-        return _produced = known;
+        _produced = known;
+        return _produced;
     }
 
     private void Produce(StreamTaken link, IncrementalHash hash, ReadOnlyMemory<byte> block)
@@ -192,7 +193,8 @@ internal sealed class TransferSender(
         string reason = $"the link ended ({lost.Reason})";
         if (lost.LeftNetwork && !CanRestart)
             throw Failed(reason);
-        TimeSpan longest = context.Settings.ResumeTimeout, timeout = _hasAnswered || longest < FirstContactTimeout ? longest : FirstContactTimeout;
+        TimeSpan longest = context.Settings.ResumeTimeout;
+        TimeSpan timeout = _hasAnswered || longest < FirstContactTimeout ? longest : FirstContactTimeout;
         for (MonotonicTime deadline = context.Now + timeout; context.Now < deadline;)
         {
             await context.DelayAsync(RetryInterval, stop);

@@ -25,7 +25,8 @@ internal sealed class FallbackMemory
     /// <summary>Clears the state when monitoring starts, for a new home network or after a disconnect.</summary>
     public void Reset()
     {
-        HomeLinks = GlobalLinks = LinkTable.Empty;
+        HomeLinks = LinkTable.Empty;
+        GlobalLinks = LinkTable.Empty;
         IsInGlobal = false;
     }
 }

@@ -162,7 +162,8 @@ internal sealed class LanActor : GuardedActor, IWithTimers
         MonotonicTime now = _clock.Now;
         foreach (LanListener listener in missing.Where(one => one.RetryAt <= now).OrderBy(one => one.Failures).Take(MaxDials - _dials.Count))
         {
-            CancellationTokenSource dial = _dials[listener] = new();
+            CancellationTokenSource dial = new();
+            _dials[listener] = dial;
             listener.IsDialing = true;
             _clock.Once(listener, DialTimeout, dial.Cancel);
             _sockets.ConnectAsync([.. AddressesOf(listener)], dial.Token).PipeTo(

@@ -18,5 +18,9 @@ internal static class LanBackoff
     public static TimeSpan CapAfter(TimeSpan waited) => waited > PromptFor ? IdleCap : PromptCap;
 
     /// <summary>Extends a delay so that it ends at least <see cref="MinInterval"/> after the previous datagram.</summary>
-    public static TimeSpan Spaced(TimeSpan delay, TimeSpan sincePrevious) => MinInterval - sincePrevious is var wait && wait > delay ? wait : delay;
+    public static TimeSpan Spaced(TimeSpan delay, TimeSpan sincePrevious)
+    {
+        TimeSpan minDelay = MinInterval - sincePrevious;
+        return minDelay > delay ? minDelay : delay;
+    }
 }

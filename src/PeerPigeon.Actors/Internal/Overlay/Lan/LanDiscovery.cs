@@ -107,9 +107,10 @@ internal sealed class LanDiscovery(ILanEndpoint sockets, Func<LanService> newSer
             return;
 
         KnownAnswers before = _truncated.GetValueOrDefault(sender);
-        KnownAnswers known = _truncated[sender] = new(
+        KnownAnswers known = new(
             before.ListsThisPeer || browse.Known.Contains(Instance.Name), before.Count + browse.Known.Length,
             before.Unknown + browse.Known.Count(name => name != Instance.Name && !querier.Knows(name)));
+        _truncated[sender] = known;
         if (browse.IsLast)
             querier.OnQuery(known.Count, known.Unknown, isLocal: querier.Interface.HasAddress(from));
         if (browse.IsLast || _truncated.Count > MaxTruncatedQueries)

@@ -72,7 +72,7 @@ internal sealed class LanListeners
         else if (advertisement.IsGoodbye)
         {
             // The listener stays known, in case it returns at the same port while multicast is filtered.
-            known.Failures = known.Failures + 1;
+            known.Failures++;
             known.RetryAt = now + LanBackoff.PromptCap;
             if (known.MetAt is null)
                 _all.Remove(known);
@@ -92,9 +92,10 @@ internal sealed class LanListeners
     {
         IEnumerable<IPAddress> others = _all.Find(one => one.Instance.Name == hello.Instance.Name)?.Addresses ?? [];
         ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];
-        _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name
-            || (one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote)));
+        _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name || HasSameEndpoint(one));
         Add(new LanListener(hello.Instance, addresses) { Peer = hello.Peer, MetAt = MonotonicTime.MaxValue, IsInThisLan = true }, ownName);
+
+        bool HasSameEndpoint(LanListener one) => one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote);
     }
 
     /// <summary>Records that the last session with a member has closed.</summary>

@@ -49,7 +49,8 @@ internal sealed class LanSessions
 
     public bool MayAccept(IPAddress remote)
     {
-        LanSessionEntry[] accepted = [.. All.Where(entry => entry.Dialed is null)], handshakes = Array.FindAll(accepted, entry => entry.Peer is null);
+        LanSessionEntry[] accepted = [.. All.Where(entry => entry.Dialed is null)];
+        LanSessionEntry[] handshakes = Array.FindAll(accepted, entry => entry.Peer is null);
         return accepted.Length < MaxAccepted && handshakes.Length < MaxHandshakes
             && handshakes.Count(entry => entry.Remote.Equals(remote)) < MaxHandshakesPerAddress;
     }
@@ -66,8 +67,13 @@ internal sealed class LanSessions
     /// <returns>False if it was removed already.</returns>
     public bool Remove(LanSessionEntry entry)
     {
-        if (entry.Peer is { } peer && _byPeer.TryGetValue(peer, out List<LanSessionEntry>? sessions) && sessions.Remove(entry) && sessions.Count == 0)
-            _byPeer.Remove(peer);
+        if (entry.Peer is { } peer && _byPeer.TryGetValue(peer, out List<LanSessionEntry>? sessions))
+        {
+            bool wasListed = sessions.Remove(entry);
+            if (wasListed && sessions.Count == 0)
+                _byPeer.Remove(peer);
+        }
+
         return _entries.Remove(entry.Number);
     }
 }

@@ -86,7 +86,8 @@ internal static class FramePurpose
     private static bool HasOnlyOriginInPath(ReadOnlySpan<byte> frame)
     {
         ReadOnlySpan<byte> start = "\"path\":[\""u8;
-        int at = frame.LastIndexOf(start), end = at + start.Length + PeerId.TextLength + 1;
+        int at = frame.LastIndexOf(start);
+        int end = at + start.Length + PeerId.TextLength + 1;
         return at >= 0 && end < frame.Length && frame[end] == ']';
     }
 

@@ -63,7 +63,8 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
 
     private void ScheduleDrain()
     {
-        TimeSpan wait = _rate.Wait(clock.Now), min = mesh.Settings.Link.DrainInterval;
+        TimeSpan wait = _rate.Wait(clock.Now);
+        TimeSpan min = mesh.Settings.Link.DrainInterval;
         clock.Once("slowed", wait > min ? wait : min, Drain);
     }
 }

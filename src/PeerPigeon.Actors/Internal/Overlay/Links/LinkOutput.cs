@@ -254,12 +254,17 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     int LinkFlows.IWriter.Write(ILink link, FlowQueue flow)
     {
-        ReadOnlyMemory<byte> whole = flow.First.Bytes, frame = whole;
+        ReadOnlyMemory<byte> whole = flow.First.Bytes;
+        ReadOnlyMemory<byte> frame = whole;
         int length = whole.Length - flow.Offset;
         bool canFragment = flow == _datagrams && remote.Features.ReadsBinaryFrames && link.IsSealed;
         bool needsFragments = flow.Offset > 0 || length > ChunkBytes;
         if (canFragment && needsFragments)
-            frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
+        {
+            length = Math.Min(length, ChunkBytes);
+            frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length);
+        }
+
         if (Write(link, new OutgoingFrame(null, frame), isControl: false, whole) == SendOutcome.Full)
             return 0;
         Windows.OnFlowWritten(frame.Length);

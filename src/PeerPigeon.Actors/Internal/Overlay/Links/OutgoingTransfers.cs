@@ -126,7 +126,8 @@ internal sealed class OutgoingTransfers(
         if (transfer.Chunks.TryPeek(out (long Offset, ReadOnlyMemory<byte> Bytes) chunk))
         {
             long offset = chunk.Offset + transfer.SentOfChunk;
-            ReadOnlyMemory<byte> rest = chunk.Bytes[transfer.SentOfChunk..], part = rest[..Math.Min(rest.Length, output.ChunkBytes)];
+            ReadOnlyMemory<byte> rest = chunk.Bytes[transfer.SentOfChunk..];
+            ReadOnlyMemory<byte> part = rest[..Math.Min(rest.Length, output.ChunkBytes)];
             if (output.SendChunk(new LinkControl.TransferData(transfer.Id, offset).Encode(), part) != SendOutcome.Sent)
                 return false;
             transfer.SentOfChunk = part.Length < rest.Length ? transfer.SentOfChunk + part.Length : 0;

@@ -85,7 +85,8 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
     public void Review()
     {
         MonotonicTime now = clock.Now;
-        if (!_isReceived && links.Count > 0 && !IsFetching && !IsServed && now >= _notBefore)
+        bool isAwaitingAnnouncements = !_isReceived && !IsFetching && !IsServed;
+        if (isAwaitingAnnouncements && links.Count > 0 && now >= _notBefore)
             _isReceived = now >= _arrivedAt + ArrivalGap || members.View.Entries.Count(member => member.IsConfirmed) + 1 >= Expected;
 
         DirectoryState before = members.Directory;

@@ -23,7 +23,11 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
     public void Receive(MemberLink link, LinkControl.Interest interest)
     {
         if (!_feeds.TryGetValue(link.Peer, out Feed? feed))
-            _feeds[link.Peer] = feed = new(link);
+        {
+            feed = new(link);
+            _feeds[link.Peer] = feed;
+        }
+
         feed.Interests = new(interest.Selectors);
         feed.Unanswered = interest.Version;
         if (!clock.IsRunning(feed))
@@ -119,8 +123,10 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
         feed.Answered = feed.Interests;
 
         // The leaf may have dropped a followed member that had stopped matching.
-        bool IsNew(MemberAnnouncement member) =>
-            feed.TryFollow(member) || (feed.Followed.Contains(member.Id) && !feed.Answered.Matches(member) && feed.Interests.Matches(member));
+        bool IsNew(MemberAnnouncement member) => feed.TryFollow(member) || MatchesAgain(member);
+
+        bool MatchesAgain(MemberAnnouncement member) =>
+            feed.Followed.Contains(member.Id) && !feed.Answered.Matches(member) && feed.Interests.Matches(member);
     }
 
     /// <summary>The state of a leaf that uses this peer as its directory.</summary>
@@ -142,7 +148,12 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
         /// <summary>Paces the answers, because each matches the interest against every member.</summary>
         public RateLimit Answers { get; } = new(perSecond: 2, burst: 16);
 
-        public bool TryFollow(MemberAnnouncement member) =>
-            !member.Id.SameBytes(link.Peer) && !Followed.Contains(member.Id) && Interests.Matches(member) && Followed.Add(member.Id);
+        public bool TryFollow(MemberAnnouncement member)
+        {
+            if (member.Id.SameBytes(link.Peer) || Followed.Contains(member.Id) || !Interests.Matches(member))
+                return false;
+
+            return Followed.Add(member.Id);
+        }
     }
 }

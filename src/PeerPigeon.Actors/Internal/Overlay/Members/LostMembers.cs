@@ -95,12 +95,13 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
         foreach ((PeerId peer, Pending pending) in _pending.Where(pending => pending.Value.Due <= now).ToArray())
         {
             _pending.Remove(peer);
-            if (members.View.Find(peer) is not { } member || members.View.Doubt(peer) is not { } notice
-                || (pending.Unchanged is { } known && (member.Known != known || member.Suspicion is not null || !hasNeighbours))
-                || (isServed && hasNeighbours))
-            {
+            if (members.View.Find(peer) is not { } member || members.View.Doubt(peer) is not { } notice)
                 continue;
-            }
+
+            bool isWorthFlooding = member.Suspicion is null && hasNeighbours;
+            bool isObsolete = pending.Unchanged is { } known && (member.Known != known || !isWorthFlooding);
+            if (isObsolete || (isServed && hasNeighbours))
+                continue;
 
             members.View.Suspect(notice, mesh.Self, now.ToCore());
             if (!hasNeighbours)

@@ -38,12 +38,18 @@ internal sealed class MemberNotices(
     /// <summary>Handles an announcement that a neighbour passed on, with its origin's signature.</summary>
     public void Receive(HandedAnnouncement handed, PeerId via, NetworkName here)
     {
-        if (!(DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
-            && frame.Gossip is { To: null, Subtype: Subtypes.Member } gossip && gossip.Network == here
-            && TryHandle(new Notice(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)))))
-        {
+        if (!TryReceive(handed, via, here))
             Penalize(via, DropReason.InvalidContent, Misbehaviour.Malformed);
-        }
+    }
+
+    private bool TryReceive(HandedAnnouncement handed, PeerId via, NetworkName here)
+    {
+        if (!DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _))
+            return false;
+        if (frame.Gossip is not { To: null, Subtype: Subtypes.Member } gossip || gossip.Network != here)
+            return false;
+
+        return TryHandle(new Notice(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)));
     }
 
     /// <returns>False if the frame is not a valid notice.</returns>
@@ -164,11 +170,10 @@ internal sealed class MemberNotices(
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
 
         // Leaves join and leave independently, and congestion makes members late, so neither indicates a merge.
-        if ((isNew || verdict == MemberVerdict.Returned) && !progress.IsServed && !announcement.Notice.Capabilities.Contains(Capabilities.Leaf)
-            && !queues.IsCongested)
-        {
+        bool hasArrived = isNew || verdict == MemberVerdict.Returned;
+        bool involvesLeaf = progress.IsServed || announcement.Notice.Capabilities.Contains(Capabilities.Leaf);
+        if (hasArrived && !involvesLeaf && !queues.IsCongested)
             own.OnNewMember(announcement.Notice.Sequence, estimate);
-        }
 
         if (verdict == MemberVerdict.Unproven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
@@ -201,7 +206,10 @@ internal sealed class MemberNotices(
     // A roll call that was handed over instead of flooded has not reached the other members, so it must not shorten their leases.
     private void OnRollCall(Notice received, MemberNotice.RollCall call)
     {
-        if ((received.Left is null || progress.IsServed) && Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now))
+        bool wasHandedOver = received.Left is not null;
+        if (wasHandedOver && !progress.IsServed)
+            return;
+        if (Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now))
             rollCalls.Receive(call, received.Frame, progress.IsServed);
     }
 
@@ -209,7 +217,8 @@ internal sealed class MemberNotices(
     {
         MonotonicTime now = clock.Now;
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
-        if (!suspect.Superseding.IsAbsent && !members.View.Knows(suspect.Peer) && !isOwn && Verify(received) == true)
+        bool supersedesUnknownMember = !suspect.Superseding.IsAbsent && !members.View.Knows(suspect.Peer) && !isOwn;
+        if (supersedesUnknownMember && Verify(received) == true)
             contradictions.Cancel(suspect.Peer);
         if (!isOwn && (!members.View.Knows(suspect.Peer) || suspect.Incarnation == 0))      // 0 only requests an announcement
             return;
@@ -238,14 +247,17 @@ internal sealed class MemberNotices(
     private void Refute(MemberNotice.Suspect suspect)
     {
         own.Refute(suspect);
-        if (!suspect.Superseding.IsAbsent
-            && DataFrameCodec.TryDecode(suspect.Superseding.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
-            && frame.Gossip is { Subtype: Subtypes.Member, Signature: not null } gossip && gossip.From.SameBytes(mesh.Self)
-            && MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive or MemberNotice.Gone
-            && !own.IsEarlierIncarnation(notice) && mesh.Ports.Verifier.IsVerified(gossip))
-        {
+        if (suspect.Superseding.IsAbsent)
+            return;
+        if (!DataFrameCodec.TryDecode(suspect.Superseding.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _))
+            return;
+        if (frame.Gossip is not { Subtype: Subtypes.Member, Signature: not null } gossip || !gossip.From.SameBytes(mesh.Self))
+            return;
+        if (!MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) || notice is not (MemberNotice.Alive or MemberNotice.Gone))
+            return;
+
+        if (!own.IsEarlierIncarnation(notice) && mesh.Ports.Verifier.IsVerified(gossip))
             own.Supersede(notice);
-        }
     }
 
     /// <summary>

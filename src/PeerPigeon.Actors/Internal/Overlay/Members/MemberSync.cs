@@ -183,7 +183,10 @@ internal sealed class MemberSync(
     {
         LinkControl.MembersHash? hash = null;
         foreach (MemberLink link in to)
-            link.Transfer.Send(hash ??= Hash(isReply: false));
+        {
+            hash ??= Hash(isReply: false);
+            link.Transfer.Send(hash);
+        }
     }
 
     private LinkControl.MembersHash Hash(bool isReply)

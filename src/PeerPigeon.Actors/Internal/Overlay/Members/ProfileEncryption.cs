@@ -9,11 +9,15 @@ internal sealed class ProfileEncryption(NetworkCipher? cipher)
     public RawJson Write(MemberProfile profile, PeerId member) => cipher?.Seal(profile.ToJson(), AssociatedData(member)) ?? profile.ToJson();
 
     /// <returns>Null if the profile is absent, malformed or encrypted with an unknown key.</returns>
-    public MemberProfile? Read(RawJson json, PeerId member) =>
-        json.Kind == RawJsonKind.Object && (cipher is null || cipher.TryOpen(json, AssociatedData(member), out json))
-        && MemberProfile.TryRead(json, out MemberProfile? profile)
-            ? profile
-            : null;
+    public MemberProfile? Read(RawJson json, PeerId member)
+    {
+        if (json.Kind != RawJsonKind.Object)
+            return null;
+        if (cipher is not null && !cipher.TryOpen(json, AssociatedData(member), out json))
+            return null;
+
+        return MemberProfile.TryRead(json, out MemberProfile? profile) ? profile : null;
+    }
 
     private static string AssociatedData(PeerIdentity member) => $"profile\n{member}";
 }

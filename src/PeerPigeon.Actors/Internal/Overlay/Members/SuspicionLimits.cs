@@ -18,7 +18,8 @@ internal sealed class SuspicionLimits(int perMinute)
             if (_limits.Count >= MaxTracked)
                 _limits.Remove(_order.Dequeue());
             _order.Enqueue(suspecter);
-            _limits[suspecter] = limit = new(perMinute / 60.0, perMinute);
+            limit = new(perMinute / 60.0, perMinute);
+            _limits[suspecter] = limit;
         }
 
         return limit.TryTake(now);

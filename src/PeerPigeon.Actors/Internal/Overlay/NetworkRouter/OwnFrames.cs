@@ -31,7 +31,8 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
         FrameId? given = null)
     {
-        FrameId salt = given ?? NewId(), id = NumberCommitment.IdOf(content, salt);
+        FrameId salt = given ?? NewId();
+        FrameId id = NumberCommitment.IdOf(content, salt);
         if (subtype == Subtypes.DirectMessage || isTracked)
             message ??= id;
         long timestamp = NextTimestamp(clock.UnixTime);

@@ -94,7 +94,8 @@ internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours ne
 
     private void OnTick()
     {
-        bool isStalled = _held.Count > 0 && !_hasReleased, isIdle = _held.Count == 0 && !_hasHeld;
+        bool isStalled = _held.Count > 0 && !_hasReleased;
+        bool isIdle = _held.Count == 0 && !_hasHeld;
         _ticks = isIdle ? 0 : _ticks + 1;
         _allowance = 0;
         _hasHeld = false;

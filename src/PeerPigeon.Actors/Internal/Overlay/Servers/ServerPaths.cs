@@ -52,8 +52,9 @@ internal sealed class ServerPaths
         _ => _mesh.ManagedIn(_network)?.Roster.Hubs.IsEmpty == false && !_topology.HasServers,
     };
 
-    private bool IsSeeking => (!_topology.IsPassive || _topology.SignalsOnlyOverLinks)
-        && (_mesh.Settings.NodeType != NodeType.Member || _topology.AwaitsServer);
+    private bool IsSeeking => MayLink && (_mesh.Settings.NodeType != NodeType.Member || _topology.AwaitsServer);
+
+    private bool MayLink => !_topology.IsPassive || _topology.SignalsOnlyOverLinks;
 
     public bool Owns(IActorRef actor) => actor.Equals(Direct) || _spares.ContainsValue(actor);
 
@@ -70,11 +71,17 @@ internal sealed class ServerPaths
     {
         if (!IsLeaf)
             return;
-        if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _)
-            && _signals.Prove(found.PeerId, found.Capabilities).Contains(Capabilities.Server) && _topology.IsKnown(found.PeerId))
-            _serversAtHub.Add(found.PeerId);
+        if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _))
+        {
+            bool isServer = _signals.Prove(found.PeerId, found.Capabilities).Contains(Capabilities.Server);
+            if (isServer && _topology.IsKnown(found.PeerId))
+                _serversAtHub.Add(found.PeerId);
+        }
         else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
+        {
             _serversAtHub.Remove(gone.PeerId);
+        }
+
         ReviewSpares();
     }
 

@@ -18,7 +18,8 @@ internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)
     /// <returns>None if it is of another kind, or too large.</returns>
     public IEnumerable<byte[]> Encode(PeerId to, SignalKind kind, RawJson data, long number)
     {
-        int code = Array.IndexOf(Kinds, kind), count = Math.Max(1, (data.Utf8.Length + FragmentBytes - 1) / FragmentBytes);
+        int code = Array.IndexOf(Kinds, kind);
+        int count = Math.Max(1, (data.Utf8.Length + FragmentBytes - 1) / FragmentBytes);
         for (var index = 0; code >= 0 && count <= MaxFragments && index < count; index++)
         {
             var output = new ArrayBufferWriter<byte>();
@@ -48,7 +49,11 @@ internal sealed class SignalDatagrams(PeerId self, NetworkCipher cipher)
         if (kind is SignalKind.Ping or SignalKind.Pong)
             return SignalMessage.Create(kind) with { From = from };
         if (!_incomplete.TryGetValue((from, number), out ReadOnlyMemory<byte>[]? fragments) || fragments.Length != count)
-            _incomplete.Set((from, number), fragments = new ReadOnlyMemory<byte>[count]);
+        {
+            fragments = new ReadOnlyMemory<byte>[count];
+            _incomplete.Set((from, number), fragments);
+        }
+
         if (!fragments[index].IsEmpty)
             return null;
         fragments[index] = fields.Remaining;

@@ -22,7 +22,8 @@ internal sealed class HubBackoff(ReconnectPolicy policy, Random random)
     /// <summary>Resets the backoff.</summary>
     public void Reset()
     {
-        _failures = _idConflicts = 0;
+        _failures = 0;
+        _idConflicts = 0;
         _joinedAt = null;
     }
 

@@ -39,6 +39,9 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         bool isAway = wanted.Network != wanted.Home;
         bool counts = Hub?.Capabilities.Contains(Capabilities.Counts) ?? false;
         ImmutableArray<string> served = mesh.In(wanted.Network, wanted.Home).Capabilities;
+
+        // A private network's name cannot be tested without its key.
+        bool mayBeSighted = mesh.Settings.Fallback.Sightings && (!wanted.Unlisted || wanted.Home.IsPrivate);
         var data = new AnnounceData(mesh.Self)
         {
             Agent = MeshContext.Agent,
@@ -46,10 +49,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
             Unlisted = wanted.Unlisted,
             // A native hub uses this only for counting; a 1.1.3 hub would reveal it to all peers.
             HomeNetwork = isAway && Hub is not null ? wanted.Home : null,
-            // A private network's name cannot be tested without its key.
-            Sighting = isAway && !counts && (!wanted.Unlisted || wanted.Home.IsPrivate) && mesh.Settings.Fallback.Sightings
-                ? NewSighting(wanted.Home)
-                : null,
+            Sighting = isAway && !counts && mayBeSighted ? NewSighting(wanted.Home) : null,
         };
         Send(SignalMessage.Create(SignalKind.Announce, data.ToJson()) with { Network = wanted.Network, MaxPeers = mesh.Settings.Topology.MaxPeers });
     }

@@ -203,7 +203,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private void OpenQuietly(Connect wanted)
     {
-        int attempt = _attempt = _memory.NextConnection();
+        int attempt = _memory.NextConnection();
+        _attempt = attempt;
         _connecting?.Dispose();
         _connecting = new();
         _mesh.Ports.Signaling.ConnectAsync(wanted.Hub, _mesh.Self, _connecting.Token).PipeTo(
@@ -302,7 +303,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         Connect wanted = _wanted.Value!;
         if (wanted.Network == move.Network)
             return;
-        _wanted.Value = wanted = wanted with { Network = move.Network };
+        wanted = wanted with { Network = move.Network };
+        _wanted.Value = wanted;
         if (!session.IsAnnounced)
             return;
         if (session.Hub is not null)
@@ -410,7 +412,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _connecting?.Dispose();
         _probing?.Cancel();
         _probing?.Dispose();
-        _connecting = _probing = null;
+        _connecting = null;
+        _probing = null;
         if (_session is null)
             return;
         _session.Leave(_clock.UtcNow);

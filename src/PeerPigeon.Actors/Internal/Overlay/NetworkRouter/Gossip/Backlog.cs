@@ -71,7 +71,8 @@ internal sealed class Backlog(
             return false;
         Trim();
         // It stays blocked until a fetch finds nothing, so that a link which only just keeps up is measured throughout.
-        bool isBlocked = neighbour.Backlog.IsBlocked = neighbour.Backlog.Oldest is not null;
+        bool isBlocked = neighbour.Backlog.Oldest is not null;
+        neighbour.Backlog.IsBlocked = isBlocked;
         Push(neighbour, fetch.Bytes);
         if (!isBlocked)
         {

@@ -84,7 +84,8 @@ internal sealed class FramePulls(
     // The estimate rises at once and falls slowly.
     private void UpdateLateness(TimeSpan late, MonotonicTime now)
     {
-        TimeSpan before = Lateness(now), max = rules.LateAfter / 2;
+        TimeSpan before = Lateness(now);
+        TimeSpan max = rules.LateAfter / 2;
         _lateness = late > max ? max : late > before ? late : before - ((before - late) / 64);
         _learnedAt = now;
     }
@@ -178,6 +179,7 @@ internal sealed class FramePulls(
                 ids = ImmutableArray.CreateBuilder<FrameId>();
                 wanted.Add((pull.Slot, pull.Grafts), ids);
             }
+
             ids.Add(pull.Id);
             _requested.Add(pull.Id, now.ToCore());
         }

@@ -152,7 +152,8 @@ internal sealed class GossipRelay
     {
         MonotonicTime now = _clock.Now;
         Neighbour? from = _neighbours.Find(via);
-        int slot = from?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
+        int slot = from?.Slot ?? LinkSet.None;
+        int hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.OnReceived(frame, now);
         _missed.Add(frame, MonotonicTime.FromCore(awaited.AcceptedAt));
         _counts.CountReceived(hops);
@@ -246,7 +247,8 @@ internal sealed class GossipRelay
                 _missed.SendLatest(link);
                 break;
             case LinkControl.Behind:
-                link.BusyAt = link.BehindAt = _clock.Now;
+                link.BehindAt = _clock.Now;
+                link.BusyAt = link.BehindAt;
                 break;
             case LinkControl.Skipped skipped:
                 _missed.OnSkipped(skipped);

@@ -169,7 +169,8 @@ internal sealed class IdAdvertiser(
     {
         var any = false;
         // A neighbour that has the frame advertises it within one of its own rounds.
-        TimeSpan pause = canWait ? rules.Round : rules.Heartbeat, minAge = canWait ? 1.25 * rules.Round : rules.Heartbeat / 2;
+        TimeSpan pause = canWait ? rules.Round : rules.Heartbeat;
+        TimeSpan minAge = canWait ? 1.25 * rules.Round : rules.Heartbeat / 2;
         TimeSpan max = pause * (rules.Repeats + 1);
         foreach (KeptFrame frame in history.Newest)
         {

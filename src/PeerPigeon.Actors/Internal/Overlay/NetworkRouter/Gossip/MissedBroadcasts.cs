@@ -120,7 +120,8 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         foreach (Source source in _sources.Values.Where(source => !source.IsComplete))
         {
             long? first = source.Gaps.FirstMissing;
-            long numbered = source.Gaps.GiveUp(since), count = numbered + source.Unnumbered;
+            long numbered = source.Gaps.GiveUp(since);
+            long count = numbered + source.Unnumbered;
             source.Unnumbered = 0;
             if (count > 0)
                 application.Tell(new NetworkRouterProtocol.Missed(new MessagesMissed(source.Origin, network, count)));

@@ -264,7 +264,9 @@ internal sealed class DirectMessages
             return;
         }
 
-        int attempt = pending.Attempts++, copies = attempt < 2 ? 1 : CopiesOfLateAttempts;
+        int attempt = pending.Attempts;
+        pending.Attempts++;
+        int copies = attempt < 2 ? 1 : CopiesOfLateAttempts;
         if (attempt > 0)
             Count(RoutingEvent.DirectRetried);
         pending.IsOnLink = attempt == 0 && _routed.TrySendOnDemand(next);

@@ -71,7 +71,10 @@ internal sealed class RoutingZone(PeerId self, LinkQueues queues, IActorClock cl
         {
             Zone zone = ZoneFor(link);
             if (!zone.HasSameRings(link.Sent))
-                link.Neighbour.SendControl(link.Sent = zone);
+            {
+                link.Sent = zone;
+                link.Neighbour.SendControl(zone);
+            }
         }
     }
 
