@@ -19,12 +19,12 @@ internal sealed class GroupLedger
     }
 
     /// <summary>The time from which no publication on a pattern has been queued for a group.</summary>
-    public TimeSpan UnservedSince(string group, string pattern) => _accounts
+    public MonotonicTime UnservedSince(string group, string pattern) => _accounts
         .Where(entry => entry.Key.Group == group && Topics.Overlap(entry.Key.Pattern, pattern))
-        .Max(entry => entry.Value.QueuedUntil + TimeSpan.FromTicks(1)) ?? TimeSpan.MinValue;
+        .Max(entry => entry.Value.QueuedUntil + TimeSpan.FromTicks(1)) ?? MonotonicTime.MinValue;
 
     /// <summary>Counts a publication that the policy keeps from every member of a group.</summary>
-    public void AddDenied(string group, string pattern, string topic, TimeSpan publishedAt)
+    public void AddDenied(string group, string pattern, string topic, MonotonicTime publishedAt)
     {
         Account account = Of(group, pattern);
         account.QueuedUntil = publishedAt;
@@ -52,7 +52,7 @@ internal sealed class GroupLedger
         public Dictionary<string, long> Denied { get; } = new(Topics.Comparer);
 
         /// <summary>When the last message that was queued had been published.</summary>
-        public TimeSpan? QueuedUntil { get; set; }
+        public MonotonicTime? QueuedUntil { get; set; }
 
         /// <summary>The lost messages that the group has not been notified of.</summary>
         public long Missed { get; set; }

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>
@@ -12,11 +14,12 @@ internal sealed class InstanceHealth
 
     private double _failureRate;
     private TimeSpan? _latency;
-    private TimeSpan _sampledAt, _pause;
-    private TimeSpan? _probeAt;     // null unless it is an outlier
+    private TimeSpan _pause;
+    private MonotonicTime _sampledAt = MonotonicTime.Start;
+    private MonotonicTime? _probeAt;     // null unless it is an outlier
 
     /// <summary>Determines which of the instances that could serve a request are outliers.</summary>
-    public static void Compare(ReadOnlySpan<InstanceHealth> instances, TimeSpan now)
+    public static void Compare(ReadOnlySpan<InstanceHealth> instances, MonotonicTime now)
     {
         double failureLimit = 1;
         foreach (InstanceHealth instance in instances)
@@ -38,9 +41,9 @@ internal sealed class InstanceHealth
     }
 
     /// <summary>Whether it is an outlier whose next probe is not due.</summary>
-    public bool IsAvoided(TimeSpan now) => now < _probeAt;
+    public bool IsAvoided(MonotonicTime now) => now < _probeAt;
 
-    public void OnChosen(TimeSpan now)
+    public void OnChosen(MonotonicTime now)
     {
         if (!(now >= _probeAt))
             return;
@@ -48,16 +51,16 @@ internal sealed class InstanceHealth
         _probeAt = now + _pause;
     }
 
-    public void OnFailure(TimeSpan now) => Sample(failure: 1, now);
+    public void OnFailure(MonotonicTime now) => Sample(failure: 1, now);
 
-    public void OnSuccess(TimeSpan latency, TimeSpan now)
+    public void OnSuccess(TimeSpan latency, MonotonicTime now)
     {
         double weight = Sample(failure: 0, now);
         _latency = (_latency + ((latency - _latency) * weight)) ?? latency;
     }
 
     // Older samples fade with time too, so that a single probe counts for much.
-    private double Sample(double failure, TimeSpan now)
+    private double Sample(double failure, MonotonicTime now)
     {
         double weight = Math.Max(MinWeight, 1 - Math.Pow(0.5, (now - _sampledAt) / HalfLife));
         (_failureRate, _sampledAt) = (_failureRate + ((failure - _failureRate) * weight), now);

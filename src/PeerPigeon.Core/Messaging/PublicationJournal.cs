@@ -23,7 +23,7 @@ internal sealed class PublicationJournal(long id)
 
     public int TopicCount => _topics.Count;
 
-    public void Add(string topic, TimeSpan now)
+    public void Add(string topic, MonotonicTime now)
     {
         if (topic != _last.Topic)
             _last = (topic, HistoryOf(topic, now));
@@ -32,9 +32,9 @@ internal sealed class PublicationJournal(long id)
 
     public long Count(string pattern) => Matching(pattern).Sum(history => history.Total);
 
-    public long CountSince(string pattern, TimeSpan time) => Matching(pattern).Sum(history => history.Since(time));
+    public long CountSince(string pattern, MonotonicTime time) => Matching(pattern).Sum(history => history.Since(time));
 
-    private History HistoryOf(string topic, TimeSpan now)
+    private History HistoryOf(string topic, MonotonicTime now)
     {
         if (_topics.TryGetValue(topic, out History? history))
             return history;
@@ -48,7 +48,7 @@ internal sealed class PublicationJournal(long id)
         : _topics.TryGetValue(pattern, out History? history) ? [history] : [];
 
     // The token with the most distinct values is probably an id, for which subscriptions use a wildcard.
-    private void MergeOldest(TimeSpan now)
+    private void MergeOldest(MonotonicTime now)
     {
         (string[] Tokens, History History)[] oldest =
             [.. _topics.OrderBy(topic => topic.Value.Last).Take(MaxTopics / 2).Select(topic => (topic.Key.Split('.'), topic.Value))];
@@ -81,9 +81,9 @@ internal sealed class PublicationJournal(long id)
 
         public long Total { get; private set; }
 
-        public TimeSpan Last { get; private set; }
+        public MonotonicTime Last { get; private set; }
 
-        public static History Merge(IEnumerable<History> histories, TimeSpan now)
+        public static History Merge(IEnumerable<History> histories, MonotonicTime now)
         {
             History merged = new();
             merged._buckets.AddRange(histories.SelectMany(history => history._buckets).OrderBy(bucket => bucket.First));
@@ -92,7 +92,7 @@ internal sealed class PublicationJournal(long id)
             return merged;
         }
 
-        public void Add(TimeSpan now)
+        public void Add(MonotonicTime now)
         {
             (Total, Last) = (Total + 1, now);
             if (_buckets is [.., var last] && now - last.First < Resolution)
@@ -106,9 +106,9 @@ internal sealed class PublicationJournal(long id)
             _buckets.Add(new(now));
         }
 
-        public long Since(TimeSpan time) => time > Last ? 0 : _buckets.Sum(bucket => bucket.Since(time));
+        public long Since(MonotonicTime time) => time > Last ? 0 : _buckets.Sum(bucket => bucket.Since(time));
 
-        private void Compact(TimeSpan now)
+        private void Compact(MonotonicTime now)
         {
             var kept = 0;
             for (var i = 1; i < _buckets.Count; i++)

@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 /// <summary>Carries messages in both directions, once and in order, over packets that may be lost, duplicated or reordered.</summary>
 /// <param name="next">Provides the next message when the window has room. Until then the owner can still reorder or withdraw it.</param>
 /// <param name="deliver">Receives each incoming message, with the local time at which it was sent.</param>
-internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnlyMemory<byte>, TimeSpan> deliver)
+internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnlyMemory<byte>, MonotonicTime> deliver)
 {
     private readonly SegmentReceiver _receiver = new(deliver);
     private ReadOnlyMemory<byte> _remainder;        // of a message that did not fit into its segment
@@ -15,10 +15,10 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
     public SegmentSender Sender { get; } = new();
 
     /// <summary>When <see cref="Poll"/> must be called next; null if nothing is pending.</summary>
-    public TimeSpan? Deadline => Sender.Deadline is null || _receiver.AckDeadline < Sender.Deadline ? _receiver.AckDeadline : Sender.Deadline;
+    public MonotonicTime? Deadline => MonotonicTime.Earlier(Sender.Deadline, _receiver.AckDeadline);
 
     /// <summary>When an acknowledgement is due, which needs no room in any window.</summary>
-    public TimeSpan? AckDeadline => _receiver.AckDeadline;
+    public MonotonicTime? AckDeadline => _receiver.AckDeadline;
 
     /// <summary>Whether every message taken so far has been acknowledged.</summary>
     public bool IsDrained => Sender.NextNumber == Sender.Acknowledged + 1 && _remainder.IsEmpty;
@@ -32,27 +32,27 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
     public int BufferedBytes => Sender.BufferedBytes + _remainder.Length + _receiver.BufferedBytes;
 
     /// <returns>False if the other side violated the protocol.</returns>
-    public bool Receive(Segment segment, TimeSpan now)
+    public bool Receive(Segment segment, MonotonicTime now)
     {
-        _clockOffset = segment.Time - now;
-        Sender.OnAck(segment.Ack, now - segment.Echo, now);
+        _clockOffset = segment.Time - ToWire(now);
+        Sender.OnAck(segment.Ack, ToWire(now) - segment.Echo, now);
         return segment.Number == 0 || _receiver.Receive(segment, now);
     }
 
     /// <inheritdoc cref="SegmentReceiver.Hurry" />
-    public void HurryAck(TimeSpan now) => _receiver.Hurry(now);
+    public void HurryAck(MonotonicTime now) => _receiver.Hurry(now);
 
     /// <summary>Returns an acknowledgement without data, for a segment that may wait before it is sent.</summary>
-    public Segment Acknowledge(TimeSpan now) => new(_receiver.Received, now, now + _clockOffset, 0, TimeSpan.Zero, default);
+    public Segment Acknowledge(MonotonicTime now) => new(_receiver.Received, ToWire(now), ToWire(now) + _clockOffset, 0, TimeSpan.Zero, default);
 
     /// <summary>Queues an empty segment, which the other side acknowledges at once.</summary>
-    public void Probe(TimeSpan now) => Sender.Add([], now);
+    public void Probe(MonotonicTime now) => Sender.Add([], now);
 
     /// <summary>Returns the next segment to transmit, or null. Call it until it returns null.</summary>
     /// <param name="buffers">Scratch space.</param>
     /// <param name="now">Monotonic time.</param>
     /// <param name="maySendData">False to send only an acknowledgement.</param>
-    public Segment? Poll(SegmentBuffers buffers, TimeSpan now, bool maySendData = true)
+    public Segment? Poll(SegmentBuffers buffers, MonotonicTime now, bool maySendData = true)
     {
         if (maySendData && Sender.Deadline <= now)
             Sender.OnTimeout(now);
@@ -60,10 +60,13 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
         if (data is null && !(_receiver.AckDeadline <= now))
             return null;
         _receiver.OnAckSent();
-        return new(_receiver.Received, now, now + _clockOffset, data?.Number ?? 0, now - (data?.CreatedAt ?? now), data?.Data);
+        return new(_receiver.Received, ToWire(now), ToWire(now) + _clockOffset, data?.Number ?? 0, now - (data?.CreatedAt ?? now), data?.Data);
     }
 
-    private OutgoingSegment? Fill(SegmentBuffers buffers, TimeSpan now)
+    // A segment carries a time as the duration since the start of its sender's clock.
+    private static TimeSpan ToWire(MonotonicTime time) => time - MonotonicTime.Start;
+
+    private OutgoingSegment? Fill(SegmentBuffers buffers, MonotonicTime now)
     {
         ArrayBufferWriter<byte> segment = buffers.Segment;
         segment.ResetWrittenCount();

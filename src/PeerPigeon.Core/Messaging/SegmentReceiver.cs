@@ -5,14 +5,14 @@ namespace PeerPigeon.Core;
 
 /// <summary>The receiving half of a session: orders segments, drops duplicates, reassembles messages and schedules acknowledgements.</summary>
 /// <param name="deliver">Receives each message once, in order, with the local time at which its last segment was first sent.</param>
-internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, TimeSpan> deliver)
+internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, MonotonicTime> deliver)
 {
     public static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(500);
 
     // Half of the smallest window, so that a sender never waits for a delayed acknowledgement.
     private const int AckBytes = 8 * 1024, AckSegments = 32;
 
-    private readonly Dictionary<long, (ReadOnlyMemory<byte> Data, TimeSpan SentAt)> _early = [];
+    private readonly Dictionary<long, (ReadOnlyMemory<byte> Data, MonotonicTime SentAt)> _early = [];
     private ArrayBufferWriter<byte>? _partial;
     private int _earlyBytes;
     private int _unacknowledgedBytes;
@@ -22,19 +22,19 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, TimeSpan> del
     public long Received { get; private set; }
 
     /// <summary>When an acknowledgement must be sent, unless data carries it earlier.</summary>
-    public TimeSpan? AckDeadline { get; private set; }
+    public MonotonicTime? AckDeadline { get; private set; }
 
     public int BufferedBytes => _earlyBytes + (_partial?.Capacity ?? 0);
 
     /// <returns>False if the sender violated the protocol.</returns>
-    public bool Receive(Segment segment, TimeSpan now)
+    public bool Receive(Segment segment, MonotonicTime now)
     {
         if (segment.Number > Received + SegmentSender.MaxSegments || segment.Data.Length > 2 * SegmentSender.MaxSegmentBytes)
             return false;
         bool isExpected = segment.Number == Received + 1 && segment.Age == TimeSpan.Zero && !segment.Data.IsEmpty;
         if (segment.Number > Received && _early.TryAdd(segment.Number, (segment.Data, now - segment.Age)))
             _earlyBytes += segment.Data.Length;
-        while (_early.Remove(Received + 1, out (ReadOnlyMemory<byte> Data, TimeSpan SentAt) next))
+        while (_early.Remove(Received + 1, out (ReadOnlyMemory<byte> Data, MonotonicTime SentAt) next))
         {
             Received++;
             _earlyBytes -= next.Data.Length;
@@ -49,11 +49,11 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, TimeSpan> del
     }
 
     /// <summary>Makes a delayed acknowledgement due.</summary>
-    public void Hurry(TimeSpan now) => AckDeadline = AckDeadline is null ? null : now;
+    public void Hurry(MonotonicTime now) => AckDeadline = AckDeadline is null ? null : now;
 
     public void OnAckSent() => (_acknowledged, _unacknowledgedBytes, AckDeadline) = (Received, 0, null);
 
-    private bool TryReassemble(ReadOnlyMemory<byte> data, TimeSpan sentAt)
+    private bool TryReassemble(ReadOnlyMemory<byte> data, MonotonicTime sentAt)
     {
         var fields = new BinaryFieldReader(data);
         while (!fields.Remaining.IsEmpty)

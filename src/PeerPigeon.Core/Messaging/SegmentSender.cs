@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>The sending half of a session: a sliding window with go-back-N retransmission, and the timer of RFC 6298.</summary>
@@ -19,9 +21,10 @@ internal sealed class SegmentSender
     private int _bytesInFlight;
     private int _window = MinWindow;
     private RoundTripEstimator _roundTrip = new();
-    private TimeSpan _baseline, _baselineUntil;
-    private TimeSpan? _timerStart;
-    private (int Transmitted, TimeSpan At) _firstTimeout;
+    private TimeSpan _baseline;
+    private MonotonicTime _baselineUntil;
+    private MonotonicTime? _timerStart;
+    private (int Transmitted, MonotonicTime At) _firstTimeout;
 
     /// <summary>The number of the last acknowledged segment.</summary>
     public long Acknowledged { get; private set; }
@@ -33,7 +36,7 @@ internal sealed class SegmentSender
     public int Timeouts { get; private set; }
 
     /// <summary>When <see cref="OnTimeout"/> is due; null if everything is acknowledged.</summary>
-    public TimeSpan? Deadline => _timerStart + TimeoutAfter(Timeouts);
+    public MonotonicTime? Deadline => _timerStart + TimeoutAfter(Timeouts);
 
     /// <summary>Whether another segment may be transmitted. After a timeout, a single segment probes the path.</summary>
     public bool HasRoom => (LinkSegmentBytes is not null || _bytesInFlight < _window) && _transmitted < (Timeouts > 0 ? 1 : MaxSegments);
@@ -64,14 +67,14 @@ internal sealed class SegmentSender
     public TimeSpan TimeoutAfter(int timeouts) =>
         Backoff(timeouts) + (_roundTrip.UpperBound > SharedRoundTrip ? _roundTrip.UpperBound : SharedRoundTrip);
 
-    public void Add(byte[] data, TimeSpan now)
+    public void Add(byte[] data, MonotonicTime now)
     {
         _unacknowledged.Add(new(NextNumber, data, now));
         BufferedBytes += data.Length;
     }
 
     /// <summary>Takes the next segment that is not in flight, if there is one.</summary>
-    public OutgoingSegment? Transmit(TimeSpan now)
+    public OutgoingSegment? Transmit(MonotonicTime now)
     {
         if (_transmitted == _unacknowledged.Count)
             return null;
@@ -81,7 +84,7 @@ internal sealed class SegmentSender
         return segment;
     }
 
-    public void OnAck(long ack, TimeSpan roundTrip, TimeSpan now)
+    public void OnAck(long ack, TimeSpan roundTrip, MonotonicTime now)
     {
         if (ack <= Acknowledged || ack >= NextNumber)
             return;
@@ -101,7 +104,7 @@ internal sealed class SegmentSender
         _timerStart = _unacknowledged.Count == 0 ? null : now;
     }
 
-    public void OnTimeout(TimeSpan now)
+    public void OnTimeout(MonotonicTime now)
     {
         if (Timeouts++ == 0)
             _firstTimeout = (_transmitted, now);
@@ -110,20 +113,21 @@ internal sealed class SegmentSender
     }
 
     /// <summary>Restarts the timer without retransmitting, because the segments still wait in a local queue.</summary>
-    public void Postpone(TimeSpan now) => _timerStart = now;
+    public void Postpone(MonotonicTime now) => _timerStart = now;
 
     /// <summary>Forgets the measurements of the former path.</summary>
     /// <param name="resends">Whether the segments in flight are lost or overdue, and should be sent again at once.</param>
     public void OnPathChanged(bool resends)
     {
-        (_roundTrip, _baselineUntil) = (new(), TimeSpan.Zero);
+        _roundTrip = new();
+        _baselineUntil = MonotonicTime.MinValue;
         if (!resends)
             return;
         (Timeouts, _timerStart) = (0, null);
         GoBack();
     }
 
-    public void Measure(TimeSpan roundTrip, TimeSpan now)
+    public void Measure(TimeSpan roundTrip, MonotonicTime now)
     {
         LastRoundTrip = roundTrip = TimeSpan.FromTicks(Math.Clamp(roundTrip.Ticks, 0, BaselineLifetime.Ticks));
         bool isFirst = !_roundTrip.HasSamples;
@@ -142,4 +146,4 @@ internal sealed class SegmentSender
 }
 
 /// <summary>A segment that is kept until it is acknowledged.</summary>
-internal readonly record struct OutgoingSegment(long Number, byte[] Data, TimeSpan CreatedAt);
+internal readonly record struct OutgoingSegment(long Number, byte[] Data, MonotonicTime CreatedAt);

@@ -48,7 +48,7 @@ public sealed class ErasureTimeTests
 
     private TimeSpan Read(ErasureTime time, TimeSpan runningTime, TimeSpan offset)
     {
-        _clock.Advance(runningTime - _clock.Elapsed);
+        _clock.Advance(MonotonicTime.Start + runningTime - _clock.Now);
         _clock.Offset = offset;
         return TimeSpan.FromMilliseconds(time.Now - Start);
     }

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core.Tests;
 
 public sealed class PublicationJournalTests
@@ -5,8 +7,11 @@ public sealed class PublicationJournalTests
     [Fact]
     public void Totals_stay_exact_and_times_close_over_a_year()
     {
-        (PublicationJournal journal, Random random, List<TimeSpan> times) = (new(id: 1), new(63), []);
-        for (TimeSpan now = TimeSpan.Zero; now < TimeSpan.FromDays(365); now += TimeSpan.FromMinutes(10 * random.NextDouble()))
+        PublicationJournal journal = new(id: 1);
+        Random random = new(63);
+        List<MonotonicTime> times = [];
+        MonotonicTime end = MonotonicTime.Start + TimeSpan.FromDays(365);
+        for (MonotonicTime now = MonotonicTime.Start; now < end; now += TimeSpan.FromMinutes(10 * random.NextDouble()))
         {
             journal.Add($"sales.{random.Next(3)}", now);
             times.Add(now);
@@ -25,7 +30,7 @@ public sealed class PublicationJournalTests
         for (var job = 0; job < Jobs; job++)
         {
             foreach (string topic in (string[])[$"job.{job}.started", $"job.{job}.done", "prices"])
-                journal.Add(topic, TimeSpan.FromSeconds(job));
+                journal.Add(topic, MonotonicTime.Start + TimeSpan.FromSeconds(job));
         }
 
         Assert.InRange(journal.TopicCount, 1, PublicationJournal.MaxTopics);

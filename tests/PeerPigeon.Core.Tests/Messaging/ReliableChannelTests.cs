@@ -19,10 +19,11 @@ public sealed class ReliableChannelTests
             new(() => waiting.TryDequeue(out byte[]? body) ? new SessionMessage.Reply(0, ReplyStatus.Ok, Body: body) : null, (_, _) => { }),
             new(() => null, (bytes, _) => received.Add(((SessionMessage.Reply)SessionMessage.Read(bytes)!).Body.ToArray())),
         ];
-        PriorityQueue<(int To, Segment Segment), TimeSpan> network = new();
-        for (TimeSpan now = default; now < TimeSpan.FromMinutes(20); now += TimeSpan.FromMilliseconds(20))
+        PriorityQueue<(int To, Segment Segment), MonotonicTime> network = new();
+        MonotonicTime until = MonotonicTime.Start + TimeSpan.FromMinutes(20);
+        for (MonotonicTime now = MonotonicTime.Start; now < until; now += TimeSpan.FromMilliseconds(20))
         {
-            while (network.TryPeek(out (int To, Segment Segment) packet, out TimeSpan due) && due <= now)
+            while (network.TryPeek(out (int To, Segment Segment) packet, out MonotonicTime due) && due <= now)
                 Assert.True(ends[packet.To].Receive(network.Dequeue().Segment, now));
             for (var side = 0; side < 2; side++)
             {
@@ -45,8 +46,8 @@ public sealed class ReliableChannelTests
 
         while (sender.HasRoom)
         {
-            sender.Add(new byte[sender.SegmentBytes], default);
-            sender.Transmit(default);
+            sender.Add(new byte[sender.SegmentBytes], MonotonicTime.Start);
+            sender.Transmit(MonotonicTime.Start);
         }
 
         Assert.Equal(SegmentSender.MaxSegments, sender.NextNumber - 1);
@@ -63,7 +64,8 @@ public sealed class ReliableChannelTests
 
         Assert.Equal(
             SessionMessage.MaxBytes / SegmentSender.MaxSegmentBytes,
-            Enumerable.Range(1, 100).TakeWhile(n => channel.Receive(new() { Number = n, Data = fragment.WrittenMemory }, default)).Count());
+            Enumerable.Range(1, 100)
+                .TakeWhile(n => channel.Receive(new() { Number = n, Data = fragment.WrittenMemory }, MonotonicTime.Start)).Count());
     }
 
     [Theory, InlineData(true, 0), InlineData(false, 2)]
@@ -72,14 +74,14 @@ public sealed class ReliableChannelTests
         SegmentSender sender = new();
         for (var i = 0; i < 3; i++)
         {
-            sender.Add(new byte[100], TimeSpan.Zero);
-            sender.Transmit(TimeSpan.Zero);
+            sender.Add(new byte[100], MonotonicTime.Start);
+            sender.Transmit(MonotonicTime.Start);
         }
 
-        TimeSpan timeout = sender.Deadline!.Value, now = timeout + TimeSpan.FromMilliseconds(200);
+        MonotonicTime timeout = sender.Deadline!.Value, now = timeout + TimeSpan.FromMilliseconds(200);
         sender.OnTimeout(timeout);
         sender.Transmit(timeout);
-        sender.OnAck(1, roundTrip: wasOnlyLate ? now : now - timeout, now);
+        sender.OnAck(1, roundTrip: wasOnlyLate ? now - MonotonicTime.Start : now - timeout, now);
 
         Assert.Equal(repeated, Enumerable.Range(0, 3).Count(_ => sender.Transmit(now) is not null));
     }

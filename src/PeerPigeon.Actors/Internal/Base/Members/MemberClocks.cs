@@ -11,22 +11,22 @@ internal sealed class MemberClocks(int capacity)
 {
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(2);
 
-    private volatile ImmutableList<(PeerIdentity Member, long Offset)> _readings = [];
+    private volatile ImmutableList<(PeerIdentity Member, RunningDate Date)> _readings = [];
 
     public int Count => _readings.Count;
 
     /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
     public void Add(PeerId member, long time, IMeshClock clock)
     {
-        long offset = Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - clock.ElapsedMilliseconds;
-        _readings = [.. _readings.Where(one => one.Member != member).TakeLast(capacity - 1), (member, offset)];
+        var date = RunningDate.Of(Math.Clamp(time, 0, JsonNumber.MaxSafeInteger), clock.Now);
+        _readings = [.. _readings.Where(one => one.Member != member).TakeLast(capacity - 1), (member, date)];
     }
 
     /// <summary>What their clocks show now, in Unix milliseconds.</summary>
     public IEnumerable<long> Read(IMeshClock clock)
     {
-        long elapsed = clock.ElapsedMilliseconds;
-        return _readings.Select(one => one.Offset + elapsed);
+        MonotonicTime now = clock.Now;
+        return _readings.Select(one => one.Date.At(now));
     }
 
     /// <summary>The time that the clocks of most members have reached, in Unix milliseconds; null if none is known.</summary>

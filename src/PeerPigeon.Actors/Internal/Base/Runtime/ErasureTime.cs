@@ -13,7 +13,7 @@ internal sealed class ErasureTime(IMeshClock clock, TimeSpan delay)
     public static readonly TimeSpan MinDelay = TimeSpan.FromHours(1);
 
     private readonly ClockSteps _steps = new(clock);
-    private long _offset = -clock.ElapsedMilliseconds;
+    private RunningDate _date = RunningDate.Of(unixTime: 0, clock.Now);
     private MonotonicTime _agreedAt = clock.Now;
 
     /// <summary>Milliseconds since 1970; never ahead of the wall clock.</summary>
@@ -21,19 +21,24 @@ internal sealed class ErasureTime(IMeshClock clock, TimeSpan delay)
     {
         get
         {
-            long offset = clock.WallClockOffset;
+            RunningDate wallClock = new(clock.WallClockOffset);
             bool isSteady = _steps.IsSteadyFor(MinDelay);
-            bool isAhead = offset > _offset + ClockSteps.Tolerance;
+            bool isAhead = wallClock.Offset > _date.Offset + ClockSteps.Tolerance;
             if (!isAhead || (isSteady && clock.Now - _agreedAt >= delay))
             {
-                _offset = offset;
+                _date = wallClock;
                 _agreedAt = clock.Now;
             }
 
-            return clock.ElapsedMilliseconds + _offset;
+            return _date.At(clock.Now);
         }
     }
 
     /// <summary>Takes a date that has surely passed, so that a peer that never runs for the whole delay also erases old data.</summary>
-    public void Observe(long time) => _offset = Math.Max(_offset, time - clock.ElapsedMilliseconds);
+    public void Observe(long time)
+    {
+        var observed = RunningDate.Of(time, clock.Now);
+        if (observed.Offset > _date.Offset)
+            _date = observed;
+    }
 }

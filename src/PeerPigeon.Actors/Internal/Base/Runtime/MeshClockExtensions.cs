@@ -17,7 +17,7 @@ internal static class MeshClockExtensions
         public long UnixTime => clock.UtcNow.ToUnixTimeMilliseconds();
 
         /// <summary>The date minus the monotonic time, in milliseconds. It changes when the clock is set, or the machine is resumed.</summary>
-        public long WallClockOffset => clock.UnixTime - clock.ElapsedMilliseconds;
+        public long WallClockOffset => RunningDate.Of(clock.UnixTime, clock.Now).Offset;
 
         /// <summary>The date of a monotonic time, as the machine's clock is set now.</summary>
         public DateTimeOffset ToUtc(MonotonicTime time) => clock.UtcNow + (time - clock.Now);

@@ -154,7 +154,8 @@ internal sealed class LinkQueues
 
     private (int Count, int Of) Count(Func<ILink, bool> predicate)
     {
-        int count = 0, links = 0;
+        int count = 0;
+        int links = 0;
         foreach ((ILink link, bool isOnDemand) in _isOnDemand)
         {
             bool matches = predicate(link);

@@ -132,7 +132,11 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             _view.Endpoints.Resume();       // after DisconnectAsync
         Context.Watch(started.Router);
         if (Find(started.Network) is not { } network)
-            _networks.Add(network = new(new NetworkContext(_context, _view.Endpoints, started, NewSessions(started), _clock), _view));
+        {
+            network = new(new NetworkContext(_context, _view.Endpoints, started, NewSessions(started), _clock), _view);
+            _networks.Add(network);
+        }
+
         network.Start();
         INetworkCall[] calls = [.. _early];
         _early.Clear();
@@ -174,18 +178,27 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         WatchFlush(round: 1, Progress());
     }
 
+    private static bool MayStillDeliver(NetworkMessaging network, bool hasAwaitedMembers)
+    {
+        if (network.AwaitsMembers || network.IsPassingOn)
+            return true;
+
+        return hasAwaitedMembers && !network.AreQueuesFlushed;
+    }
+
     // A member that arrives during one round gets the whole of the next one.
     private void WatchFlush(int round, long progress)
     {
         bool hasAwaited = _networks.Exists(network => network.AwaitsMembers);
         _clock.Once("flush", FlushTimeout, () =>
         {
-            long now = Progress();
-            bool mayDeliver = _networks.Exists(network => network.AwaitsMembers || network.IsPassingOn || (hasAwaited && !network.AreQueuesFlushed));
-            bool hasProgressed = (now != progress || _networks.Exists(network => network.HasLingeringStreams))
+            long currentProgress = Progress();
+            bool mayDeliver = _networks.Exists(network => MayStillDeliver(network, hasAwaited));
+            bool hasProgressed = (currentProgress != progress || _networks.Exists(network => network.HasLingeringStreams))
                 && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
-            if (_flushes.Count > 0 && round < MaxFlushRounds && (mayDeliver || hasProgressed))
-                WatchFlush(round + 1, now);
+            bool mayExtend = _flushes.Count > 0 && round < MaxFlushRounds;
+            if (mayExtend && (mayDeliver || hasProgressed))
+                WatchFlush(round + 1, currentProgress);
             else
                 CompleteFlushes();
         });

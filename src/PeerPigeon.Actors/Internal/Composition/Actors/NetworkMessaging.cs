@@ -57,15 +57,32 @@ internal sealed class NetworkMessaging
     public bool IsFlushed => _publisher.IsFlushed && !AwaitsMembers && AreQueuesFlushed;
 
     /// <summary>Whether publications or documents wait for members that are returning, or that this peer is still linking with.</summary>
-    public bool AwaitsMembers => (_publisher.HasUndelivered || (LosesDocuments && _directory.MayLackMembers)) && !_network.IsFallback
-        && (_directory.Expected.AreReturning
-            || (_directory.IsPending && (!_view.Overlay.IsHubLost || _view.Overlay.ExpectsLanPeers || _network.Links.Count > 0)));
+    public bool AwaitsMembers
+    {
+        get
+        {
+            bool hasDataForThem = _publisher.HasUndelivered || (LosesDocuments && _directory.MayLackMembers);
+            if (!hasDataForThem || _network.IsFallback)
+                return false;
+            if (_directory.Expected.AreReturning)
+                return true;
+
+            bool canReachMembers = !_view.Overlay.IsHubLost || _view.Overlay.ExpectsLanPeers || _network.Links.Count > 0;
+            return _directory.IsPending && canReachMembers;
+        }
+    }
 
     /// <inheritdoc cref="GroupQueue.IsPassingOn" />
     public bool IsPassingOn => _publisher.IsPassingOn;
 
-    public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed
-        && !(LosesDocuments && !_directory.Facts.IsEmpty);
+    public bool AreQueuesFlushed
+    {
+        get
+        {
+            bool areMessagesFlushed = _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
+            return areMessagesFlushed && (!LosesDocuments || _directory.Facts.IsEmpty);
+        }
+    }
 
     private bool LosesDocuments => _view.Endpoints.IsStopping && _view.Documents.OnlyInMemory > 0 && !_network.IsFallback;
 
@@ -135,7 +152,8 @@ internal sealed class NetworkMessaging
             Sessions.OnRosterChanged(roster);
         if (roster == _roster)
             return;
-        _directory.OnRosterChanged(_roster = roster);
+        _roster = roster;
+        _directory.OnRosterChanged(roster);
         _network.Journal.Groups.ReviewDenied((group, topic) => _directory.MembersOfGroup(group, topic).Length > 0);
     }
 

@@ -101,8 +101,9 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             // No new actor is created while the previous one is stopping, so the memory is never shared.
             NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, _mesh.ClockOf(Context).Now));
             MeshContext mesh = _mesh.In(join.Network, _home ?? join.Network);
-            _networks[join.Network] = network = Context.Watch(Context.ActorOf(
+            network = Context.Watch(Context.ActorOf(
                 NetworkActor.Props(mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
+            _networks[join.Network] = network;
             network.Tell(_hub);
             if (!_spares.Hubs.IsEmpty)
                 network.Tell(_spares);

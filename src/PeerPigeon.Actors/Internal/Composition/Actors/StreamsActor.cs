@@ -75,8 +75,13 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         _incoming.BreakAll($"the link ended ({(HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork)})");
     }
 
-    private bool IsForThisPeer(NetworkRouterProtocol.RouteFrame route) => route.Frame is { To: { } to } frame
-        && to.SameBytes(_mesh.Self) && frame.From == route.Via && frame.Subtype is Subtypes.DirectMessage or Subtypes.Ack;
+    private bool IsForThisPeer(NetworkRouterProtocol.RouteFrame route)
+    {
+        if (route.Frame is not { To: { } to, Subtype: Subtypes.DirectMessage or Subtypes.Ack } frame)
+            return false;
+
+        return to.SameBytes(_mesh.Self) && frame.From == route.Via;
+    }
 
     // The periodic traffic of records would keep a link open forever.
     private void OnDatagram(NetworkRouterProtocol.LinkRecordsReceived received, OnDemandLink? link)

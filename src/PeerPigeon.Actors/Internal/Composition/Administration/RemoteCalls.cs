@@ -26,7 +26,7 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
         {
             // The first request may have to open the session.
             Answer first = await messaging.AskBuiltInAsync(member, ServiceNames.Ping, default, new CallOptions(), cancellationToken);
-            TimeSpan start = view.Endpoints.Context!.Now;
+            MonotonicTime start = view.Endpoints.Context!.Now;
             await messaging.AskBuiltInAsync(first.From, ServiceNames.Ping, default, new CallOptions(), cancellationToken);
             string path = first.From.SameBytes(view.Status.PeerId) ? MeshMembers.Entry.SelfPath
                 : LinkTo(first.From)?.Path ?? MeshMembers.Entry.ForwardedPath;

@@ -35,8 +35,11 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
     public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
         RunAsync(new RemoteRequest(RemoteRequest.Retry) { MessageId = messageId }, cancellationToken);
 
-    public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
-        (await RunAsync(new RemoteRequest(RemoteRequest.RetryAll) { Failed = query, ExpiresIn = expiresIn }, cancellationToken)).Count ?? throw Incomplete();
+    public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default)
+    {
+        RemoteRequest request = new(RemoteRequest.RetryAll) { Failed = query, ExpiresIn = expiresIn };
+        return (await RunAsync(request, cancellationToken)).Count ?? throw Incomplete();
+    }
 
     public Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) => Refuse<QueuedContent>("read");
 

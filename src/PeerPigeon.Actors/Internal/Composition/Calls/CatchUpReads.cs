@@ -29,8 +29,9 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     }
 
     // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
-    private bool IsConnecting => view.Status is { IsActive: true } status
-        && (status.ConnectedCount > 0 || !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers);
+    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || CanFindMembers);
+
+    private bool CanFindMembers => !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers;
 
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 
@@ -56,7 +57,8 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
             bool wasPending = IsPending;
             T result = await home.AskAsync<T>(command, stop);
             Finding finding = judge(result);
-            if (finding == Finding.Complete || !(wasPending || IsPending) || !MayWait(finding))
+            bool mayBeIncomplete = finding != Finding.Complete && (wasPending || IsPending);
+            if (!mayBeIncomplete || !MayWait(finding))
                 return result;
 
             // An empty result is cheap to read again, and may be the next to arrive.

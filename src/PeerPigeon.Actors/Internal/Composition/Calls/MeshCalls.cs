@@ -143,8 +143,8 @@ internal sealed class MeshCalls(MeshView view)
     // A stopped actor never replies, and a stopping host waits for these callers, so shutdown must cancel the wait.
     private async Task<object> AskUntilEndedAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        if (view.Ending.Ended.IsCancellationRequested
-            || (command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson && view.Ending.HasBegun && view.IsAlone))
+        bool cannotBeSent = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson && view.Ending.HasBegun && view.IsAlone;
+        if (view.Ending.Ended.IsCancellationRequested || cannotBeSent)
             throw MeshShutdown.HasEnded();
         using MeshShutdown.CallScope wait = view.Ending.CreateScope(CommandLimits.Of(command, view), cancellationToken);
         try

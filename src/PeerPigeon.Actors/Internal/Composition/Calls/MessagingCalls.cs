@@ -49,7 +49,8 @@ internal sealed class MessagingCalls
         Publication? unsent = null;
         try
         {
-            Publication publication = unsent = new(Payload(topic, value, options), _window);
+            Publication publication = new(Payload(topic, value, options), _window);
+            unsent = publication;
             await SubmitAsync(publication, options, cancellationToken);
             unsent = null;
             if (publication.Released is { } released)
@@ -385,7 +386,10 @@ internal sealed class MessagingCalls
         }
 
         lock (_gate)
-            return (_lastDeferred = SubmitAfterAsync(_lastDeferred, call, options, cancellationToken)).WaitAsync(cancellationToken);
+        {
+            _lastDeferred = SubmitAfterAsync(_lastDeferred, call, options, cancellationToken);
+            return _lastDeferred.WaitAsync(cancellationToken);
+        }
     }
 
     private async Task SubmitAfterAsync(Task previous, INetworkCall call, CallOptions options, CancellationToken cancellationToken)
@@ -441,8 +445,9 @@ internal sealed class MessagingCalls
     // A policy that this peer has not compared yet may be out of date. Failing on it could end the host before it has received the new one.
     private void RequireRule(Permission permission, string pattern, ReceiveOptions options)
     {
-        if (_view.Managed is { } managed && managed.Access.DenyPattern(permission, pattern, options) is { } denied
-            && managed.HasCompared && !options.InGlobal)
+        if (_view.Managed is not { } managed || managed.Access.DenyPattern(permission, pattern, options) is not { } denied)
+            return;
+        if (managed.HasCompared && !options.InGlobal)
             throw denied;
     }
 

@@ -220,11 +220,20 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw new MeshException(MeshErrors.BadNetworkName, error);
         if (_view.Managed is { Profile.Network: var home } && network != home)
-            throw new MeshException(MeshErrors.BadNetworkName, $"this peer belongs to the managed network '{home}'; use another state directory for '{name}'");
+        {
+            throw new MeshException(
+                MeshErrors.BadNetworkName, $"this peer belongs to the managed network '{home}'; use another state directory for '{name}'");
+        }
+
         if (_view.Networks is { } key)
         {
             if (network.IsGlobal)
-                throw new MeshException(MeshErrors.BadNetworkName, "a mesh with a network key cannot use the public network 'global' as its home; choose another name");
+            {
+                throw new MeshException(
+                    MeshErrors.BadNetworkName,
+                    "a mesh with a network key cannot use the public network 'global' as its home; choose another name");
+            }
+
             network = key.NameOf(network);
         }
 
@@ -308,8 +317,12 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         if (options?.Track is { } track && (track < TimeSpan.FromSeconds(0.1) || track > TimeSpan.FromMinutes(5)))
             throw new ArgumentOutOfRangeException(nameof(options), track, "Track must be from 0.1 s to 5 minutes");
         if (options is { RequireEncryption: true, Group: null })
+        {
             throw new MeshException(
-                MeshErrors.NotEncrypted, "every member can read a broadcast; send the message to each reader separately or to a Group, or omit RequireEncryption");
+                MeshErrors.NotEncrypted,
+                "every member can read a broadcast; send the message to each reader separately or to a Group, or omit RequireEncryption");
+        }
+
         _view.IgnoredOptions.CheckBroadcast(options);
         var sent = await CallSpans.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
             new MeshProtocol.SendBroadcast(content, EffectiveOptions(options)), cancellationToken), static _ => "taken");

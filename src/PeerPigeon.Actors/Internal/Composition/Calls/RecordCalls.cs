@@ -158,9 +158,13 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     {
         string name = found.Key;
         if (hidden is not null && !hidden.TryOpen(found, key, out found!))
+        {
             throw new MeshException(
                 MeshErrors.NotReadable,
-                $"record '{key}' was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use, or rewrite the record if they dropped that key");
+                $"record '{key}' was encrypted with a network key that this peer does not have; "
+                + "restart the peer with the key file that the other members use, or rewrite the record if they dropped that key");
+        }
+
         found = view.Readers?.Open(found, LabelOf(name)) ?? found;
         found.Json.Bind(view.Serializer);
         return found;

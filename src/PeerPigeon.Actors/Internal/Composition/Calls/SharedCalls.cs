@@ -65,7 +65,8 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
 
             foreach (StorageProtocol.Item item in added)
                 known[item.Place] = item;
-            return value = apply(value, removed, added);
+            value = apply(value, removed, added);
+            return value;
         };
     }
 

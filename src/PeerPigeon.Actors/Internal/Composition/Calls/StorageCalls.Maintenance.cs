@@ -41,7 +41,11 @@ internal sealed partial class StorageCalls
             return await InCurrentNetwork().PruneAsync(options, cancellationToken);
         options ??= new();
         if (options.Owners.Count > 0 && (options.Unreadable || options.DroppedBuckets))
-            throw new MeshException(MeshErrors.BadCommand, "owners cannot be combined with unreadable entries or dropped buckets; prune them separately");
+        {
+            throw new MeshException(
+                MeshErrors.BadCommand, "owners cannot be combined with unreadable entries or dropped buckets; prune them separately");
+        }
+
         IEnumerable<ulong?> buckets = options.AllBuckets || options.DroppedBuckets
             ? (await AskAsync<BucketIds>(new ListBuckets(), cancellationToken)).All.Cast<ulong?>()
                 .Where(id => options.AllBuckets || id == Id)

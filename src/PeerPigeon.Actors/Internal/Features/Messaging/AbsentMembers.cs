@@ -14,7 +14,7 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     // How long a call waits for a link to a member while the servers are down, and how often calls renew that demand.
     private static readonly TimeSpan LinkTime = TimeSpan.FromSeconds(8), DemandInterval = TimeSpan.FromSeconds(30);
 
-    private readonly TwoGenerationDictionary<MemberSelector, (TimeSpan At, PeerId[] Members)> _demands = new(256);
+    private readonly TwoGenerationDictionary<MemberSelector, (MonotonicTime At, PeerId[] Members)> _demands = new(256);
 
     /// <summary>Whether this peer has to link with a member in order to reach it.</summary>
     public bool MayWant => view.AwaitsServer && !network.IsFallback;
@@ -37,9 +37,10 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     {
         if (!MayWant || selector.Bucket is not null)
             return false;
-        if (!_demands.TryGetValue(selector, out (TimeSpan At, PeerId[] Members) demand) || network.Now - demand.At >= DemandInterval)
+        if (!_demands.TryGetValue(selector, out (MonotonicTime At, PeerId[] Members) demand) || network.Now - demand.At >= DemandInterval)
         {
-            _demands.Set(selector, demand = (network.Now, [.. Mesh.FindWithoutServer(selector, network.Name)]));
+            demand = (network.Now, [.. Mesh.FindWithoutServer(selector, network.Name)]);
+            _demands.Set(selector, demand);
             if (demand.Members.Length > 0)
                 network.Want(selector);
         }
@@ -52,26 +53,32 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     public PeerId[] Find(To to, string? topic)
     {
         // A member's handlers may have changed since it was seen, so the topic is used only if the call selects all members.
-        MemberSelector selector = to.ToSelector(topic: null) is var named && named != MemberSelector.All ? named : to.ToSelector(topic);
+        MemberSelector named = to.ToSelector(topic: null);
+        MemberSelector selector = named == MemberSelector.All ? to.ToSelector(topic) : named;
         IEnumerable<PeerId> members = Match(selector);
         if (directory.IsLeaf && !MayWant && !directory.FollowsAll)
             members = members.Where(member => to.IsSingle || selector.Role is not null || RecordOf(member) is not null);
         else if (selector.Tag is not null)
             members = members.Union(Match(selector with { Tag = null }).Where(member => RecordOf(member) is null));
-        return
-        [
-            .. members.Where(member => IsAbsent(member) && (NameOf(member) is not null || (IsListed(member) && RecordOf(member) is not null))
-                && (topic is null || network.Allows(member, Permission.Serve, ServiceNames.SubjectOf(topic)))),
-        ];
+        return [.. members.Where(member => IsAbsent(member) && IsRecognized(member) && MayServe(member))];
+
+        bool IsRecognized(PeerId member) => NameOf(member) is not null || (IsListed(member) && RecordOf(member) is not null);
+
+        bool MayServe(PeerId member) => topic is null || network.Allows(member, Permission.Serve, ServiceNames.SubjectOf(topic));
     }
 
     public string? NameOf(PeerId member) => Roster?.Find(member)?.Name ?? RecordOf(member)?.Profile?.Name;
 
     /// <summary>Whether the hub lists an absent member, or cannot rule out that it is running.</summary>
-    public bool MayBeRunning(PeerId member) => directory.Expected.Counts is { } counts
-        ? IsListed(member) || network.Now < directory.Expected.ReconnectingUntil
-            || (counts.Active > counts.Ids.Length && AreAtHub)
-        : view is { IsHubLost: true, Status.IsLanOnly: false };
+    public bool MayBeRunning(PeerId member)
+    {
+        if (directory.Expected.Counts is not { } counts)
+            return view is { IsHubLost: true, Status.IsLanOnly: false };
+
+        bool mayBeReconnecting = network.Now < directory.Expected.ReconnectingUntil;
+        bool mayBeUnlisted = counts.Active > counts.Ids.Length && AreAtHub;
+        return IsListed(member) || mayBeReconnecting || mayBeUnlisted;
+    }
 
     public MeshException Explain(PeerId member, string code)
     {

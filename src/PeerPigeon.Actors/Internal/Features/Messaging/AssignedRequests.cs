@@ -12,7 +12,7 @@ internal sealed class AssignedRequests(NetworkContext network, MemberQueue membe
     private readonly Dictionary<long, PendingRequest> _sent = [];
     private readonly Queue<long> _cancellations = [];
     private Dictionary<string, InstanceHealth>? _health;
-    private TimeSpan? _backloggedSince;
+    private MonotonicTime? _backloggedSince;
 
     /// <summary>The number of this peer's requests that the member has not answered.</summary>
     public int Load => _unsent.Count + _sent.Count;
@@ -110,7 +110,9 @@ internal sealed class AssignedRequests(NetworkContext network, MemberQueue membe
             return false;
         }
 
-        TimeSpan now = network.Now, margin = request.Call.Options.Timeout / 4;
-        return now - (_backloggedSince ??= now) > margin && request.Deadline - now < margin;
+        MonotonicTime now = network.Now;
+        TimeSpan margin = request.Call.Options.Timeout / 4;
+        _backloggedSince ??= now;
+        return now - _backloggedSince > margin && request.Deadline - now < margin;
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
@@ -23,7 +24,13 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
     private object? _current;
     private bool _isSent;
     private int _scheduled;
-    private long _holdUntil;
+    private long _holdUntilTicks;
+
+    private MonotonicTime HoldUntil
+    {
+        get => MonotonicTime.Start + TimeSpan.FromTicks(Volatile.Read(ref _holdUntilTicks));
+        set => Volatile.Write(ref _holdUntilTicks, (value - MonotonicTime.Start).Ticks);
+    }
 
     public void Add(object command)
     {
@@ -34,21 +41,24 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
     }
 
     /// <summary>Work that will probably add a command has been queued on the thread pool. It must call <see cref="OnStarted"/>.</summary>
-    public void OnScheduled(TimeSpan now)
+    public void OnScheduled(MonotonicTime now)
     {
-        if (Interlocked.Increment(ref _scheduled) == 1)
-            Volatile.Write(ref _holdUntil, (now + MaxHold).Ticks);
+        bool isFirst = Interlocked.Increment(ref _scheduled) == 1;
+        if (isFirst)
+            HoldUntil = now + MaxHold;
     }
 
-    public void OnStarted(TimeSpan now)
+    public void OnStarted(MonotonicTime now)
     {
-        if ((Interlocked.Decrement(ref _scheduled) > 0 && now.Ticks < Volatile.Read(ref _holdUntil)) || _commands.IsEmpty)
+        int stillScheduled = Interlocked.Decrement(ref _scheduled);
+        bool isHeld = stillScheduled > 0 && now < HoldUntil;
+        if (isHeld || _commands.IsEmpty)
             return;
-        Volatile.Write(ref _holdUntil, (now + MaxHold).Ticks);
+        HoldUntil = now + MaxHold;
         SendOnce();
     }
 
-    /// <summary>For the actor: handles a batch. If that throws, only the current command fails.</summary>
+    /// <summary>Handles a batch, on the actor. If that throws, only the current command fails.</summary>
     public void Run(Action<object> handle)
     {
         for (var i = 0; i < MaxBatch && _commands.TryDequeue(out object? command); i++)

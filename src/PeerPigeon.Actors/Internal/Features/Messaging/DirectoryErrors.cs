@@ -32,9 +32,9 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         if (topic is not null && directory.AnnouncedHandlersOf(topic).Where(member => member.IsPresent && member.Matches(to))
             .Select(member => network.Access?.Deny(member.Id, Permission.Serve, ServiceNames.SubjectOf(topic))).FirstOrDefault() is { } denied)
             return denied;
-        bool isMember = matching.Length > 0
-            || (to.MemberId is { } id && (id.SameBytes(network.Self) || directory.Facts.Any(fact => fact.Id.SameBytes(id))));
-        if (topic is not null && !isMember && !to.IsSingle && directory.Absent.Find(to, topic) is [var first, ..] offline)
+        bool isMember = matching.Length > 0 || (to.MemberId is { } id && IsSelfOrListed(id));
+        bool selectsOnlyAbsent = !isMember && !to.IsSingle;
+        if (topic is not null && selectsOnlyAbsent && directory.Absent.Find(to, topic) is [var first, ..] offline)
         {
             return new(
                 MeshErrors.NoHandler,
@@ -64,7 +64,8 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
     public MeshException ExplainIncomplete(TimeSpan waited) => new(
         MeshErrors.NotConnected,
         directory.Absent.MayWant
-            ? $"this peer reaches no server of '{network.Name}', so it cannot know all members; try again when one is back, or address members by name"
+            ? $"this peer reaches no server of '{network.Name}', so it cannot know all members; "
+                + "try again when one is back, or address members by name"
         : directory.IsDisconnected
             ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
             : $"this peer has received only {directory.Facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
@@ -77,4 +78,6 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
             return "; this peer has no link there, so also check its connection to the hub, and the network's name and key";
         return directory.IsPending ? "; this peer is still receiving the member list, so a later call may succeed" : "";
     }
+
+    private bool IsSelfOrListed(PeerId id) => id.SameBytes(network.Self) || directory.Facts.Any(fact => fact.Id.SameBytes(id));
 }

@@ -14,15 +14,15 @@ internal sealed class ExpectedMembers(NetworkContext network)
     // A hub that is up answers a starting peer sooner.
     private static readonly TimeSpan FirstCountsTimeout = TimeSpan.FromSeconds(10), LinkTime = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<PeerIdentity, TimeSpan> _returning = [];      // with the time by which each should be back
+    private readonly Dictionary<PeerIdentity, MonotonicTime> _returning = [];      // with the time by which each should be back
     private ImmutableArray<MemberFact> _known = [];
     private NetworkCountsData? _counts;
-    private readonly TimeSpan _startedAt = network.Now;
+    private readonly MonotonicTime _startedAt = network.Now;
     private int? _active;
     private bool _hadCounts;
 
     /// <summary>The time by which the last member should be back from its fallback.</summary>
-    public TimeSpan ReturningUntil { get; private set; }
+    public MonotonicTime ReturningUntil { get; private set; }
 
     public bool AreReturning => _returning.Count > 0 && !network.IsDue(ReturningUntil);
 
@@ -33,7 +33,7 @@ internal sealed class ExpectedMembers(NetworkContext network)
     public bool AreAllKnown => _counts is not null && _known.Length + 1 >= _active;
 
     /// <summary>The time by which the members should have reconnected after an outage of the hub.</summary>
-    public TimeSpan ReconnectingUntil { get; private set; }
+    public MonotonicTime ReconnectingUntil { get; private set; }
 
     /// <summary>The hub's latest counts; null while there is no hub, or it does not count.</summary>
     public NetworkCountsData? Counts => _counts;
@@ -42,11 +42,12 @@ internal sealed class ExpectedMembers(NetworkContext network)
 
     public void OnCounted(MembersProtocol.Expect counted)
     {
-        if (_counts is null && counted.Counts is not null && (_hadCounts || network.Now - _startedAt > FirstCountsTimeout))
+        bool hasHubReturned = _counts is null && counted.Counts is not null;
+        if (hasHubReturned && (_hadCounts || network.Now - _startedAt > FirstCountsTimeout))
             ReconnectingUntil = network.Now + network.Context.Mesh.Settings.Signaling.Reconnect.Cap + LinkTime;
         _active = counted.Members;
         _counts = counted.Counts;
-        _hadCounts = _hadCounts || counted.Counts is not null;
+        _hadCounts |= counted.Counts is not null;
         foreach (PeerId member in (_counts?.AwayIds ?? []).Where(member => !member.SameBytes(network.Self) || !AreAllKnown))
             _returning.TryAdd(member, network.Now + Rules.ReturnDwell + Rules.Drain);
         Review();
@@ -68,7 +69,7 @@ internal sealed class ExpectedMembers(NetworkContext network)
     }
 
     // The hub lists only a few ids, and a leaf does not learn of every member that arrives.
-    private bool IsExpected(PeerId member, TimeSpan until)
+    private bool IsExpected(PeerId member, MonotonicTime until)
     {
         if (member.SameBytes(network.Self) && AreAllKnown)
             return false;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
@@ -20,7 +21,7 @@ internal sealed record GroupOffer(long Id, GroupQueue Queue, Publication Publica
     /// <summary>Whether the publisher may be waiting for it.</summary>
     public bool IsHeld { get; set; }
 
-    public TimeSpan SentAt { get; set; }
+    public MonotonicTime SentAt { get; set; }
 
     /// <summary>The version of the member's profile that was known when it was sent.</summary>
     public long SentToVersion { get; set; }

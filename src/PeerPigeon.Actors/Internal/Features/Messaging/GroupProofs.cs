@@ -14,11 +14,12 @@ internal sealed class GroupProofs(NetworkContext network)
 
     public byte[] Sign(GroupOffer offer)
     {
-        ArrayBufferWriter<byte> claims = new(), proof = new();
+        ArrayBufferWriter<byte> claims = new();
+        ArrayBufferWriter<byte> proof = new();
         claims.WriteText(Ports.Key!.PublicKey);
         claims.WriteText(network.OwnName ?? "");
         claims.WriteNumber(network.Journal.Id);
-        claims.WriteTime(offer.Publication.PublishedAt);      // ids start again when the network is rejoined
+        claims.WriteTime(offer.Publication.PublishedAt - MonotonicTime.Start);      // ids start again when the network is rejoined
         claims.WriteNumber(offer.Id);
         proof.WriteBlock(Ports.Key.Sign(SignedBytes(claims.WrittenSpan, offer.Queue.Group, offer.Publication.Payload)));
         proof.Write(claims.WrittenSpan);
@@ -29,13 +30,17 @@ internal sealed class GroupProofs(NetworkContext network)
     public Origin? TryAccept(SessionMessage.GroupMessage message)
     {
         var fields = new BinaryFieldReader(message.Proof);
-        ReadOnlyMemory<byte> signature = fields.ReadBlock(), claims = fields.Remaining;
-        string key = fields.ReadText(MaxTextBytes), name = fields.ReadText(MaxTextBytes);
+        ReadOnlyMemory<byte> signature = fields.ReadBlock();
+        ReadOnlyMemory<byte> claims = fields.Remaining;
+        string key = fields.ReadText(MaxTextBytes);
+        string name = fields.ReadText(MaxTextBytes);
         long journal = fields.ReadNumber();
         long time = fields.ReadNumber();
         long id = fields.ReadNumber();
-        if (fields.HasFailed || (name.Length > 0 && Labels.ValidateName(name) is not null) || !Ports.Verifier.TryGetId(key, out PeerId publisher)
-            || !Ports.Verifier.Verify(key, SignedBytes(claims.Span, message.Group, message.Payload), signature.Span))
+        bool hasInvalidName = name.Length > 0 && Labels.ValidateName(name) is not null;
+        if (fields.HasFailed || hasInvalidName || !Ports.Verifier.TryGetId(key, out PeerId publisher))
+            return null;
+        if (!Ports.Verifier.Verify(key, SignedBytes(claims.Span, message.Group, message.Payload), signature.Span))
             return null;
         Origin origin = new(new RemotePublisher(publisher.ToLowerCase(), name.Length > 0 ? name : null, journal), time, id);
         if (_accepted.TryGetValue(origin, out _))

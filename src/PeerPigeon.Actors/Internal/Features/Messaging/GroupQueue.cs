@@ -22,11 +22,11 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     private readonly Dictionary<MemberQueue, Window> _windows = [];
     private readonly Dictionary<string, int> _waitingTopics = new(StringComparer.Ordinal);
     private readonly GroupLedger.Account _account = passesOn ? new() : network.Journal.Groups.Of(group, pattern);
-    private (TimeSpan Since, long Sequence, long Replayed)? _gap;
+    private (MonotonicTime Since, long Sequence, long Replayed)? _gap;
     private long _bytes;
     private int _outstanding;
     private int _held;
-    private TimeSpan _progressAt;
+    private MonotonicTime _progressAt = MonotonicTime.Start;
 
     public string Group => group;
 
@@ -53,7 +53,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     /// </summary>
     /// <param name="since">From when nothing was queued.</param>
     /// <param name="replayed">How many of the publications since then are about to be replayed.</param>
-    public void ExpectGap(TimeSpan since, long replayed) => _gap ??= (since, network.Journal.Count(pattern), replayed);
+    public void ExpectGap(MonotonicTime since, long replayed) => _gap ??= (since, network.Journal.Count(pattern), replayed);
 
     public bool HasWaiting(string topic) => _waitingTopics.ContainsKey(topic);
 
@@ -72,7 +72,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         {
             offer.Publication.Hold();
             offer.IsHeld = true;
-            _held = _held + 1;
+            _held++;
         }
 
         Dispatch();
@@ -99,12 +99,13 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     public void OnReceipt(GroupOffer offer, MemberQueue member, SessionMessage.GroupReceipt receipt)
     {
-        if (_gap is var (since, sequence, replayed) && receipt.Subscription is var (age, _))
+        if (_gap is { } gap && receipt.Subscription is { } subscription)
         {
-            TimeSpan from = offer.SentAt - age > since ? offer.SentAt - age : since;
-            long later = network.Journal.Count(pattern) - sequence;
+            (TimeSpan age, _) = subscription;
+            MonotonicTime from = MonotonicTime.Later(offer.SentAt - age, gap.Since);
+            long later = network.Journal.Count(pattern) - gap.Sequence;
             _gap = null;
-            _account.Missed = _account.Missed + Math.Max(0, network.Journal.CountSince(pattern, from) - later - replayed);
+            _account.Missed += Math.Max(0, network.Journal.CountSince(pattern, from) - later - gap.Replayed);
         }
 
         _windows[member].Widen(receipt.Subscription?.Capacity);
@@ -213,11 +214,16 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
     {
-        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member) && (!passesOn || member.ReadsProofs));
+        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member) && CanRead(member));
+
         // A member that does not respond would probably lose the message, so it is used only if all others are the same.
         bool hasHealthy = Array.Exists(willing, member => member.IsHealthy);
-        return willing.Where(member => member.IsHealthy == hasHealthy && (network.IsLeaving || passesOn || WindowOf(member).HasRoom))
+        return willing.Where(member => member.IsHealthy == hasHealthy && HasRoom(member))
             .MinBy(member => (WindowOf(member).Count, member.Offers.LastIdOf(group), network.TieBreaker(member.Id)));
+
+        bool CanRead(MemberQueue member) => !passesOn || member.ReadsProofs;
+
+        bool HasRoom(MemberQueue member) => network.IsLeaving || passesOn || WindowOf(member).HasRoom;
     }
 
     private Window WindowOf(MemberQueue member) => _windows.TryGetValue(member, out Window? window) ? window : _windows[member] = new();
@@ -233,7 +239,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     // The count of lost messages is sent again unless the message that carried it was taken.
     private void Settle(GroupOffer offer, MemberQueue member)
     {
-        _account.Missed = _account.Missed + offer.Missed;
+        _account.Missed += offer.Missed;
         offer.Missed = 0;
         _windows[member].Add(-1, -offer.Cost);
         _outstanding--;
@@ -280,7 +286,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         if (!offer.IsHeld)
             return;
         offer.IsHeld = false;
-        _held = _held - 1;
+        _held--;
         offer.Publication.Unhold();
     }
 
@@ -301,8 +307,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
         public void Add(int count, long bytes)
         {
-            Count = Count + count;
-            _bytes = _bytes + bytes;
+            Count += count;
+            _bytes += bytes;
         }
 
         public void Widen(long? capacity) => _size = Math.Clamp(Math.Min(_size + 1, capacity ?? MaxMessages), 1, MaxMessages);

@@ -25,11 +25,13 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private (bool IsReachable, long? Run) _presence;
     private int _departures;        // how often the client has left or restarted; subscriptions read it from their own threads
 
-    public bool IsIdle => _running.Count + _unread.Count == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
+    public bool IsIdle => _running.Count + _unread.Count == 0 && !AwaitsConfirmation;
 
     public long QueuedBytes => _replies.Bytes;
 
     // The greeting comes first, and the client's name is set after this object has been created.
+    private bool AwaitsConfirmation => _awaitedVersion is not null && (!session.IsConfirmed || _journal is not null);
+
     private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
 
     /// <summary>Queues the result that a handler or subscription reported from its own thread.</summary>
@@ -46,9 +48,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         if (outcome is SessionMessage.GroupReceipt { Outcome: GroupOutcome.HandedBack } receipt && !handled.IsOrphaned)
         {
             if (session.IsClosed)
+            {
                 network.Context.ReportDropped("a subscription group", 1, $"their publisher {Publisher.Label} has left, and cannot pass them on");
+            }
             else
-                (_handBacks ??= new(session)).Add(receipt);
+            {
+                _handBacks ??= new(session);
+                _handBacks.Add(receipt);
+            }
         }
 
         endpoints.Refresh(mustAnnounce: false);     // the outcome may have overtaken that notification
@@ -77,7 +84,9 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             return;
         (bool wasReachable, long? run) = _presence;
         _presence = FindPresence();
-        if ((wasReachable && !_presence.IsReachable) || (run is not null && run != _presence.Run))
+        bool hasLeft = wasReachable && !_presence.IsReachable;
+        bool hasRestarted = run is not null && run != _presence.Run;
+        if (hasLeft || hasRestarted)
             Interlocked.Increment(ref _departures);
     }
 
@@ -101,7 +110,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     public SessionMessage? TakeBulk() => endpoints.IsDraining ? null : _feed?.Take(endpoints.Snapshot, isBulk: true);
 
-    public void OnMessage(SessionMessage message, TimeSpan sentAt)
+    public void OnMessage(SessionMessage message, MonotonicTime sentAt)
     {
         switch (message)
         {
@@ -172,9 +181,10 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         return _replies.Take();
     }
 
-    private void OnRequest(SessionMessage.Request message, TimeSpan sentAt)
+    private void OnRequest(SessionMessage.Request message, MonotonicTime sentAt)
     {
-        TimeSpan timeout = message.Timeout < CallOptions.MaxTimeout ? message.Timeout : CallOptions.MaxTimeout, deadline = sentAt + timeout;
+        TimeSpan timeout = message.Timeout < CallOptions.MaxTimeout ? message.Timeout : CallOptions.MaxTimeout;
+        MonotonicTime deadline = sentAt + timeout;
         if (session.IsDue(deadline) || _running.ContainsKey(message.Id))
             return;
         if (message.Payload.Topic == ServiceNames.Ping)
@@ -211,7 +221,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             session.WakeAt(request.ReplyBy);
     }
 
-    private void OnGroupMessage(SessionMessage.GroupMessage message, TimeSpan sentAt)
+    private void OnGroupMessage(SessionMessage.GroupMessage message, MonotonicTime sentAt)
     {
         if (_unread.ContainsKey(message.Id))
             return;
@@ -228,7 +238,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         if (_unread.Count == 0)
             _presence = FindPresence();
         int departures = _departures;
-        UnreadMessage unread = _unread[message.Id] = new(network, message, IsOrphaned) { Origin = origin };
+        UnreadMessage unread = new(network, message, IsOrphaned) { Origin = origin };
+        _unread[message.Id] = unread;
         endpoints.Subscriptions.Deliver(message, publisher, sentAt, Settle, unread);
 
         void Settle(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome, IsOrphaned()));
@@ -255,7 +266,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private void OnList(SessionMessage.ListSubscriptions query)
     {
-        TimeSpan now = network.Now;
+        MonotonicTime now = network.Now;
         _listed = endpoints.Subscriptions.List(query);
         _replies.AddUrgent(
             new SessionMessage.SubscriptionList([.. _listed.Select(one => (one.Pattern, one.Version, now - (one.StartedAt ?? now)))]),
@@ -266,14 +277,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private void Report(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome));
 
     // The client may react to the reply by using a subscription or handler that was just opened, or must learn that one is gone.
-    private void Send(SessionMessage outcome, TimeSpan? deadline = null)
+    private void Send(SessionMessage outcome, MonotonicTime? deadline = null)
     {
         if (session.IsClosed)
             return;
         if (network.Profile is { } profile && profile.Version > _knownVersion)
             SendProfile(profile);
         if (outcome is SessionMessage.Reply { Status: not (ReplyStatus.Busy or ReplyStatus.NoHandler) } reply)
-            _replies.Add(reply, deadline ?? TimeSpan.MaxValue);
+            _replies.Add(reply, deadline ?? MonotonicTime.MaxValue);
         else
             _replies.AddUrgent(outcome);
         session.OnReplied();

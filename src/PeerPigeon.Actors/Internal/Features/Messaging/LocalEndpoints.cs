@@ -17,7 +17,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
     private readonly AnnouncedPatterns _patterns = new(network.IsFallback);
     private EndpointRegistry.Snapshot? _snapshot;
-    private TimeSpan? _stoppingSince;
+    private MonotonicTime? _stoppingSince;
     private bool _hasWarned;
 
     /// <summary>Raised for each new profile.</summary>
@@ -85,7 +85,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     {
         if (!view.Endpoints.Current.HasGroups)
             return;
-        if (!network.IsLeaving && !(view.Endpoints.IsStopping && network.IsDue((_stoppingSince ??= network.Now) + PassOnDelay)))
+        if (!network.IsLeaving && !HasBeenStoppingFor(PassOnDelay))
             return;
         foreach (Subscription subscription in view.Endpoints.Current.Endpoints.OfType<Subscription>())
             subscription.PassOn(HasTaker);
@@ -111,15 +111,32 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             member => member is { IsHealthy: true, ReadsProofs: true } && member.Id != network.Self);
     }
 
+    // In a large network, only members with a profile are known to all others.
+    private bool MustBeKnown()
+    {
+        if (network.IsFallback)
+            return false;
+
+        bool keepsBuckets = network.Context.Mesh.Settings.Documents.Buckets.HasNamed;
+        return keepsBuckets || _snapshot!.AwaitsReceipts || view.Endpoints.RemotingListener is not null;
+    }
+
+    private bool HasBeenStoppingFor(TimeSpan duration)
+    {
+        if (!view.Endpoints.IsStopping)
+            return false;
+
+        _stoppingSince ??= network.Now;
+        return network.IsDue(_stoppingSince.Value + duration);
+    }
+
     private MemberProfile? Describe()
     {
         ImmutableSortedDictionary<string, string> tags =
             network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
 
-        // In a large network, only members with a profile are known to all others.
-        bool mustBeKnown = !network.IsFallback
-            && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts || view.Endpoints.RemotingListener is not null);
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _patterns.IsEmpty && !mustBeKnown)
+        bool hasNothingToAnnounce = network.OwnName is null && tags.IsEmpty && _patterns.IsEmpty;
+        if (network.Profile is null && hasNothingToAnnounce && !MustBeKnown())
             return null;
         return _patterns.ToProfile(network.Run) with
         {

@@ -53,9 +53,9 @@ internal sealed class LocalSubscriptions
         }
     }
 
-    public void Deliver(SessionMessage.Publish message, RemotePublisher from, TimeSpan sentAt)
+    public void Deliver(SessionMessage.Publish message, RemotePublisher from, MonotonicTime sentAt)
     {
-        TimeSpan publishedAt = sentAt - message.Age;
+        MonotonicTime publishedAt = sentAt - message.Age;
         Delivery delivery = new(message.Payload, from.Id, from.Name, _network.Name, _network.Context);
         foreach (Subscription[] twins in _twins[message.Payload.Topic])
         {
@@ -81,7 +81,7 @@ internal sealed class LocalSubscriptions
     /// <param name="report">Receives the receipt, on any thread.</param>
     /// <param name="unread">See <see cref="Delivery.Unread"/>.</param>
     public void Deliver(
-        SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report, UnreadMessage unread)
+        SessionMessage.GroupMessage message, RemotePublisher from, MonotonicTime sentAt, Action<SessionMessage> report, UnreadMessage unread)
     {
         Subscription[] matching =
             Array.FindAll(_grouped[message.Payload.Topic], one => Topics.Comparer.Equals(one.Options.Group, message.Group));
@@ -101,7 +101,7 @@ internal sealed class LocalSubscriptions
         void Settle(bool isTaken) => report(receipt with { Outcome = isTaken ? GroupOutcome.Taken : GroupOutcome.HandedBack });
     }
 
-    public void OnSkipped(SessionMessage.Skipped skipped, RemotePublisher from, TimeSpan sentAt)
+    public void OnSkipped(SessionMessage.Skipped skipped, RemotePublisher from, MonotonicTime sentAt)
     {
         (long after, long version, TimeSpan oldest, TimeSpan newest) = skipped.Scope ?? (0, long.MaxValue, TimeSpan.Zero, TimeSpan.Zero);
         TimedCount lost = new(sentAt - oldest, sentAt - newest, skipped.Count);
@@ -121,12 +121,13 @@ internal sealed class LocalSubscriptions
     ];
 
     /// <summary>Reports the publications between each subscription's own position and the publisher's sequence number as missed.</summary>
-    public void OnPositions(Subscription[] listed, SessionMessage.Positions positions, RemotePublisher from, TimeSpan sentAt)
+    public void OnPositions(Subscription[] listed, SessionMessage.Positions positions, RemotePublisher from, MonotonicTime sentAt)
     {
         foreach (var twins in listed.Zip(positions.Entries).GroupBy(entry => entry.First.Positions))
         {
             PublisherPositions.Position own = twins.Key.Of(from.Id, from.Journal ?? 0);
-            long sequence = twins.First().Second.Sequence, gap = sequence - own.Sequence;
+            long sequence = twins.First().Second.Sequence;
+            long gap = sequence - own.Sequence;
 
             // A publisher also reports 0 for a pattern that this peer may not read at the moment.
             if (sequence == 0)
@@ -145,7 +146,7 @@ internal sealed class LocalSubscriptions
         if (from.Journal is { } journal)
         {
             PublisherPositions.Position own = subscription.Positions.Of(from.Id, journal);
-            own.Sequence = own.Sequence + publications.Count;
+            own.Sequence += publications.Count;
             own.Until = own.Until > publications.Last ? own.Until : publications.Last;
         }
 

@@ -32,7 +32,7 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
     private bool TryAnswer(Waiting lookup)
     {
         Lookup call = lookup.Call;
-        TimeSpan startedAt = lookup.StartedAt;
+        MonotonicTime startedAt = lookup.StartedAt;
         MemberQueue[] found = directory.Select(call.To, call.Topic);
         bool isAmbiguous = directory.IsAmbiguous(call.To);
         DirectoryState state = directory.Learn(call.To, call.Topic);
@@ -41,27 +41,24 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         // Without a server, the roster has to show which members are missing.
         bool usesRoster = call.Topic is not null && directory.Absent.MayWant && !call.To.IsSingle;
         bool isKnown = usesRoster
-            ? !directory.Absent.HasUnknown && (network.IsDue(startedAt + call.Timeout) || !directory.Absent.Await(call.To.ToSelector(call.Topic)))
+            ? IsSettledByRoster(call, startedAt)
             : state == DirectoryState.Complete || (state == DirectoryState.Disconnected && call.Topic is null);
-        bool isFinal = isAmbiguous || (call.To.IsSingle && found.Length > 0)
-            || (isKnown && (!lookup.WasEmpty || network.IsDue(directory.GraceUntil(startedAt))));
+        bool hasFoundAddressee = call.To.IsSingle && found.Length > 0;
+        bool isFinal = isAmbiguous || hasFoundAddressee || (isKnown && IsPastGrace(lookup));
         PeerId[] absent = call.Topic is null || isAmbiguous ? [] : directory.Absent.Find(call.To, call.Topic);
 
-        // A leaf cannot tell an absent member from one without the handler, unless it follows both.
-        bool isLearning = absent.Length > 0 && directory.IsLeaf && (call.IncludesAbsent || absent.Any(directory.Absent.MayBeRunning))
-            && directory.Learn(call.To, topic: null) == DirectoryState.Pending;
-
-        // A leaf also has to follow all members to find out whether those that it has never seen are absent.
-        isLearning |= directory is { IsLeaf: true, Absent: { HasRoster: true, MayWant: false } } && call is { Topic: not null, To.IsSingle: false }
-            && call.To.ToSelector(topic: null).Role is null && (call.IncludesAbsent || directory.Absent.AreAtHub)
-            && directory.Learn(MemberSelector.All) == DirectoryState.Pending;
+        // Both calls request members, so neither may be skipped.
+        bool isLearningAbsent = LearnAbsent(call, absent);
+        bool isLearningUnseen = LearnUnseen(call);
+        bool isLearning = isLearningAbsent || isLearningUnseen;
         bool awaitsAbsent = isLearning || (absent.Length > 0 && !network.IsDue(directory.Expected.ReconnectingUntil));
         TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
-        if ((!isFinal || awaitsAbsent) && !network.IsStranded && !network.IsDue(startedAt + call.Timeout))
+        bool isIncomplete = !isFinal || awaitsAbsent;
+        if (isIncomplete && !network.IsStranded && !network.IsDue(startedAt + call.Timeout))
         {
             // Once it is known who is missing, waiting for them must not use up the time of the others.
-            if (call.IsIncremental && (usesRoster ? !directory.Absent.HasUnknown : isFinal && !isLearning)
-                && Array.Exists(found, member => !lookup.Reported.Contains(member.Id)))
+            bool knowsMissing = usesRoster ? !directory.Absent.HasUnknown : isFinal && !isLearning;
+            if (call.IsIncremental && knowsMissing && Array.Exists(found, member => !lookup.Reported.Contains(member.Id)))
             {
                 lookup.Call = new(call.To, call.Topic, call.Timeout) { IncludesAbsent = call.IncludesAbsent, IsIncremental = true };
                 call.Result.TrySetResult(Report() with { Next = lookup.Call });
@@ -86,9 +83,38 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         };
     }
 
+    private bool IsSettledByRoster(Lookup call, MonotonicTime startedAt) =>
+        !directory.Absent.HasUnknown && (network.IsDue(startedAt + call.Timeout) || !directory.Absent.Await(call.To.ToSelector(call.Topic)));
+
+    private bool IsPastGrace(Waiting lookup) => !lookup.WasEmpty || network.IsDue(directory.GraceUntil(lookup.StartedAt));
+
+    /// <summary>A leaf cannot tell an absent member from one without the handler, unless it follows both.</summary>
+    /// <returns>Whether the requested members have not arrived yet.</returns>
+    private bool LearnAbsent(Lookup call, PeerId[] absent)
+    {
+        if (absent.Length == 0 || !directory.IsLeaf)
+            return false;
+
+        bool reportsAbsent = call.IncludesAbsent || absent.Any(directory.Absent.MayBeRunning);
+        return reportsAbsent && directory.Learn(call.To, topic: null) == DirectoryState.Pending;
+    }
+
+    /// <summary>A leaf has to follow all members to find out whether those that it has never seen are absent.</summary>
+    /// <returns>Whether the requested members have not arrived yet.</returns>
+    private bool LearnUnseen(Lookup call)
+    {
+        if (directory is not { IsLeaf: true, Absent: { HasRoster: true, MayWant: false } })
+            return false;
+        if (call is not { Topic: not null, To.IsSingle: false } || call.To.ToSelector(topic: null).Role is not null)
+            return false;
+
+        bool reportsAbsent = call.IncludesAbsent || directory.Absent.AreAtHub;
+        return reportsAbsent && directory.Learn(MemberSelector.All) == DirectoryState.Pending;
+    }
+
     // A member withdraws its handlers some time before it goes offline, and may add them some time after it is back. If it did so before the
     // call, it counts as offline.
-    private IEnumerable<AbsentMember> FindWithdrawn(Lookup call, TimeSpan startedAt)
+    private IEnumerable<AbsentMember> FindWithdrawn(Lookup call, MonotonicTime startedAt)
     {
         if (call.Topic is not { } topic)
             yield break;
@@ -113,11 +139,11 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
                 directory.Absent.Explain(member.Id, member.MayRun ? MeshErrors.PeerUnreachable : MeshErrors.UnknownPeer))),
     ];
 
-    private sealed class Waiting(Lookup call, TimeSpan startedAt, bool wasEmpty)
+    private sealed class Waiting(Lookup call, MonotonicTime startedAt, bool wasEmpty)
     {
         public Lookup Call { get; set; } = call;
 
-        public TimeSpan StartedAt => startedAt;
+        public MonotonicTime StartedAt => startedAt;
 
         public bool WasEmpty => wasEmpty;
 

@@ -19,7 +19,9 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
     public bool AwaitsReceipts => _sent.Count > 0;
 
     // A leaf, or a member with a partial view, may not list this peer, and would hand its messages back to nobody.
-    private bool OwesGoodbye => network.IsLeaving && AwaitsReceipts && !_hasSaidGoodbye && member.ReadsProofs && member.Id != network.Self;
+    private bool OwesGoodbye => network.IsLeaving && !_hasSaidGoodbye && MayHandBack;
+
+    private bool MayHandBack => AwaitsReceipts && member.ReadsProofs && member.Id != network.Self;
 
     /// <summary>The last message of a group that the member was given, so that idle members take turns.</summary>
     public long LastIdOf(string group) => _lastIds.GetValueOrDefault(group);

@@ -19,7 +19,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public MemberProfile Profile { get; set; } = profile;
 
     /// <summary>The patterns of the handlers that it has withdrawn most recently, also in its previous run.</summary>
-    public (string Pattern, TimeSpan At)[] Withdrawn { get; private set; } = [];
+    public (string Pattern, MonotonicTime At)[] Withdrawn { get; private set; } = [];
 
     public string Label => MemberLabel.Of(id, Profile.Name);
 
@@ -43,10 +43,10 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// </summary>
     public MemberQueue? Displaced { get; set; }
 
-    public TimeSpan? AbsentSince { get; private set; }
+    public MonotonicTime? AbsentSince { get; private set; }
 
     /// <summary>When it last joined or returned.</summary>
-    public TimeSpan PresentSince { get; private set; }
+    public MonotonicTime PresentSince { get; private set; } = MonotonicTime.Start;
 
     public bool IsPresent => AbsentSince is null;
 
@@ -70,7 +70,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         get;
         set
         {
-            if (value != field && !AwaitsReplies && Backlog.IsAcknowledged && Session is { Tunnels.IsEmpty: true })
+            if (value != field && HasNothingInFlight && Session is { Tunnels.IsEmpty: true })
                 Session.Close();
             field = value;
         }
@@ -87,18 +87,26 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     private TopicBacklog Backlog => field ??= new(network, this);
 
+    private bool HasNothingInFlight => !AwaitsReplies && Backlog.IsAcknowledged;
+
     // The third retry comes after seven seconds, so a lost packet or a change of route does not end the backpressure.
-    private bool PacesPublishers => IsPresent && !HasStaleProfile && Session is not { Retries: >= 3 } && !Backlog.IsStalled;
+    private bool IsResponding => IsPresent && Session is not { Retries: >= 3 };
+
+    private bool PacesPublishers => IsResponding && !HasStaleProfile && !Backlog.IsStalled;
+
+    private bool NeedsSession => Requests.Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted;
 
     private bool HasStaleProfile => Session?.ServerRun is { } run && run != Profile.Run;
 
     /// <summary>Whether the run that the profile describes has answered since the given time.</summary>
-    public bool HasAnsweredSince(TimeSpan time) => Session is { } session && session.ServerRun == Profile.Run && session.ActiveAt >= time;
+    public bool HasAnsweredSince(MonotonicTime time) =>
+        Session is { } session && session.ServerRun == Profile.Run && session.ActiveAt >= time;
 
     public bool Matches(To to) => to.Matches(id, Profile);
 
     /// <summary>When it last withdrew a handler of a topic; null if that is not known.</summary>
-    public TimeSpan? WithdrawalOf(string topic) => Withdrawn.Where(one => Topics.Matches(one.Pattern, topic)).Max(one => (TimeSpan?)one.At);
+    public MonotonicTime? WithdrawalOf(string topic) =>
+        Withdrawn.Where(one => Topics.Matches(one.Pattern, topic)).Max(one => (MonotonicTime?)one.At);
 
     /// <summary>Records which of these patterns the current profile lacks.</summary>
     public void NoteWithdrawn(IEnumerable<string> patterns)
@@ -185,7 +193,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         return next;
     }
 
-    public void OnMessage(SessionMessage message, TimeSpan sentAt)
+    public void OnMessage(SessionMessage message, MonotonicTime sentAt)
     {
         switch (message)
         {
@@ -239,7 +247,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         if (!IsHealthy)
             Offers.ReturnUnsent();
         SendProofs();
-        if (Session is null && (Requests.Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted))
+        if (Session is null && NeedsSession)
             Transmit();
     }
 
@@ -279,7 +287,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     private SessionMessage? TakePreamble()
     {
         bool hasMessages = Requests.HasUnsent || Backlog.HasUnsent || Offers.HasUnsent;
-        if (_unconfirmedVersion is not null || (!_hasGreeted && (hasMessages || _ownProfile.IsWanted)))
+        bool owesGreeting = !_hasGreeted && (hasMessages || _ownProfile.IsWanted);
+        if (_unconfirmedVersion is not null || owesGreeting)
         {
             long known = _unconfirmedVersion ?? (HasStaleProfile ? 0 : Profile.Version);
             _hasGreeted = true;

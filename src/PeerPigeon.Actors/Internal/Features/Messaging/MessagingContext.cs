@@ -20,8 +20,7 @@ internal sealed class MessagingContext(MeshContext mesh, IMeshClock clock, ISche
 
     public ILoggingAdapter Log => log;
 
-    /// <summary>Monotonic time, so that setting the machine's clock moves no deadline.</summary>
-    public TimeSpan Now => clock.Elapsed;
+    public MonotonicTime Now => clock.Now;
 
     public DateTimeOffset UtcNow => clock.UtcNow;
 

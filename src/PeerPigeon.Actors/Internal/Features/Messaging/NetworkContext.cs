@@ -24,7 +24,7 @@ internal sealed class NetworkContext(
     /// <summary>The <see cref="UnreadMessage.PassOn"/> commands that have not reached the actor yet. A flush waits for them.</summary>
     internal int QueuedPassOns;
 
-    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
     private volatile bool _isStopped;
 
     /// <summary>Raised at the earliest time given to <see cref="WakeAt"/>. Each component then registers its remaining deadlines again.</summary>
@@ -53,7 +53,7 @@ internal sealed class NetworkContext(
     /// <summary>Null unless the network is managed.</summary>
     public RosterAccess? Access => sessions.Transport.Managed?.Access;
 
-    public TimeSpan Now => context.Now;
+    public MonotonicTime Now => context.Now;
 
     public LinkTable Links => sessions.Transport.Links;
 
@@ -86,7 +86,7 @@ internal sealed class NetworkContext(
     /// <summary>Orders members that are otherwise equal differently at each peer, so that peers do not all choose the same one first.</summary>
     public int TieBreaker(PeerId member) => member.GetHashCode() ^ Self.GetHashCode();
 
-    public void WakeAt(TimeSpan? deadline)
+    public void WakeAt(MonotonicTime? deadline)
     {
         if (deadline is not { } time || time >= _armedFor)
             return;
@@ -95,7 +95,7 @@ internal sealed class NetworkContext(
     }
 
     /// <summary>Returns whether a deadline has passed, and otherwise schedules a tick for it.</summary>
-    public bool IsDue(TimeSpan deadline)
+    public bool IsDue(MonotonicTime deadline)
     {
         if (deadline <= Now)
             return true;
@@ -105,7 +105,11 @@ internal sealed class NetworkContext(
 
     public void OnProfile(PeerId member, MemberProfile profile) => ProfileReceived?.Invoke(member, profile);
 
-    public void Announce(MemberProfile profile) => network.Members.Tell(new ProfileProtocol.SetProfile(Profile = profile));
+    public void Announce(MemberProfile profile)
+    {
+        Profile = profile;
+        network.Members.Tell(new ProfileProtocol.SetProfile(profile));
+    }
 
     /// <summary>Makes a leaf learn these members.</summary>
     public void Need(MemberSelector members) => network.Members.Tell(new MembersProtocol.Need(members));
@@ -116,13 +120,13 @@ internal sealed class NetworkContext(
     public void Stop()
     {
         Tick = null;
-        _armedFor = TimeSpan.MinValue;
+        _armedFor = MonotonicTime.MinValue;
         _isStopped = true;
     }
 
     private void OnTimer()
     {
-        _armedFor = TimeSpan.MaxValue;
+        _armedFor = MonotonicTime.MaxValue;
         Tick?.Invoke();
     }
 }

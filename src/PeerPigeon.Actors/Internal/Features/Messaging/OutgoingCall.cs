@@ -23,7 +23,7 @@ internal sealed class OutgoingCall(To to, TopicPayload payload, CallOptions opti
     /// <summary>Whether the member never had a handler for it, and was chosen only because its profile merges patterns into wider ones.</summary>
     public bool MatchedOnlySummary { get; set; }
 
-    public void Complete(MessagingProtocol.Answer answer, TimeSpan now)
+    public void Complete(MessagingProtocol.Answer answer, MonotonicTime now)
     {
         Commands?.OnScheduled(now);
         if (!Result.TrySetResult(answer))

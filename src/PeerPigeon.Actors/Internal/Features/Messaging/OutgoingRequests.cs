@@ -28,9 +28,14 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         if (call.Result.Task.IsCompleted)
             return;
         if (_pending.Count >= network.Context.Settings.PendingRequests)
+        {
             call.Fail(TooMany(_pending.Count));
-        else
-            Review(_pending[call] = new(this, call, ++_lastId, network.Now));
+            return;
+        }
+
+        PendingRequest request = new(this, call, ++_lastId, network.Now);
+        _pending[call] = request;
+        Review(request);
     }
 
     public void Cancel(OutgoingCall call)
@@ -52,7 +57,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         if (reply.Status == ReplyStatus.Ok)
         {
             _pending.Remove(request.Call);
-            TimeSpan now = network.Now;
+            MonotonicTime now = network.Now;
             request.Health?.OnSuccess(now - request.AssignedAt, now);
             network.Context.Count(MessagingEvent.Answered);
             request.Call.Complete(new MessagingProtocol.Answer(member.Id, member.Profile.Name, reply.Body), now);
@@ -149,16 +154,21 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
     private void ReviewUnassigned(PendingRequest request)
     {
         OutgoingCall call = request.Call;
-        bool isOverdue = network.IsDue(request.Deadline), isLearning = directory.Learn(call.To, call.Payload.Topic) == DirectoryState.Pending;
-        if (!isOverdue && Choose(request) is { } first && (!network.IsStranded || first.Id == network.Self))
+        bool isOverdue = network.IsDue(request.Deadline);
+        bool isLearning = directory.Learn(call.To, call.Payload.Topic) == DirectoryState.Pending;
+        if (!isOverdue && Choose(request) is { } first && MayAsk(first))
             request.AssignTo(first, network.Now);
         else if (network.IsStranded)
             Fail(request, MeshShutdown.HasEnded());
         else if (isOverdue && isLearning && directory.IsLeaf)
             Fail(request, directory.Errors.ExplainIncomplete(call.Options.Timeout));
-        else if (isOverdue || directory.IsAmbiguous(call.To) || (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt))))
+        else if (isOverdue || directory.IsAmbiguous(call.To))
+            Fail(request, directory.Errors.Explain(call.To, call.Payload.Topic));
+        else if (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt)))
             Fail(request, directory.Errors.Explain(call.To, call.Payload.Topic));
     }
+
+    private bool MayAsk(MemberQueue member) => !network.IsStranded || member.Id == network.Self;
 
     private void FailOver(PendingRequest request, MeshException error)
     {
@@ -180,7 +190,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         MemberQueue[] candidates = directory.Select(request.Call.To, topic, request.Lacking);
         if (candidates.Length <= 1)
             return candidates is [var only] && (request.Tried.IsEmpty || !request.Tried.Contains(only)) ? only : null;
-        TimeSpan now = network.Now;
+        MonotonicTime now = network.Now;
         InstanceHealth.Compare(Array.ConvertAll(candidates, member => member.Requests.HealthOf(topic)), now);
         return candidates.Where(member => !request.Tried.Contains(member)).MinBy(member => (
             !member.IsHealthy, member.Requests.HealthOf(topic).IsAvoided(now), member.Requests.Load, member.Requests.LastRequest,

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The state of a request that has no outcome yet.</summary>
-internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, long id, TimeSpan startedAt)
+internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, long id, MonotonicTime startedAt)
 {
     public OutgoingRequests Owner => owner;
 
@@ -13,9 +13,9 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public long Id => id;
 
-    public TimeSpan StartedAt => startedAt;
+    public MonotonicTime StartedAt => startedAt;
 
-    public TimeSpan Deadline => startedAt + call.Options.Timeout;
+    public MonotonicTime Deadline => startedAt + call.Options.Timeout;
 
     /// <summary>Its place in the queue of a member.</summary>
     public LinkedListNode<PendingRequest> Node => field ??= new(this);
@@ -31,7 +31,7 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public MemberQueue? Member => Tried.IsEmpty ? null : Tried.Peek();
 
-    public TimeSpan AssignedAt { get; private set; }
+    public MonotonicTime AssignedAt { get; private set; }
 
     /// <summary>The version of the current member's profile when it was chosen.</summary>
     public long AssignedVersion { get; private set; }
@@ -47,7 +47,7 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public bool MayFailOver => !IsSent || call.Options.Idempotent;
 
-    public void AssignTo(MemberQueue member, TimeSpan now)
+    public void AssignTo(MemberQueue member, MonotonicTime now)
     {
         Tried = Tried.Push(member);
         AssignedAt = now;

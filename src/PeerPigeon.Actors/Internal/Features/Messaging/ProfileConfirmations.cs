@@ -51,7 +51,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
 
     private bool TryComplete(Wait waiting)
     {
-        (ConfirmProfile call, long version, TimeSpan startedAt) = waiting;
+        (ConfirmProfile call, long version, MonotonicTime startedAt) = waiting;
         bool isComplete = directory.Learn(call.Members, topic: null) == DirectoryState.Complete;
         MemberFact[] selected =
         [
@@ -68,6 +68,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
 
         bool isOverdue = network.IsDue(waiting.ProgressAt + call.Timeout);
         bool knowsAll = isComplete && (!directory.IsPartial || network.IsDue(startedAt + AnnouncementTime));
+        bool isMemberUnknown = call.Members.IsSingle && selected.Length == 0 && isComplete;
         if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : knowsAll))
             Complete(call, selected);
         else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
@@ -78,7 +79,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
             call.Fail(Unconfirmed(unconfirmed, call.Timeout));
         else if (isOverdue && !isComplete)
             call.Fail(directory.Errors.ExplainIncomplete(call.Timeout));
-        else if (call.Members.IsSingle && selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
+        else if (isMemberUnknown && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
             call.Fail(directory.Errors.Explain(call.Members, topic: null));
         return call.Result.Task.IsCompleted;
     }
@@ -93,7 +94,8 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
                 network.Context.Log, $"{MemberLabel.Of(old.Id, old.Profile?.Name)} runs version 0.3.0, which cannot confirm; upgrade it");
         }
 
-        if (!call.IsInternal && !_hasWarnedOfView && directory.IsPartial && call.Members.ToSelector(topic: null) == MemberSelector.All)
+        bool mayWarnOfView = !call.IsInternal && !_hasWarnedOfView;
+        if (mayWarnOfView && directory.IsPartial && call.Members.ToSelector(topic: null) == MemberSelector.All)
         {
             _hasWarnedOfView = true;
             MeshLog.SubscriptionsUnconfirmed.To(
@@ -109,12 +111,16 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         $"{members.Length} of the members did not confirm within {timeout.TotalSeconds:0.#} s: "
         + $"{string.Join(", ", members.Take(16).Select(member => MemberLabel.Of(member.Id, member.Profile?.Name)))}; try again, or select fewer");
 
-    private bool IsConfirmed(MemberFact member, long version, TimeSpan startedAt)
+    private bool IsConfirmed(MemberFact member, long version, MonotonicTime startedAt)
     {
         if (!member.Capabilities.Contains(Capabilities.Messaging2))
             return network.IsDue(startedAt + AnnouncementTime);
         if (directory.Find(member.Id) is not { IsPresent: true } queue && !_unlisted.TryGetValue(member.Id, out queue))
-            _unlisted[member.Id] = queue = new(network, member.Id.ToLowerCase(), new MemberProfile(Run: 0, Version: 0)) { HasMessaging2 = true };
+        {
+            queue = new(network, member.Id.ToLowerCase(), new MemberProfile(Run: 0, Version: 0)) { HasMessaging2 = true };
+            _unlisted[member.Id] = queue;
+        }
+
         return queue.Confirm(version);
     }
 
@@ -125,10 +131,10 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         _unlisted.Clear();
     }
 
-    private sealed record Wait(ConfirmProfile Call, long Version, TimeSpan StartedAt)
+    private sealed record Wait(ConfirmProfile Call, long Version, MonotonicTime StartedAt)
     {
         public int Confirmed { get; set; }
 
-        public TimeSpan ProgressAt { get; set; } = StartedAt;
+        public MonotonicTime ProgressAt { get; set; } = StartedAt;
     }
 }

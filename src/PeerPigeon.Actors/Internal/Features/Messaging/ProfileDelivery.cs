@@ -19,13 +19,16 @@ internal sealed class ProfileDelivery(NetworkContext network)
     /// <param name="hasMessages">Whether other messages are about to follow.</param>
     public SessionMessage? Take(bool hasMessages)
     {
-        if (network.Profile is not { } profile || profile.Version <= _sent
-            || !(Wanted > _sent || (hasMessages && profile.Subscriptions.Length + profile.Handlers.Length > 0)))
-        {
+        if (network.Profile is not { } profile || profile.Version <= _sent)
             return null;
-        }
 
-        _inFlight = (_sent = profile.Version, null);
+        bool hasEndpoints = profile.Subscriptions.Length + profile.Handlers.Length > 0;
+        bool isNeeded = Wanted > _sent || (hasMessages && hasEndpoints);
+        if (!isNeeded)
+            return null;
+
+        _sent = profile.Version;
+        _inFlight = (_sent, null);
         return new SessionMessage.ProfileUpdate(profile);
     }
 

@@ -30,7 +30,7 @@ internal sealed class Publication : MessagingProtocol.INetworkCall
 
     public bool IsReleased => _isReleased;
 
-    public TimeSpan PublishedAt { get; set; }
+    public MonotonicTime PublishedAt { get; set; } = MonotonicTime.Start;
 
     /// <summary>The subscription groups that it was queued for, so that a replay does not queue it again.</summary>
     public ImmutableStack<string> Groups { get; set; } = [];
@@ -41,7 +41,8 @@ internal sealed class Publication : MessagingProtocol.INetworkCall
     /// <summary>Reverts <see cref="Hold"/>. The publisher does not wait for a message that no queue holds.</summary>
     public void Unhold()
     {
-        if (--_holders == 0)
+        _holders--;
+        if (_holders == 0)
             Release();
     }
 

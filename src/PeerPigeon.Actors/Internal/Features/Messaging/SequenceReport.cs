@@ -13,12 +13,13 @@ internal readonly record struct TopicScope(string Topic, long After, long Versio
 /// <param name="askedAt">
 /// When the list was requested. Counting their ages from then makes them a little older, as the member's own filter does.
 /// </param>
-internal sealed class SequenceReport(SessionMessage.SubscriptionList list, TimeSpan askedAt)
+internal sealed class SequenceReport(SessionMessage.SubscriptionList list, MonotonicTime askedAt)
 {
     private readonly TopicIndex<int> _indexes = new(list.Entries.Select((entry, index) => (entry.Pattern, index)));
     private readonly (long All, long SinceOpened)[] _pending = new (long, long)[list.Entries.Count];
 
-    public TimeSpan FirstOpenedAt { get; } = list.Entries.Count == 0 ? TimeSpan.MaxValue : askedAt - list.Entries.Max(entry => entry.Age);
+    public MonotonicTime FirstOpenedAt { get; } =
+        list.Entries.Count == 0 ? MonotonicTime.MaxValue : askedAt - list.Entries.Max(entry => entry.Age);
 
     /// <summary>Leaves out publications that the member will still receive, or be notified of.</summary>
     public void AddPending(TopicScope scope, TimedCount publications)

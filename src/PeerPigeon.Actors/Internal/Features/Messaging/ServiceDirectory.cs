@@ -20,13 +20,13 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     private static readonly TimeSpan IntroductionTime = TimeSpan.FromSeconds(5);
 
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _members = [];
-    private readonly SortedDictionary<PeerIdentity, (MemberProfile Profile, TimeSpan Until)> _introduced = [];
+    private readonly SortedDictionary<PeerIdentity, (MemberProfile Profile, MonotonicTime Until)> _introduced = [];
     private ImmutableArray<MemberFact> _facts = [];
     private TopicIndex<(TopicInterest Interest, MemberQueue Member)>? _groups;
     private TopicIndex<MemberQueue>? _subscribers;
     private TopicIndex<MemberQueue>? _handlers;
     private ILookup<string?, MemberQueue>? _names;
-    private TimeSpan _exchangingUntil;
+    private MonotonicTime _exchangingUntil;
     private DirectoryState _state;
     private MemberInterests? _coverage;
     private MemberInterests _needed = MemberInterests.None;
@@ -94,7 +94,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     public DirectoryState LearnSubscribers(string topic) => IsLeaf || Absent.MayWant ? Learn(new MemberSelector { Subscribes = topic }) : _state;
 
     /// <summary>Until when a call that found no member should wait, because an announcement or a member may be on its way.</summary>
-    public TimeSpan GraceUntil(TimeSpan calledAt) => Later(Later(calledAt + AnnouncementTime, _exchangingUntil), Expected.ReturningUntil);
+    public MonotonicTime GraceUntil(MonotonicTime calledAt) =>
+        MonotonicTime.Later(MonotonicTime.Later(calledAt + AnnouncementTime, _exchangingUntil), Expected.ReturningUntil);
 
     public MemberQueue? Find(PeerId id) => _members.GetValueOrDefault(id);
 
@@ -272,11 +273,10 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     private static MemberQueue[] NarrowSubscribers(MemberQueue[] members, string topic) =>
         Array.FindAll(members, member => member.Interests.MaySubscribe(topic));
 
-    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
-
     private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation, bool hasMessaging2)
     {
-        MemberQueue? member = Find(id), displaced = member?.Displaced;
+        MemberQueue? member = Find(id);
+        MemberQueue? displaced = member?.Displaced;
         if (member is { } former && former.Profile.Run != profile.Run)
         {
             member = former.Displaced;

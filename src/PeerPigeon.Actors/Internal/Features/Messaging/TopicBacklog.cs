@@ -23,7 +23,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     private long _bytes;
     private int _held;
     private long? _reportAfter;     // the subscriptions above this version need their sequence numbers
-    private (SessionMessage.ListSubscriptions Query, TimeSpan AskedAt)? _query;
+    private (SessionMessage.ListSubscriptions Query, MonotonicTime AskedAt)? _query;
     private SessionMessage.Positions? _report;
     private bool _isListIncomplete;
     private int? _takenSinceUncounted;      // set if more topics were skipped than can be named
@@ -56,7 +56,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         {
             publication.Hold();
             entry.IsHeld = true;
-            _held = _held + 1;
+            _held++;
         }
 
         // Messages that no other member has taken are bounded by the publish window, and the publisher is waiting for them.
@@ -93,18 +93,24 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     {
         if (!HasUnsent || AwaitsList)
             return null;
-        TimeSpan now = network.Now;
+        MonotonicTime now = network.Now;
         if (_report is { } report)
         {
             _report = null;
-            _writing = (TopicScope.None, default);
+            _writing = (TopicScope.None, TimedCount.None);
             return report;
         }
 
         SkipOverdue(now);
-        // Reporting at once would leave a member that keeps overflowing no time to receive anything.
-        if (_takenSinceUncounted++ >= MaxSkippedTopics || (_takenSinceUncounted is not null && _queue.Count == 0))
-            ReportSequences(after: 0);
+        if (_takenSinceUncounted is { } taken)
+        {
+            _takenSinceUncounted = taken + 1;
+
+            // Reporting at once would leave a member that keeps overflowing no time to receive anything.
+            if (taken >= MaxSkippedTopics || _queue.Count == 0)
+                ReportSequences(after: 0);
+        }
+
         if (_reportAfter is { } after)
         {
             _query = (new(after, member.Profile.Version), now);
@@ -128,8 +134,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         _queue = [];
         foreach (Entry entry in entries)
         {
-            if (entry.IsReplay && entry.Scope.After >= query.After && entry.Scope.Version <= query.Version
-                && entry.Publication.PublishedAt < report.FirstOpenedAt)
+            bool isCoveredByQuery = entry.Scope.After >= query.After && entry.Scope.Version <= query.Version;
+            if (entry.IsReplay && isCoveredByQuery && entry.Publication.PublishedAt < report.FirstOpenedAt)
             {
                 Forget(entry);
                 continue;
@@ -157,8 +163,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     /// <summary>The message that was taken last ends in this segment, or in the one before it.</summary>
     public void OnPreviousWritten(long segment)
     {
-        if (_writing is var (scope, publications))
-            _unacknowledged.Enqueue((scope, publications, segment));
+        if (_writing is { } written)
+            _unacknowledged.Enqueue((written.Scope, written.Publications, segment));
         _writing = null;
     }
 
@@ -212,7 +218,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None);
 
-    private SessionMessage.Skipped TakeSkipped(TimeSpan now)
+    private SessionMessage.Skipped TakeSkipped(MonotonicTime now)
     {
         (TopicScope scope, TimedCount lost) = _skipped.GetAt(0);
         _skipped.RemoveAt(0);
@@ -220,7 +226,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         return new(scope.Topic, lost.Count) { Scope = member.HasMessaging2 ? (scope.After, scope.Version, now - lost.First, now - lost.Last) : null };
     }
 
-    private SessionMessage.Publish? TakePublication(TimeSpan now)
+    private SessionMessage.Publish? TakePublication(MonotonicTime now)
     {
         // The policy has changed since they were queued.
         while (_queue.TryPeek(out Entry? first) && !network.Allows(member.Id, Permission.Subscribe, first.Publication.Payload.Topic))
@@ -239,7 +245,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         return new(entry.Scope.After, entry.Scope.Version, now - publication.PublishedAt, member.Readable(publication.Payload));
     }
 
-    private void SkipOverdue(TimeSpan now)
+    private void SkipOverdue(MonotonicTime now)
     {
         while (_queue.TryPeek(out Entry? oldest))
         {
@@ -297,7 +303,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         if (!entry.IsHeld)
             return;
         entry.IsHeld = false;
-        _held = _held - 1;
+        _held--;
         entry.Publication.Unhold();
     }
 

@@ -70,8 +70,8 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         network.Proofs.Release(message.Origin);
         directory.LearnSubscribers(message.Payload.Topic);
         GroupQueue queue = QueueOf(message.Group, pattern, passesOn: true);
-        queue.Add(
-            new GroupOffer(++_lastOffer, queue, new Publication(message.Payload, window: null) { PublishedAt = network.Now }) { Proof = message.Proof });
+        Publication publication = new(message.Payload, window: null) { PublishedAt = network.Now };
+        queue.Add(new GroupOffer(++_lastOffer, queue, publication) { Proof = message.Proof });
     }
 
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
@@ -112,7 +112,8 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private void CountDenied(Publication publication, MemberQueue[] permitted)
     {
         string topic = publication.Payload.Topic;
-        if (directory.AnnouncedSubscribersOf(topic) is var announced && announced.Length > permitted.Length)
+        MemberQueue[] announced = directory.AnnouncedSubscribersOf(topic);
+        if (announced.Length > permitted.Length)
             Array.ForEach([.. announced.Except(permitted)], member => member.AddDenied(publication));
         foreach (TopicInterest interest in directory.DeniedGroupsOf(topic))
             network.Journal.Groups.AddDenied(Topics.Normalize(interest.Group!), interest.Pattern, topic, publication.PublishedAt);
@@ -148,7 +149,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private void ReplayToGroup(TopicInterest interest, long knownVersion)
     {
         string group = Topics.Normalize(interest.Group!);
-        TimeSpan since = network.Journal.Groups.UnservedSince(group, interest.Pattern);
+        MonotonicTime since = network.Journal.Groups.UnservedSince(group, interest.Pattern);
         long unserved = network.Journal.CountSince(interest.Pattern, since);
         if (unserved == 0 && interest.Version <= knownVersion)
             return;
@@ -192,7 +193,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         _groups.TryGetValue((group, pattern, passesOn), out GroupQueue? queue) ? queue
         : _groups[(group, pattern, passesOn)] = new(network, directory, group, pattern, passesOn) { IsExact = isExact };
 
-    private void Trim(TimeSpan now)
+    private void Trim(MonotonicTime now)
     {
         while (_unclaimed.TryPeek(out Publication? first)
             && (!ExpectsSubscribers(first.Payload.Topic) || network.IsDue(first.PublishedAt + ReplayAge)))

@@ -33,7 +33,8 @@ internal sealed class PairEncryption(MeshContext mesh, ManagedNetwork managed, N
             return cipher;
         if (managed.Roster.Find(peer) is not { } member || !managed.Key.TryAgree(member.Admission.Statement.SubjectKeyText, out byte[]? secret))
             return null;
-        _ciphers.Set(peer, cipher = new(NetworkKey.Of(managed.Profile.Meeting, secret), network, _random.Value, TimeProvider.System));
+        cipher = new(NetworkKey.Of(managed.Profile.Meeting, secret), network, _random.Value, TimeProvider.System);
+        _ciphers.Set(peer, cipher);
         return cipher;
     }
 }

@@ -22,7 +22,8 @@ internal sealed class RequestRateLimiter(DhtSettings settings, IActorClock clock
         {
             if (_limits.Count >= MaxLinks)
                 _limits.Clear();
-            _limits[via] = limit = new(settings.RequestsPerSecond, settings.RequestBurst);
+            limit = new(settings.RequestsPerSecond, settings.RequestBurst);
+            _limits[via] = limit;
         }
 
         wait = limit.TryTake(cost, clock.Now) ? TimeSpan.Zero : limit.Wait(cost, clock.Now);

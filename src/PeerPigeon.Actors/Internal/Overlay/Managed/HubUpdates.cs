@@ -32,7 +32,8 @@ internal sealed class HubUpdates(
     private readonly RateLimit _replies = new(perSecond: 10, burst: 100);
     private readonly Lazy<Random> _random = new(mesh.Ports.NewRandom);
     private Roster? _roster;
-    private TimeSpan _changedAt, _pause;
+    private MonotonicTime _changedAt = MonotonicTime.Start;
+    private TimeSpan _pause;
     private int _revision;
     private bool _hasGreeted;
 
@@ -43,14 +44,16 @@ internal sealed class HubUpdates(
 
     private bool IsLeaf => mesh.Settings.NodeType == NodeType.Leaf;
 
-    private bool IsResponsible => (network.Roster.HasRevocations || view.AwaitsServer)
-        && network.Admission.Error is null && network.Roster.IsAdmin(network.Self);
+    private bool AreUpdatesNeeded => network.Roster.HasRevocations || view.AwaitsServer;
+
+    private bool IsResponsible => AreUpdatesNeeded && network.Admission.Error is null && network.Roster.IsAdmin(network.Self);
 
     public void OnChanged()
     {
         GreetAdmins();
         Roster? before = _roster;
-        Roster roster = _roster = network.Roster;
+        Roster roster = network.Roster;
+        _roster = roster;
         bool isNewEpoch = before is null || !before.EpochBytes.AsSpan().SequenceEqual(roster.EpochBytes);
         if (isNewEpoch && IsLeaf && roster.HasRevocations)
             clock.Once(nameof(suggest), MinPause, () => suggest(new RosterProtocol.SuggestUplinks([.. OtherAdmins])));
@@ -60,7 +63,7 @@ internal sealed class HubUpdates(
         {
             _confirmed.Clear();
             _revision = roster.Revision;
-            _changedAt = clock.Elapsed;
+            _changedAt = clock.Now;
         }
         else if (before!.IsAdmin(network.Self) && roster.Members.All(member => before.IsMember(member.Id) || IsNewcomer(member)))
         {
@@ -68,7 +71,8 @@ internal sealed class HubUpdates(
         }
 
         // After a start, most members become neighbours or confirm when the hub introduces them.
-        clock.Once(this, _pause = before is null ? LinkConfirmation : MinPause, BeginRound);
+        _pause = before is null ? LinkConfirmation : MinPause;
+        clock.Once(this, _pause, BeginRound);
 
         bool IsNewcomer(RosterEntry member) => member.Admission.Statement.Reference is not null && _confirmed.Add(member.Id);
     }
@@ -112,10 +116,13 @@ internal sealed class HubUpdates(
         if (network.Admission.Invitation is not null || !MayListenTo(from) || network.Signatures.IdOf(update.Key)?.SameBytes(from) != true)
             return;
         using NetworkCipher? cipher = CipherFor(update.Key);
-        if (cipher?.TryOpen(update.Encrypted.Span, AssociatedData(from), out byte[]? opened) != true
-            || !RawJson.TryParse(opened, ProtocolLimits.Default, out RawJson json, out _)
-            || RosterMessage.Read(json) is not RosterMessage.Batch batch || !network.Accept(batch with { Keys = [] }))
+        if (cipher?.TryOpen(update.Encrypted.Span, AssociatedData(from), out byte[]? opened) != true)
             return;
+        if (!RawJson.TryParse(opened, ProtocolLimits.Default, out RawJson json, out _) || RosterMessage.Read(json) is not RosterMessage.Batch batch)
+            return;
+        if (!network.Accept(batch with { Keys = [] }))
+            return;
+
         Reply(from, batch.HasMore ? Behind(update.Next) : new RosterMessage.Seen(update.Next));
     }
 
@@ -137,7 +144,9 @@ internal sealed class HubUpdates(
         return (new(statements.DrainToImmutable(), [], HasMore: next < graph.Nodes.Count), next);
     }
 
-    private bool IsAwaited(PeerId peer) => IsResponsible && peer != network.Self && network.Roster.IsMember(peer) && !_confirmed.Contains(peer);
+    private bool IsAwaited(PeerId peer) => IsResponsible && IsOtherMember(peer) && !_confirmed.Contains(peer);
+
+    private bool IsOtherMember(PeerId peer) => peer != network.Self && network.Roster.IsMember(peer);
 
     private bool MayListenTo(PeerId peer) => network.Roster.RemovalOf(peer) is null && _replies.TryTake(clock.Now);
 
@@ -167,7 +176,7 @@ internal sealed class HubUpdates(
     private void BeginRound()
     {
         HashSet<PeerIdentity> neighbours = [.. Neighbours];
-        if (clock.Elapsed - _changedAt >= LinkConfirmation)
+        if (clock.Now - _changedAt >= LinkConfirmation)
             _confirmed.UnionWith(neighbours);
         PeerId[] awaited = [.. network.Roster.Members.Select(member => member.Id).Where(IsAwaited)];
         _unasked.Clear();
@@ -183,8 +192,13 @@ internal sealed class HubUpdates(
         for (var sent = 0; sent < PollsPerSecond && _unasked.TryDequeue(out PeerId member); sent++)
             Reply(member, poll);
         if (_unasked.Count > 0)
+        {
             clock.Once(this, TimeSpan.FromSeconds(1), SendPolls);
+        }
         else
-            clock.Once(this, _pause = TimeSpan.FromTicks(Math.Min(_pause.Ticks * PauseGrowth, MaxPause.Ticks)), BeginRound);
+        {
+            _pause = TimeSpan.FromTicks(Math.Min(_pause.Ticks * PauseGrowth, MaxPause.Ticks));
+            clock.Once(this, _pause, BeginRound);
+        }
     }
 }

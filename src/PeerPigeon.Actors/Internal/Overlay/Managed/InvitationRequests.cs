@@ -24,12 +24,12 @@ internal sealed class InvitationRequests(
     private readonly Queue<PeerId> _helpers = [];
     private readonly RateLimit _prompt = new(perSecond: 0.2, burst: 16);
     private RosterMessage.Redeem? _request;
-    private TimeSpan _startedAt, _issuerSeenAt;
+    private MonotonicTime _startedAt = MonotonicTime.Start, _issuerSeenAt = MonotonicTime.Start;
     private bool _hasLogged;
 
     private Invitation? Invitation => network.Admission.Invitation;
 
-    private TimeSpan Waited => clock.Elapsed - _startedAt;
+    private TimeSpan Waited => clock.Now - _startedAt;
 
     public void Start()
     {
@@ -39,7 +39,8 @@ internal sealed class InvitationRequests(
         byte[] proof = Invitation.Prove(invitation.Secret.Span, network.Profile.Root, network.Self);
         byte[] signature = network.Key.Sign(RosterMessage.Redeem.SignedBytes(network.Profile.Root, proof));
         _request = new(invitation.Statement, network.Key.PublicKey, proof, signature);
-        _startedAt = _issuerSeenAt = clock.Elapsed;
+        _startedAt = clock.Now;
+        _issuerSeenAt = _startedAt;
         clock.Once(this, MinPause, Repeat);
     }
 
@@ -64,7 +65,7 @@ internal sealed class InvitationRequests(
         // An issuer that has just started may answer only after it has compared its roster.
         if (peer != invitation.Issuer)
             return;
-        _issuerSeenAt = clock.Elapsed;
+        _issuerSeenAt = clock.Now;
         clock.Once(this, MinPause, Repeat);
     }
 
@@ -95,10 +96,15 @@ internal sealed class InvitationRequests(
     /// <summary>A member has shown that the issuer is no admin. A former admin could forge that, so the issuer gets the time to answer.</summary>
     public void OnRevoked(RosterMessage.Removed message)
     {
-        if (_request is null || Invitation is not { } invitation || !network.Admission.IsWaiting || clock.IsRunning(nameof(OnRevoked))
-            || RevocationProof.Read(message) is not { } proof || proof.Revocation.Subject != invitation.Issuer
-            || !network.Read(journal => proof.IsSigned(network.Signatures, journal.Graph)))
+        if (_request is null || Invitation is not { } invitation || !network.Admission.IsWaiting)
             return;
+        if (clock.IsRunning(nameof(OnRevoked)))
+            return;
+        if (RevocationProof.Read(message) is not { } proof || proof.Revocation.Subject != invitation.Issuer)
+            return;
+        if (!network.Read(journal => proof.IsSigned(network.Signatures, journal.Graph)))
+            return;
+
         string fate = proof.Revocation.Kind == StatementKind.Remove ? "has been removed from the network" : "is no longer an admin";
         clock.Once(nameof(OnRevoked), IssuerGrace, () =>
         {
@@ -125,7 +131,7 @@ internal sealed class InvitationRequests(
 
         foreach (PeerId peer in _helpers.Prepend(invitation.Issuer))
             send(new RosterProtocol.Signal(peer, _request, ThroughMesh: false));
-        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Elapsed - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
+        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Now - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
     }
 
     // A member was given a further invitation, for example by a deployment, and keeps its membership unchanged.

@@ -180,7 +180,8 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         {
             throw new MeshException(
                 MeshErrors.Forbidden,
-                $"statement {removal.Statement.Id} has removed this peer; remove its author as of an earlier statement, or use another member's state");
+                $"statement {removal.Statement.Id} has removed this peer; "
+                + "remove its author as of an earlier statement, or use another member's state");
         }
 
         ImmutableArray<string> roles = Normalize(network.Access.RolesOf(network.Self).Take(RosterNames.MaxRoles - 1).Prepend(RosterNames.Admin));

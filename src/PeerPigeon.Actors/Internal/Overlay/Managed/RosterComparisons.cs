@@ -17,7 +17,7 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
 
     private readonly List<Wait> _waits = [];
-    private TimeSpan _startedAt;
+    private MonotonicTime _startedAt = MonotonicTime.Start;
     private int _round;
 
     /// <param name="timeout">Null for none.</param>
@@ -34,7 +34,7 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
     /// <summary>Polls at once, because the roster has changed or a first link has opened.</summary>
     public void Restart()
     {
-        _startedAt = clock.Elapsed;
+        _startedAt = clock.Now;
         _round = 0;
         foreach (Wait wait in _waits.FindAll(wait => network.Roster.Members.All(member => wait.Excluded.Contains(member.Id))))
             End(wait, hasCompared: true);
@@ -56,7 +56,7 @@ internal sealed class RosterComparisons(ManagedNetwork network, OverlayView view
     {
         if (_waits.TrueForAll(wait => wait.IsAnswered))
             return;
-        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Elapsed - _startedAt).Ticks / 20, MinPause.Ticks, MaxPause.Ticks)), Poll);
+        clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Now - _startedAt).Ticks / 20, MinPause.Ticks, MaxPause.Ticks)), Poll);
         NetworkName home = view.Status.OriginalNetworkName;
         HashSet<PeerIdentity> linked = [.. view.LinksOf(home).Entries.Keys];
         if (linked.Count == 0)

@@ -79,8 +79,9 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
     }
 
     // A removed peer is listened to only while it brings a new statement of the recovery key, which may void its removal.
-    private bool MayBeOverruled(RosterJournal journal) =>
-        !_hasSummary || (_recovery is not null && journal.Graph.Find(_recovery) is null && !_hasReceivedAll);
+    private bool MayBeOverruled(RosterJournal journal) => !_hasSummary || AwaitsRecovery(journal);
+
+    private bool AwaitsRecovery(RosterJournal journal) => _recovery is not null && journal.Graph.Find(_recovery) is null && !_hasReceivedAll;
 
     private void Receive(RosterMessage.Batch batch)
     {
@@ -133,7 +134,8 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
             return isMember ? [own.ToBatch()] : [];
         }
 
-        bool isExhausted = _hasSentAll || _hasReceivedAll || (_summary is { KnowsReceiver: false } && !_isVouched);
+        bool isUnknownToBoth = _summary is { KnowsReceiver: false } && !_isVouched;
+        bool isExhausted = _hasSentAll || _hasReceivedAll || isUnknownToBoth;
         if (!isMember && isExhausted)
             Failure = NotAMember;
         else if (_hasSentAll)

@@ -25,17 +25,17 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
 
     private readonly Dictionary<PeerIdentity, int> _seen = [];
     private readonly Queue<PeerId> _unasked = [];
-    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [], _askedAt = [], _silentSince = [];
+    private readonly Dictionary<PeerIdentity, MonotonicTime> _awaited = [], _askedAt = [], _silentSince = [];
     private readonly List<IActorRef> _callers = [];
     private RosterMessage.Poll? _poll;
-    private TimeSpan _progressAt;
+    private MonotonicTime _progressAt;
     private int _window;
     private int _pass;
 
     public void Start(IActorRef caller)
     {
         _callers.Add(caller);
-        _progressAt = clock.Elapsed;
+        _progressAt = clock.Now;
         ScheduleReply(caller, _progressAt + MaxWait);
         if (_callers.Count > 1)
             return;
@@ -57,8 +57,8 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         if (_poll is null || seen.Revision > _poll.Revision || seen.Revision <= _seen.GetValueOrDefault(from))
             return;
         _seen[from] = seen.Revision;
-        _progressAt = clock.Elapsed;
-        if (_awaited.Remove(from, out TimeSpan sentAt) && _progressAt - sentAt < Retry / 2)
+        _progressAt = clock.Now;
+        if (_awaited.Remove(from, out MonotonicTime sentAt) && _progressAt - sentAt < Retry / 2)
             _window = Math.Min(_window + 1, MaxWindow);
         if (_callers.Count > 0)
             SendPolls();
@@ -81,13 +81,13 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         present = present.Where(member => network.Roster.IsMember(member) && _seen.GetValueOrDefault(member) < _poll.Revision);
 
         // Otherwise the same silent members could use up the time of every call.
-        foreach (PeerId member in present.OrderBy(member => _askedAt.GetValueOrDefault(member)))
+        foreach (PeerId member in present.OrderBy(member => _askedAt.GetValueOrDefault(member, MonotonicTime.Start)))
             _unasked.Enqueue(member);
     }
 
     private void SendPolls()
     {
-        TimeSpan now = clock.Elapsed;
+        MonotonicTime now = clock.Now;
         foreach ((PeerIdentity member, _) in _awaited.Where(poll => now - poll.Value >= Retry).ToArray())
         {
             _awaited.Remove(member);
@@ -100,8 +100,10 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
 
         while (_awaited.Count < _window && _unasked.TryDequeue(out PeerId member))
         {
-            _awaited[member] = _askedAt[member] = now;
-            _progressAt = _pass == 1 ? now : _progressAt;
+            _awaited[member] = now;
+            _askedAt[member] = now;
+            if (_pass == 1)
+                _progressAt = now;
             _silentSince.TryAdd(member, now);
             bool needsSearch = _pass == SearchingPass || (_pass == 1 && now - _silentSince[member] > AnswerTimeout);
             send(new RosterProtocol.Signal(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = needsSearch || _pass > 1 });
@@ -113,13 +115,13 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
             clock.Once(this, _awaited.Values.Min() + Retry - now, SendPolls);
     }
 
-    private void ScheduleReply(IActorRef caller, TimeSpan deadline)
+    private void ScheduleReply(IActorRef caller, MonotonicTime deadline)
     {
-        TimeSpan due = _progressAt + QuietTimeout < deadline ? _progressAt + QuietTimeout : deadline;
-        if (due <= clock.Elapsed)
+        MonotonicTime due = MonotonicTime.Earlier(_progressAt + QuietTimeout, deadline);
+        if (due <= clock.Now)
             Reply(caller);
         else
-            clock.Once(caller, due - clock.Elapsed, () => ScheduleReply(caller, deadline));
+            clock.Once(caller, due - clock.Now, () => ScheduleReply(caller, deadline));
     }
 
     private void Reply(IActorRef caller)

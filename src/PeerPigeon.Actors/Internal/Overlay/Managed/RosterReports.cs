@@ -76,7 +76,8 @@ internal static class RosterReports
         };
         string? reason = entry.IsAdmin ? "the role 'admin' may do everything"
             : entry.MayDoAll ? "the network has no policy"
-            : entry.FindRule(permission, subject) is { } rule ? $"its role '{rule.Role}' has \"{AccessPolicy.NameOf(rule.Permission)}\": \"{rule.Pattern}\""
+            : entry.FindRule(permission, subject) is { } rule
+                ? $"its role '{rule.Role}' has \"{AccessPolicy.NameOf(rule.Permission)}\": \"{rule.Pattern}\""
             : null;
         return new(
             reason is not null,

@@ -23,7 +23,8 @@ internal sealed class AwaitedMembers(IActorRef router, IActorClock clock)
         if (!_waiting.TryGetValue(member, out List<Action<bool>>? actions)
             && _waiting.Count < MaxMembers && MemberInquiries.MayOmit(_list, member))
         {
-            _waiting[member] = actions = [];
+            actions = [];
+            _waiting[member] = actions;
             router.Tell(new MembersProtocol.Need(new MemberSelector { Id = member }));
             clock.Once(actions, Timeout, () => Release(member));
         }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
@@ -34,12 +35,12 @@ internal sealed class OnDemandLink(MemberFact member, LinkUse use, IActorRef act
 
     public bool SignalsThroughMesh { get; set; }
 
-    public TimeSpan OpenedAt { get; set; }
+    public MonotonicTime OpenedAt { get; set; } = MonotonicTime.Start;
 
-    public TimeSpan UsedAt { get; set; }
+    public MonotonicTime UsedAt { get; set; } = MonotonicTime.Start;
 
     /// <summary>When a frame of an incoming transfer last arrived on it.</summary>
-    public TimeSpan? ReceivedAt { get; set; }
+    public MonotonicTime? ReceivedAt { get; set; }
 
     /// <summary>Streams that wait for it to open.</summary>
     public List<WaitingStream> Waiting { get; } = [];

@@ -41,8 +41,7 @@ internal sealed class OnDemandLinks(
 
     public IEnumerable<OnDemandLink> All => _links.Values;
 
-    /// <summary>Monotonic time.</summary>
-    public TimeSpan Now => clock.Elapsed;
+    public MonotonicTime Now => clock.Now;
 
     public OnDemandLink? Find(PeerId peer, LinkUse use) => _links.GetValueOrDefault((peer, use));
 
@@ -86,7 +85,8 @@ internal sealed class OnDemandLinks(
         if (link is { IsOpen: false, IsOutgoing: true })
         {
             CountOf(use, isOutgoing: true)--;
-            CountOf(use, link.IsOutgoing = false)++;
+            link.IsOutgoing = false;
+            CountOf(use, isOutgoing: false)++;
         }
 
         link.UsedAt = Now;
@@ -103,7 +103,8 @@ internal sealed class OnDemandLinks(
         {
             MemberFact before = link.Member;
             link.Member = FindMember(before.Id) ?? before with { IsSuspected = true };
-            if (before.Profile?.Run is { } run && link.Member.Profile?.Run is { } newRun && run != newRun && link.Use == LinkUse.Sessions)
+            bool hasRestarted = before.Profile?.Run is { } run && link.Member.Profile?.Run is { } newRun && run != newRun;
+            if (hasRestarted && link.Use == LinkUse.Sessions)
                 Close(link, Restarted);
             else if (link.Member.Incarnation != before.Incarnation || (link.Member.IsSuspected && !before.IsSuspected))
                 link.Actor.Tell(new Probe { AllowsSlowLine = link.Member.Incarnation == before.Incarnation });
@@ -123,7 +124,8 @@ internal sealed class OnDemandLinks(
                 break;
             case LinkOpened m:
                 link.Entry = new(link.Member.Id, link.Actor, m.Link, link.IsOutgoing, clock.UtcNow) { Capabilities = link.Member.Capabilities };
-                link.OpenedAt = link.UsedAt = Now;
+                link.OpenedAt = Now;
+                link.UsedAt = link.OpenedAt;
                 Publish(link.Member.Id);
                 Opened?.Invoke(link);
                 break;
@@ -142,7 +144,7 @@ internal sealed class OnDemandLinks(
                 Close(link, LinkReasons.InternalFault);
                 break;
             case TransferProtocol.Released:
-                link.Streams = link.Streams - 1;
+                link.Streams--;
                 link.UsedAt = Now;
                 Released?.Invoke(link);
                 break;
@@ -191,7 +193,7 @@ internal sealed class OnDemandLinks(
 
     private void Offer(OnDemandLink link, string? failedKind)
     {
-        link.Attempts = link.Attempts + 1;
+        link.Attempts++;
         link.UsedAt = Now;
         link.Actor.Tell(new MakeOffer(LinkNeed.None, mesh.Self, link.Member.Capabilities) { FailedKind = failedKind });
     }

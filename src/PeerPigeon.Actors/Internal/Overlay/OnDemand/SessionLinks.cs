@@ -23,8 +23,8 @@ internal sealed class SessionLinks
     private readonly Lazy<Random> _random;
     private readonly Queue<(PeerId Member, LinkUse Use)> _waiting = [];
     private readonly HashSet<PeerIdentity> _wanted = [];        // waiting, or opened by this class and not yet closed
-    private readonly TwoGenerationDictionary<PeerIdentity, (int Failures, TimeSpan Until, long Incarnation)> _backoff = new(4096);
-    private readonly List<(OnDemandLink Link, TimeSpan StartedAt)> _offers = [], _answers = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, (int Failures, MonotonicTime Until, long Incarnation)> _backoff = new(4096);
+    private readonly List<(OnDemandLink Link, MonotonicTime StartedAt)> _offers = [], _answers = [];
 
     public SessionLinks(MeshContext mesh, OnDemandLinks links, IActorClock clock)
     {
@@ -40,14 +40,21 @@ internal sealed class SessionLinks
     public void Request(OnDemandProtocol.LinkWanted request)
     {
         // The sessions do not know an open link if their actor has restarted.
-        if (_links.Publish(request.Member) || Limit == 0 || _mesh.IsFallbackNetwork || _links.FindMember(request.Member) is not { } member)
+        if (_links.Publish(request.Member))
             return;
+        if (Limit == 0 || _mesh.IsFallbackNetwork || _links.FindMember(request.Member) is not { } member)
+            return;
+
         // Version 0.3.0 accepts few links and evicts one for each further offer, so only tunnels get one.
         LinkUse use = UseFor(member);
-        bool isBackingOff = _backoff.TryGetValue(member.Id, out (int, TimeSpan Until, long Incarnation) backoff)
+        bool isWorthALink = use == LinkUse.Sessions || request.HasTunnel;
+        bool isBackingOff = _backoff.TryGetValue(member.Id, out (int, MonotonicTime Until, long Incarnation) backoff)
             && backoff.Incarnation == member.Incarnation && _links.Now < backoff.Until;
-        if ((use != LinkUse.Sessions && !request.HasTunnel) || isBackingOff || !HasRoom(use) || !_wanted.Add(member.Id))
+        if (!isWorthALink || isBackingOff || !HasRoom(use))
             return;
+        if (!_wanted.Add(member.Id))
+            return;
+
         _waiting.Enqueue((member.Id, use));
         OpenWaiting();
     }
@@ -72,11 +79,16 @@ internal sealed class SessionLinks
 
     private bool HasRoom(LinkUse use) => _links.Count(use, isOutgoing: true) < (use == LinkUse.Sessions ? Limit : _mesh.Settings.Stream.Links);
 
-    private int CountRunning(List<(OnDemandLink Link, TimeSpan StartedAt)> handshakes)
+    private int CountRunning(List<(OnDemandLink Link, MonotonicTime StartedAt)> handshakes)
     {
-        handshakes.RemoveAll(handshake => (handshake.Link.IsOpen && handshake.Link.OpenedAt >= handshake.StartedAt)
-            || _links.Find(handshake.Link.Actor) is null || _links.Now - handshake.StartedAt >= HandshakeSlot);
+        handshakes.RemoveAll(handshake => HasHandshakeEnded(handshake.Link, handshake.StartedAt));
         return handshakes.Count;
+    }
+
+    private bool HasHandshakeEnded(OnDemandLink link, MonotonicTime startedAt)
+    {
+        bool hasOpened = link.IsOpen && link.OpenedAt >= startedAt;
+        return hasOpened || _links.Find(link.Actor) is null || _links.Now - startedAt >= HandshakeSlot;
     }
 
     private void OpenWaiting()
@@ -100,7 +112,7 @@ internal sealed class SessionLinks
         if (link.Use != UseFor(member) || !_wanted.Remove(member.Id))
             return;
         TimeSpan stable = link.Use == LinkUse.Sessions ? _mesh.Settings.Messaging.LinkIdle : MaxBackoff;
-        _ = _backoff.TryGetValue(member.Id, out (int Failures, TimeSpan, long Incarnation) before);
+        _ = _backoff.TryGetValue(member.Id, out (int Failures, MonotonicTime, long Incarnation) before);
         int failures = reason == OnDemandLinks.Restarted || (link.IsOpen && _links.Now - link.OpenedAt >= stable) ? 0
             : before.Incarnation == member.Incarnation ? before.Failures + 1
             : 1;

@@ -91,12 +91,12 @@ internal sealed class StreamLinks
 
     private void OnClosed(OnDemandLink link, string reason)
     {
-        TimeSpan now = _links.Now;
+        MonotonicTime now = _links.Now;
         bool isFull = reason.EndsWith(LimitReached, StringComparison.Ordinal);
         List<WaitingStream> postponed = [];
         foreach (WaitingStream stream in link.Waiting)
         {
-            TimeSpan failingSince = stream.FailingSince ?? now;
+            MonotonicTime failingSince = stream.FailingSince ?? now;
             bool hasWaited = stream.HasWaited && !stream.Stream.IsResumed;
             if (isFull ? reason != Full(0) : hasWaited && now - failingSince < Settings.ResumeTimeout)
                 postponed.Add(Postpone(stream) with { FailingSince = isFull ? null : failingSince });
@@ -126,7 +126,7 @@ internal sealed class StreamLinks
     // Gives each queued stream a link if it can, in order.
     private void Advance()
     {
-        TimeSpan now = _links.Now;
+        MonotonicTime now = _links.Now;
         bool hasRoom = true;
         _queue.RemoveAll(stream =>
         {
@@ -134,14 +134,22 @@ internal sealed class StreamLinks
                 stream.RefuseAsUnreachable("the caller has cancelled the stream");
             else if (_links.Find(stream.Member.Id, LinkUse.OutgoingStreams) is { } link)
                 Attach(stream, link);
-            else if (stream.NotBefore <= now && (hasRoom = hasRoom && HasRoom(LinkUse.OutgoingStreams)))
+            else if (stream.NotBefore <= now && StillHasRoom())
                 Attach(stream, _links.Open(_links.FindMember(stream.Member.Id) ?? stream.Member, LinkUse.OutgoingStreams));
             else
                 return false;
             return true;
         });
+
         if (_queue.Where(stream => stream.NotBefore > now).MinBy(stream => stream.NotBefore) is { } next)
             _clock.Once(this, next.NotBefore - now, Advance);
+
+        // Once one stream has found no room, later ones must not overtake it.
+        bool StillHasRoom()
+        {
+            hasRoom = hasRoom && HasRoom(LinkUse.OutgoingStreams);
+            return hasRoom;
+        }
     }
 
     private void Attach(WaitingStream stream, OnDemandLink link)
@@ -179,6 +187,9 @@ internal sealed class StreamLinks
     }
 
     // An accepted link is idle until its first transfer arrives, and the senders that wait would evict one another's links.
-    private bool CanEvict(OnDemandLink link) => link.IsOpen && _links.IsIdle(link)
-        && (link.IsOutgoing || link.ReceivedAt is not null || _links.Now - link.OpenedAt >= FirstTransferTime);
+    private bool CanEvict(OnDemandLink link)
+    {
+        bool awaitsFirstTransfer = !link.IsOutgoing && link.ReceivedAt is null && _links.Now - link.OpenedAt < FirstTransferTime;
+        return link.IsOpen && _links.IsIdle(link) && !awaitsFirstTransfer;
+    }
 }

@@ -16,7 +16,10 @@ internal sealed class AsyncSignal
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The wake-up has chosen the scheduler.")]
     public async Task WaitAsync(CancellationToken cancel)
     {
-        TaskCompletionSource waiter = _waiter = _waiter is { Task.IsCompleted: false } pending ? pending : new();
+        if (_waiter is not { Task.IsCompleted: false })
+            _waiter = new();
+
+        TaskCompletionSource waiter = _waiter;
         using (cancel.UnsafeRegister(state => Wake((TaskCompletionSource)state!), waiter))
             await waiter.Task.ConfigureAwait(false);
     }

@@ -20,7 +20,8 @@ internal sealed class ByteQueue
         {
             if (_end == _last.Length)
             {
-                _blocks.Enqueue(_last = ArrayPool<byte>.Shared.Rent(BlockBytes));
+                _last = ArrayPool<byte>.Shared.Rent(BlockBytes);
+                _blocks.Enqueue(_last);
                 _end = 0;
             }
 
@@ -40,7 +41,7 @@ internal sealed class ByteQueue
             byte[] first = _blocks.Peek();
             int length = Math.Min(total - taken, first.Length - _start);
             first.AsSpan(_start, length).CopyTo(destination[taken..]);
-            taken = taken + length;
+            taken += length;
             _start = (_start + length) % first.Length;
             if (_start == 0)
                 ArrayPool<byte>.Shared.Return(_blocks.Dequeue());

@@ -15,13 +15,13 @@ internal sealed class SessionTunnels(Session session)
     private const int DataOverhead = 16;
 
     private readonly SortedDictionary<long, Tunnel> _open = [];
-    private readonly SortedDictionary<long, (TaskCompletionSource<Tunnel> Result, TimeSpan Deadline)> _opening = [];
+    private readonly SortedDictionary<long, (TaskCompletionSource<Tunnel> Result, MonotonicTime Deadline)> _opening = [];
     private readonly Queue<(Tunnel Tunnel, int BytesLeft)> _sparse = [], _busy = [];
     private readonly HashSet<long> _isReady = [];
     private readonly Queue<SessionMessage> _refusals = [];
     private readonly Queue<(Tunnel Tunnel, int Bytes, long Segment)> _unacknowledged = [];
     private (Tunnel Tunnel, int Bytes)? _lastData;      // its last segment is known only when the next message is taken
-    private TimeSpan _usedSince, _nextStallCheck;
+    private MonotonicTime _usedSince, _nextStallCheck;
     private long _lastId;
 
     public int Count => _open.Count;
@@ -127,10 +127,10 @@ internal sealed class SessionTunnels(Session session)
             Reset(_open[id], Unreachable("it did not answer in time"));
         if (IsEmpty)
             return;
-        TimeSpan heardAt = session.ReceivedAt > _usedSince ? session.ReceivedAt : _usedSince;
-        if (session.IsDue(heardAt + Timeout))
+        MonotonicTime receivedAt = MonotonicTime.Later(session.ReceivedAt, _usedSince);
+        if (session.IsDue(receivedAt + Timeout))
             ResetAll(_ => Unreachable($"it has been silent for {Timeout.TotalSeconds:0} s (services.timeout)"));
-        else if (session is ClientSession && session.IsDue(heardAt + (Timeout / 4)))
+        else if (session is ClientSession && session.IsDue(receivedAt + (Timeout / 4)))
             session.KeepAlive();
         if (session.Now >= _nextStallCheck)
             ResetStalled();
@@ -194,8 +194,8 @@ internal sealed class SessionTunnels(Session session)
 
     private void SealLastData()
     {
-        if (_lastData is var (tunnel, bytes))
-            _unacknowledged.Enqueue((tunnel, bytes, session.NextSegment));
+        if (_lastData is { } last)
+            _unacknowledged.Enqueue((last.Tunnel, last.Bytes, session.NextSegment));
         _lastData = null;
     }
 
@@ -211,7 +211,11 @@ internal sealed class SessionTunnels(Session session)
     private void Add(Tunnel tunnel)
     {
         if (IsEmpty)
-            session.WakeAt((_usedSince = session.Now) + (Timeout / 4));
+        {
+            _usedSince = session.Now;
+            session.WakeAt(_usedSince + (Timeout / 4));
+        }
+
         _open.Add(tunnel.Id, tunnel);
         AllowsBinaryFrames |= !tunnel.IsV030;
         OnWritten(tunnel);
@@ -219,7 +223,7 @@ internal sealed class SessionTunnels(Session session)
 
     private void OnAccepted(Tunnel tunnel)
     {
-        if (!_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening) || opening.Result.TrySetResult(tunnel)
+        if (!_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, MonotonicTime) opening) || opening.Result.TrySetResult(tunnel)
             || opening.Result.Task.IsCompletedSuccessfully)
             return;
         Reset(tunnel, new MeshException(MeshErrors.Cancelled, "the caller no longer waits"));
@@ -250,7 +254,8 @@ internal sealed class SessionTunnels(Session session)
         tunnel.Detach(error);
 
         // No application has it, so none will close it.
-        if (_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening) && !opening.Result.Task.IsCompletedSuccessfully)
+        if (_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, MonotonicTime) opening)
+            && !opening.Result.Task.IsCompletedSuccessfully)
         {
             opening.Result.TrySetException(tunnel.Error ?? Unreachable("the stream was closed"));
             tunnel.Close();

@@ -59,7 +59,7 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            if (IsV030 ? _incoming.Count > 2 * MaxFramedBytes : _hasPeerFinished || (_allowance -= bytes.Length) < 0)
+            if (!TryAdmit(bytes.Length))
                 return false;
             if (_isDisposed)
                 Signal();
@@ -97,7 +97,7 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            _acknowledged = _acknowledged + bytes;
+            _acknowledged += bytes;
             _activeAt = session.Now;
             if (IsClosing && IsDelivered)
                 _writable.Set();
@@ -122,10 +122,11 @@ internal sealed partial class Tunnel
         {
             if (error is not null && !_isAccepted)
                 Answered?.Invoke(false);
-            if (error is { Code: MeshErrors.PeerUnreachable } && IsLingering && !_isCloseAwaited && !_isFailureKnown)
+            bool isLossUnreported = IsLingering && !_isCloseAwaited && !_isFailureKnown;
+            if (error is { Code: MeshErrors.PeerUnreachable } && isLossUnreported)
                 ReportLoss?.Invoke($"the last bytes of a closed stream may not have arrived: {error.Message}");
             _isDetached = true;
-            _error = _error ?? error;
+            _error ??= error;
             _hasDroppedBytes = _outgoing.Count > 0;
             _hasPeerFinished |= _error is null;
             _outgoing.Clear();
@@ -142,12 +143,23 @@ internal sealed partial class Tunnel
         return IsV030 ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
     }
 
+    private bool TryAdmit(int bytes)
+    {
+        if (IsV030)
+            return _incoming.Count <= 2 * MaxFramedBytes;
+        if (_hasPeerFinished)
+            return false;
+
+        _allowance -= bytes;
+        return _allowance >= 0;
+    }
+
     private SessionMessage? TakeStreamMessage(byte[] scratch, int maxBytes)
     {
         if (_grant > 0)
         {
             TunnelCredit credit = new(id, _grant);
-            _allowance = _allowance + _grant;
+            _allowance += _grant;
             _grant = 0;
             return credit;
         }
@@ -165,10 +177,14 @@ internal sealed partial class Tunnel
         if (_reset is not null)
             return _outgoing.Count == 0 || service != ServiceNames.Remoting ? _reset : null;
         if (_outgoing.Count > 0)
-            return _isDisposed && _allowance == 0 ? new TunnelReset(id, MeshErrors.StreamAborted, "it was closed while neither end was reading") : null;
+        {
+            bool isDeadlocked = _isDisposed && _allowance == 0;
+            return isDeadlocked ? new TunnelReset(id, MeshErrors.StreamAborted, "it was closed while neither end was reading") : null;
+        }
 
         // A server that has received the close could no longer refuse the tunnel.
-        if (_hasSentClose = IsClosing && (_isAccepted || _written == 0))
+        _hasSentClose = IsClosing && (_isAccepted || _written == 0);
+        if (_hasSentClose)
             return new TunnelClose(id);
         if (!(_hasFinished || IsClosing) || _hasSentFinish)
             return null;

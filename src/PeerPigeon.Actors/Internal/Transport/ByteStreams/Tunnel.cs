@@ -39,8 +39,8 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile MeshException? _error;
     private TunnelReset? _reset;
-    private TimeSpan _grantedAt = session.Now;
-    private TimeSpan _activeAt = session.Now;
+    private MonotonicTime _grantedAt = session.Now;
+    private MonotonicTime _activeAt = session.Now;
     private int _window = InitialWindow, _consumed, _grant, _charged;
     private long _written;
     private bool _hasFinished, _hasPeerFinished, _isDisposed, _isSignalled, _isDetached, _isReleased;
@@ -63,7 +63,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     public Action<string>? ReportLoss { get; init; }
 
     /// <summary>When bytes last arrived or were acknowledged, or the tunnel was opened or disposed.</summary>
-    public TimeSpan ActiveAt
+    public MonotonicTime ActiveAt
     {
         get
         {
@@ -224,7 +224,8 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
             Task changed;
             lock (_gate)
             {
-                if (IsDelivered || _isFailureKnown || _isHandlerRunning || _wasCancelled)
+                bool callerDoesNotWait = _isHandlerRunning || _wasCancelled;
+                if (IsDelivered || _isFailureKnown || callerDoesNotWait)
                     return;
                 if (_error is not null || _hasDroppedBytes)
                     throw Broken(_error ?? new(MeshErrors.StreamAborted, "the other end has not read all bytes"));
@@ -273,7 +274,8 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
 
     private void ThrowIfCancelled(CancellationToken cancel)
     {
-        bool isCancelled = _wasCancelled = cancel.IsCancellationRequested;
+        bool isCancelled = cancel.IsCancellationRequested;
+        _wasCancelled = isCancelled;
         if (isCancelled)
             throw new OperationCanceledException(cancel);
     }
@@ -291,11 +293,11 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         ChargeBuffer();
         if (_consumed < Math.Min(_window / 4, MaxGrantBytes) || IsV030 || Ended.IsCompleted)
             return bytes;
-        TimeSpan now = session.Now;
+        MonotonicTime now = session.Now;
         int growth = _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval ? Math.Min(_window, MaxWindow - _window) : 0;
         int change = budget.Resize(Peer, growth, spare: Math.Min(_consumed, _window - InitialWindow), session.Transport.Mesh.Settings.Services);
-        _grant = _grant + _consumed + change;
-        _window = _window + change;
+        _grant += _consumed + change;
+        _window += change;
         _consumed = 0;
         _grantedAt = now;
         Signal();

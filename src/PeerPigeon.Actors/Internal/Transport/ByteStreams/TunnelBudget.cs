@@ -72,10 +72,16 @@ internal sealed class TunnelBudget
 
     private void AddTunnels(PeerId member, string service, int count)
     {
-        Dictionary<PeerIdentity, int> members = _tunnels.GetValueOrDefault(service) ?? (_tunnels[service] = []);
+        if (!_tunnels.TryGetValue(service, out Dictionary<PeerIdentity, int>? members))
+        {
+            members = [];
+            _tunnels[service] = members;
+        }
+
         _count += count;
         _totals[service] = _totals.GetValueOrDefault(service) + count;
-        if ((members[member] = members.GetValueOrDefault(member) + count) == 0)
+        members[member] = members.GetValueOrDefault(member) + count;
+        if (members[member] == 0)
             members.Remove(member);
         if (members.Count > 0)
             return;
@@ -86,9 +92,12 @@ internal sealed class TunnelBudget
     private void AddBytes(PeerId member, long windows, long buffered)
     {
         (long Windows, long Buffered) before = _byMember.GetValueOrDefault(member);
-        _windows = _windows + windows;
-        _buffered = _buffered + buffered;
-        if ((_byMember[member] = (before.Windows + windows, before.Buffered + buffered)) == default)
+        (long Windows, long Buffered) after = (before.Windows + windows, before.Buffered + buffered);
+        _windows += windows;
+        _buffered += buffered;
+        if (after == default)
             _byMember.Remove(member);
+        else
+            _byMember[member] = after;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ClientSession : Session
     private byte[] _welcome = [];
     private int _hellos;
     private int _reportedRetries;
-    private TimeSpan _helloSentAt, _helloTimerStart;
+    private MonotonicTime _helloSentAt = MonotonicTime.Start, _helloTimerStart = MonotonicTime.Start;
 
     public ClientSession(SessionTable table, PeerId server, ISessionClient client)
         : base(table, server, table.Transport.Random.Value.NextInt64(), SessionPacketType.ClientData)
@@ -33,7 +33,7 @@ internal sealed class ClientSession : Session
 
     protected override ISessionHandler Handler => _client;
 
-    private TimeSpan HelloDeadline => _hellos == 0 ? TimeSpan.Zero : _helloTimerStart + Channel.Sender.TimeoutAfter(_hellos - 1);
+    private MonotonicTime HelloDeadline => _hellos == 0 ? MonotonicTime.Start : _helloTimerStart + Channel.Sender.TimeoutAfter(_hellos - 1);
 
     /// <summary>Handles a handshake packet whose sender is authenticated.</summary>
     public void OnControl(SessionPacket packet)
@@ -42,7 +42,8 @@ internal sealed class ClientSession : Session
             && Cipher is null)
         {
             IsBinary = packet.Body.Length > SessionCipher.WelcomeBytes;
-            Cipher = new(_secret, _welcome = packet.Body.ToArray(), isClient: true);
+            _welcome = packet.Body.ToArray();
+            Cipher = new(_secret, _welcome, isClient: true);
             ServerRun = BinaryPrimitives.ReadInt64BigEndian(packet.Body.Span[SessionCipher.ServerNonceBytes..]);
             OnWelcome();
             _client.OnHealthChanged();
@@ -57,7 +58,8 @@ internal sealed class ClientSession : Session
     public override void Transmit()
     {
         // Detects a member that died with a request long before the membership protocol does.
-        if (Cipher is not null && _client.AwaitsReplies && Channel.IsDrained && IsDue(ActiveAt + ProbeInterval))
+        bool isOnlyAwaitingReplies = Cipher is not null && _client.AwaitsReplies && Channel.IsDrained;
+        if (isOnlyAwaitingReplies && IsDue(ActiveAt + ProbeInterval))
             Channel.Probe(Now);
         base.Transmit();
         if (IsClosed)
@@ -81,7 +83,7 @@ internal sealed class ClientSession : Session
             Transmit();
     }
 
-    protected override void OnMessage(SessionMessage message, TimeSpan sentAt)
+    protected override void OnMessage(SessionMessage message, MonotonicTime sentAt)
     {
         if (message is SessionMessage.TunnelMessage tunnel)
             Tunnels.Handle(tunnel);
@@ -99,8 +101,11 @@ internal sealed class ClientSession : Session
     }
 
     // The server has lost the session, and opened another for a repeated hello. While data is acknowledged, such a welcome is only late.
-    private bool IsWelcomeOfAnotherSession(SessionPacket packet) =>
-        packet.Type == SessionPacketType.Welcome && Cipher is not null && Retries > 0 && !packet.Body.Span.SequenceEqual(_welcome);
+    private bool IsWelcomeOfAnotherSession(SessionPacket packet)
+    {
+        bool isFurtherWelcome = packet.Type == SessionPacketType.Welcome && Cipher is not null;
+        return isFurtherWelcome && Retries > 0 && !packet.Body.Span.SequenceEqual(_welcome);
+    }
 
     // After a retry it is unknown which hello was answered, so the round trip is not measured (Karn's algorithm).
     private void OnWelcome()
@@ -134,7 +139,8 @@ internal sealed class ClientSession : Session
         if (key is not null && ports.Cipher?.Seal(key, info, body, [], now) is { } encrypted)
             Path.Send(new SessionPacket(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), number: 0, _hellos);
         _hellos++;
-        _helloSentAt = _helloTimerStart = Now;
+        _helloSentAt = Now;
+        _helloTimerStart = _helloSentAt;
         WakeAt(HelloDeadline);
         if (Retries > 0)
             OnTraffic(bytes: 0);

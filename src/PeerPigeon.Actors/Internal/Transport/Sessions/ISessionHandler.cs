@@ -20,7 +20,7 @@ internal interface ISessionHandler
     SessionMessage? TakeBulk() => null;
 
     /// <summary>Receives each message once and in order, with the local time at which it was sent.</summary>
-    void OnMessage(SessionMessage message, TimeSpan sentAt);
+    void OnMessage(SessionMessage message, MonotonicTime sentAt);
 
     void OnClosed();
 }

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Decides when a routed session is busy enough for a link of its own.</summary>
@@ -8,14 +10,13 @@ internal sealed class LinkDemand(TimeSpan period)
     private const int SegmentCost = 2 * 1024, LinkCost = 16 * 1024;
     private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(1);
 
-    private TimeSpan _periodEnd, _nextRequestAt;
+    private MonotonicTime _periodEnd, _nextRequestAt;
     private long _cost;
 
     /// <summary>Counts a data segment in either direction.</summary>
     /// <param name="isUrgent">Whether the session needs a link whatever its volume.</param>
-    /// <param name="now">Monotonic time.</param>
     /// <returns>Whether to request a link now.</returns>
-    public bool Add(int bytes, bool isUrgent, TimeSpan now)
+    public bool Add(int bytes, bool isUrgent, MonotonicTime now)
     {
         if (now >= _periodEnd)
         {
@@ -24,7 +25,8 @@ internal sealed class LinkDemand(TimeSpan period)
         }
 
         _cost += bytes + SegmentCost;
-        if ((_cost < LinkCost && !isUrgent) || now < _nextRequestAt)
+        bool isWorthALink = isUrgent || _cost >= LinkCost;
+        if (!isWorthALink || now < _nextRequestAt)
             return false;
         _nextRequestAt = now + RequestInterval;
         return true;

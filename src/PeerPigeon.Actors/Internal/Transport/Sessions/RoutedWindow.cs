@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
@@ -22,7 +23,7 @@ internal sealed class RoutedWindow(IActorClock clock)
     private Session? _admitted;
     private int _size = MinBytes;
     private int _used;
-    private TimeSpan _acknowledgedAt;
+    private MonotonicTime _acknowledgedAt = MonotonicTime.Start;
     private bool _isScheduled;
 
     /// <summary>An upper estimate of the round trip, for sessions that have not measured the present congestion themselves.</summary>
@@ -41,7 +42,7 @@ internal sealed class RoutedWindow(IActorClock clock)
         return false;
     }
 
-    public void Add(int bytes, TimeSpan now)
+    public void Add(int bytes, MonotonicTime now)
     {
         // As in TCP, an idle sender knows nothing about the path.
         if (_used == 0 && now - _acknowledgedAt > RestartAfter)
@@ -59,11 +60,13 @@ internal sealed class RoutedWindow(IActorClock clock)
     }
 
     /// <summary>Adapts the window, before the acknowledged bytes are released.</summary>
-    public void OnAcknowledged(int bytes, SegmentSender sender, TimeSpan now)
+    public void OnAcknowledged(int bytes, SegmentSender sender, MonotonicTime now)
     {
         _acknowledgedAt = now;
         _roundTrip.Add(sender.LastRoundTrip);
-        _size = Math.Clamp(_size + (sender.IsDelayed ? -bytes / 2 : _used >= _size / 2 ? bytes : 0), MinBytes, MaxBytes);
+        bool isWindowUsed = _used >= _size / 2;
+        int growth = sender.IsDelayed ? -bytes / 2 : isWindowUsed ? bytes : 0;
+        _size = Math.Clamp(_size + growth, MinBytes, MaxBytes);
     }
 
     private void AdmitWaiting()

@@ -11,7 +11,7 @@ internal sealed class ServerSession : Session
     private readonly byte[] _welcome;
     private ISessionHandler? _protocol;
     private int _welcomes;
-    private TimeSpan? _welcomedAt;
+    private MonotonicTime? _welcomedAt;
 
     public ServerSession(SessionTable table, ISessionAcceptor acceptor, PeerId client, long id, byte[] secret, long run)
         : base(table, client, id, SessionPacketType.ServerData)
@@ -39,10 +39,11 @@ internal sealed class ServerSession : Session
     /// <summary>The memory that it used after it last transmitted.</summary>
     public long BufferedBytes { get; private set; }
 
-    public override bool IsFlushed => base.IsFlushed
-        && (IsSilent || (_server.IsIdle && QueuedBytes == 0 && Channel.Deadline is null));
+    public override bool IsFlushed => base.IsFlushed && (IsSilent || HasNothingToSend);
 
     protected override ISessionHandler Handler => _protocol ?? _server;
+
+    private bool HasNothingToSend => _server.IsIdle && QueuedBytes == 0 && Channel.Deadline is null;
 
     private long QueuedBytes => _server.QueuedBytes + (_protocol?.QueuedBytes ?? 0);
 
@@ -83,7 +84,7 @@ internal sealed class ServerSession : Session
             Transmit();
     }
 
-    protected override void OnMessage(SessionMessage message, TimeSpan sentAt)
+    protected override void OnMessage(SessionMessage message, MonotonicTime sentAt)
     {
         IsConfirmed = true;
         switch (message)

@@ -38,14 +38,13 @@ internal abstract class Session
 
     public long Id { get; }
 
-    /// <summary>Monotonic time.</summary>
-    public TimeSpan Now => Transport.Scheduler.Now;
+    public MonotonicTime Now => Transport.Scheduler.Now;
 
     /// <summary>When the session last received a packet or had a new reply to send.</summary>
-    public TimeSpan ActiveAt { get; protected set; }
+    public MonotonicTime ActiveAt { get; protected set; }
 
     /// <summary>When the session last received a packet.</summary>
-    public TimeSpan ReceivedAt { get; private set; }
+    public MonotonicTime ReceivedAt { get; private set; } = MonotonicTime.Start;
 
     public TimeSpan RoundTrip => Channel.Sender.LastRoundTrip;
 
@@ -92,7 +91,8 @@ internal abstract class Session
     {
         if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span, Transport.Epoch) is not { } plaintext)
             return false;
-        ActiveAt = ReceivedAt = Now;
+        ReceivedAt = Now;
+        ActiveAt = ReceivedAt;
         long acknowledged = Channel.Sender.Acknowledged;
         if (Segment.TryRead(plaintext, out Segment segment) && Channel.Receive(segment, ActiveAt))
         {
@@ -138,7 +138,7 @@ internal abstract class Session
         _isScheduled = false;
         if (Cipher is null)
             return;
-        TimeSpan now = Now;
+        MonotonicTime now = Now;
         SegmentSender sender = Channel.Sender;
         Path.Update(isOverdue: sender.Timeouts > 0);
         if (sender.Deadline <= now && Path.IsQueued(now))
@@ -157,7 +157,7 @@ internal abstract class Session
     }
 
     /// <summary>Returns whether a deadline has passed, and otherwise sets the session's timer for it.</summary>
-    public bool IsDue(TimeSpan deadline)
+    public bool IsDue(MonotonicTime deadline)
     {
         if (deadline <= Now)
             return true;
@@ -168,7 +168,7 @@ internal abstract class Session
     /// <summary>Checks the session's deadlines now.</summary>
     public void Wake() => WakeAt(Now);
 
-    public void WakeAt(TimeSpan? deadline)
+    public void WakeAt(MonotonicTime? deadline)
     {
         if (deadline is not { } time || time >= _alarm?.At || IsClosed)
             return;
@@ -176,7 +176,7 @@ internal abstract class Session
         _alarm = Transport.Scheduler.Set(this, time);
     }
 
-    /// <summary>For the scheduler: the earliest deadline has passed. The remaining ones are registered again.</summary>
+    /// <summary>Called by the scheduler when the earliest deadline has passed. The remaining ones are registered again.</summary>
     public void OnAlarm()
     {
         _alarm = null;
@@ -207,40 +207,43 @@ internal abstract class Session
 
     protected abstract void OnTimer();
 
-    protected abstract void OnMessage(SessionMessage message, TimeSpan sentAt);
+    protected abstract void OnMessage(SessionMessage message, MonotonicTime sentAt);
 
     protected abstract void OnClosed();
 
     /// <returns>Whether the path has room for more data.</returns>
-    private bool SendSegments(TimeSpan now)
+    private bool SendSegments(MonotonicTime now)
     {
         SegmentSender sender = Channel.Sender;
-        bool maySend, owesAck = Channel.AckDeadline is not null;
-        while (Channel.Poll(Transport.Buffers, now, maySend = BeginSegment(now)) is { } segment && Cipher is not null)
+        bool owesAck = Channel.AckDeadline is not null;
+        while (true)
         {
+            bool maySend = BeginSegment(now);
+            if (Channel.Poll(Transport.Buffers, now, maySend) is not { } segment || Cipher is null)
+                return maySend;
             if (segment.Number > 0)
                 DemoteBacklog();
 
             // Bulk data can wait for seconds, which the acknowledgement in it must not.
-            if (owesAck && Path.IsLinked && segment.Number > 0 && _inSegment == TrafficClasses.Bulk)
+            bool isOnlyBulk = segment.Number > 0 && _inSegment == TrafficClasses.Bulk;
+            if (owesAck && isOnlyBulk && Path.IsLinked)
                 Send(Channel.Acknowledge(now));
             owesAck = false;
             Send(segment);
             if (!segment.Data.IsEmpty || sender.Timeouts > 0)
                 OnTraffic(segment.Data.Length);
         }
-
-        return maySend;
     }
 
     // Interactive data that overflows its segment is a large message or a backlog. Sent to many members at once, it would queue the whole line.
     private void DemoteBacklog()
     {
-        bool isBacklog = Path.IsLinked && _inSegment == TrafficClasses.Interactive && Channel.IsInMessage && Channel.Sender.Timeouts == 0;
+        bool overflowsSegment = _inSegment == TrafficClasses.Interactive && Channel.IsInMessage;
+        bool isBacklog = overflowsSegment && Path.IsLinked && Channel.Sender.Timeouts == 0;
         SendScheduler scheduler = Transport.Mesh.Sending;
         if (_isExempt && !isBacklog)
             scheduler.EndExemption(this);
-        _isExempt = isBacklog && scheduler.TryExempt(this, Transport.Clock.Now);
+        _isExempt = isBacklog && scheduler.TryExempt(this, Now);
         _isDemoted = isBacklog && !_isExempt;
         if (_isDemoted)
             _inSegment = TrafficClasses.Bulk;
@@ -262,16 +265,18 @@ internal abstract class Session
     }
 
     /// <returns>Whether the next segment may carry data.</returns>
-    private bool BeginSegment(TimeSpan now)
+    private bool BeginSegment(MonotonicTime now)
     {
         SegmentSender sender = Channel.Sender;
         _room = Path.CheckRoom();
         _inSegment = sender.HasUntransmitted ? TrafficClasses.Interactive : Channel.IsInMessage ? _lastTaken : TrafficClasses.None;
 
         TrafficClasses needed = _isDemoted ? _inSegment | TrafficClasses.Bulk : _inSegment;
+        bool hasRoom = _room != TrafficClasses.None && _room.HasFlag(needed);
 
         // A link that takes nothing may be dead, so a timeout does not wait for room.
-        return (Path.IsLinked && (sender.Timeouts > 0 || sender.Deadline <= now)) || (_room != TrafficClasses.None && _room.HasFlag(needed));
+        bool hasTimedOutOnLink = Path.IsLinked && (sender.Timeouts > 0 || sender.Deadline <= now);
+        return hasRoom || hasTimedOutOnLink;
     }
 
     // Interactive messages go first, except after a segment without bulk data, so that they cannot starve it.
@@ -285,7 +290,7 @@ internal abstract class Session
             : TakeInteractive();
         if (message is null)
             return null;
-        _inSegment = _inSegment | kind;
+        _inSegment |= kind;
         _lastTaken = kind;
         return IsBinary && message.Content.Length >= Compression.MinBytes && Path.Compresses ? Transport.Compression.Apply(message) : message;
     }
@@ -298,7 +303,7 @@ internal abstract class Session
 
     private SessionMessage? TakeNext() => Handler.TakeNext(Channel.Sender.NextNumber);
 
-    private void Deliver(ReadOnlyMemory<byte> bytes, TimeSpan sentAt)
+    private void Deliver(ReadOnlyMemory<byte> bytes, MonotonicTime sentAt)
     {
         SessionMessage? message = SessionMessage.Read(bytes, _previousTopic);
         if (message is SessionMessage.Publish publication)

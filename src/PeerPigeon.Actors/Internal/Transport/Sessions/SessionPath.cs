@@ -17,8 +17,8 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     private readonly Queue<(long Number, int Bytes)> _charges = [];
     private LinkEntry? _link = transport.LinkTo(session.Peer);
     private SendFlow? _flow;
-    private TimeSpan _chargedUntil;
-    private TimeSpan? _queuedSince;
+    private MonotonicTime _chargedUntil;
+    private MonotonicTime? _queuedSince;
 
     public bool IsRouted => _link is null && session.Peer != transport.Mesh.Self;
 
@@ -57,15 +57,20 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     }
 
     /// <summary>Whether an overdue packet probably still waits in a queue, which a retransmission would only lengthen.</summary>
-    public bool IsQueued(TimeSpan now)
+    public bool IsQueued(MonotonicTime now)
     {
         if (_flow?.ExplainsDelay(sender.NextNumber - 1 - sender.Acknowledged) == true)
             return true;
         LinkQueues queues = transport.Queues;
-        if (IsRouted ? queues.IsLineQueued || queues.IsLineDelayed : queues.IsQueued(_link?.Link) || queues.IsDelayed(_link?.Link))
-            return now - (_queuedSince ??= now) < LinkQueues.MaxWait;
-        _queuedSince = null;
-        return false;
+        bool hasQueue = IsRouted ? queues.IsLineQueued || queues.IsLineDelayed : queues.IsQueued(_link?.Link) || queues.IsDelayed(_link?.Link);
+        if (!hasQueue)
+        {
+            _queuedSince = null;
+            return false;
+        }
+
+        _queuedSince ??= now;
+        return now - _queuedSince < LinkQueues.MaxWait;
     }
 
     /// <summary>Sends a packet.</summary>
@@ -85,7 +90,8 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
         int bytes = Base64Url.GetEncodedLength(packet.Body.Length) + RoutedWindow.PacketOverhead;
         _charges.Enqueue((charged, bytes));
         transport.Window.Add(bytes, session.Now);
-        session.WakeAt(_chargedUntil = session.Now + transport.Window.HoldTime);
+        _chargedUntil = session.Now + transport.Window.HoldTime;
+        session.WakeAt(_chargedUntil);
     }
 
     /// <summary>The hello or further segments were acknowledged, and the sender has measured their round trip.</summary>

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
@@ -10,11 +11,10 @@ internal sealed class SessionScheduler(IActorClock clock)
 
     private readonly Queue<Session> _writable = [];
     private readonly SortedSet<Alarm> _alarms = new(Comparer<Alarm>.Create((one, other) => (one.At, one.Order).CompareTo((other.At, other.Order))));
-    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
     private long _order;
 
-    /// <summary>Monotonic time, so that setting the machine's clock moves no deadline.</summary>
-    public TimeSpan Now => clock.Elapsed;
+    public MonotonicTime Now => clock.Now;
 
     /// <summary>Lets a session transmit after the messages that are already in the mailbox, so that their output shares packets.</summary>
     public void TransmitSoon(Session session)
@@ -24,7 +24,7 @@ internal sealed class SessionScheduler(IActorClock clock)
             clock.Next(TransmitAll);
     }
 
-    public Alarm Set(Session session, TimeSpan time)
+    public Alarm Set(Session session, MonotonicTime time)
     {
         Alarm alarm = new(session, time, _order++);
         _alarms.Add(alarm);
@@ -38,7 +38,7 @@ internal sealed class SessionScheduler(IActorClock clock)
             _alarms.Remove(alarm);
     }
 
-    private void Arm(TimeSpan time)
+    private void Arm(MonotonicTime time)
     {
         if (time >= _armedFor)
             return;
@@ -48,7 +48,7 @@ internal sealed class SessionScheduler(IActorClock clock)
 
     private void OnTimer()
     {
-        TimeSpan now = Now;
+        MonotonicTime now = Now;
         Alarm[] due = [.. _alarms.TakeWhile(alarm => alarm.At <= now)];
         foreach (Alarm alarm in due)
         {
@@ -56,7 +56,7 @@ internal sealed class SessionScheduler(IActorClock clock)
                 alarm.Session.OnAlarm();
         }
 
-        _armedFor = TimeSpan.MaxValue;
+        _armedFor = MonotonicTime.MaxValue;
         if (_alarms.Min is { } next)
             Arm(next.At);
     }
@@ -67,5 +67,5 @@ internal sealed class SessionScheduler(IActorClock clock)
             session.Transmit();
     }
 
-    public sealed record Alarm(Session Session, TimeSpan At, long Order);
+    public sealed record Alarm(Session Session, MonotonicTime At, long Order);
 }

@@ -55,11 +55,16 @@ internal sealed class SessionTable(SessionTransport transport)
             return;
         bool isFromClient = packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData or SessionPacketType.Abort;
         Session? session = Find(from, packet.Session, isFromClient);
+        bool isData = packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData;
+
         // The session key authenticates data. Every other packet counts only with the signature of its frame.
-        if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session?.TryReceive(packet) == true)
+        if (isData && session?.TryReceive(packet) == true)
             return;
+
+        bool isForLostClient = packet.Type == SessionPacketType.ServerData && session is null;
+
         // The packet was sent before or after a revocation that the other end did not know yet, and is retransmitted.
-        if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session is not null && transport.Managed is not null)
+        if (isData && session is not null && transport.Managed is not null)
             OnUndecryptable(session, received);
         else if (isFromClient && !TryTakeHandshake(from))
             transport.Mesh.Counters.Drop(DropReason.Flood);
@@ -68,7 +73,7 @@ internal sealed class SessionTable(SessionTransport transport)
         else if (session is ClientSession client && IsAuthentic(received))
             client.OnControl(packet);
         // After this peer has restarted, a server would otherwise keep writing into the tunnels of the former process.
-        else if (packet.Type == SessionPacketType.ServerData && session is null && TryTakeHandshake(from) && IsAuthentic(received))
+        else if (isForLostClient && TryTakeHandshake(from) && IsAuthentic(received))
             transport.Send(from, new SessionPacket(SessionPacketType.Abort, packet.Session, default));
         else
             transport.Mesh.Counters.Drop(DropReason.NotOpened);
@@ -126,7 +131,7 @@ internal sealed class SessionTable(SessionTransport transport)
             Reset(Servers.MaxBy(session => session.BufferedBytes)!);
     }
 
-    /// <summary>For a session: it has closed.</summary>
+    /// <summary>Removes a session that has closed. Only that session calls it.</summary>
     public void Remove(Session session)
     {
         List<Session> sessions = _byPeer[session.Peer];
@@ -142,7 +147,11 @@ internal sealed class SessionTable(SessionTransport transport)
         where T : Session
     {
         if (!_byPeer.TryGetValue(session.Peer, out List<Session>? sessions))
-            _byPeer[session.Peer] = sessions = [];
+        {
+            sessions = [];
+            _byPeer[session.Peer] = sessions;
+        }
+
         sessions.Add(session);
         _servers += session is ServerSession ? 1 : 0;
         return session;
@@ -165,7 +174,11 @@ internal sealed class SessionTable(SessionTransport transport)
     private bool TryTakeHandshake(PeerId client)
     {
         if (!_clientHandshakes.TryGetValue(client, out RateLimit? limit))
-            _clientHandshakes.Set(client, limit = new(perSecond: 20, burst: 2 * SegmentSender.MaxSegments));
+        {
+            limit = new(perSecond: 20, burst: 2 * SegmentSender.MaxSegments);
+            _clientHandshakes.Set(client, limit);
+        }
+
         return limit.TryTake(transport.Clock.Now) && _handshakes.TryTake(transport.Clock.Now);
     }
 
@@ -193,16 +206,23 @@ internal sealed class SessionTable(SessionTransport transport)
             transport.Mesh.Counters.Drop(DropReason.NotOpened);
     }
 
+    private byte[]? DecryptHello(PeerId client, SessionPacket hello)
+    {
+        if (transport.Mesh.Ports.Cipher is not { } cipher)
+            return null;
+        if (!RawJson.TryParse(hello.Body, ProtocolLimits.Default, out RawJson json, out _))
+            return null;
+        if (!SealedContent.TryRead(json, out SealedContent? encrypted))
+            return null;
+
+        string info = SessionCipher.Info(client, transport.Mesh.Self, transport.Network);
+        return cipher.TryOpen(encrypted, info, [], out byte[]? body) ? body : null;
+    }
+
     private ServerSession? Accept(PeerId client, SessionPacket hello)
     {
-        if (Acceptor is not { Run: { } run } acceptor || transport.Mesh.Ports.Cipher is not { } cipher
-            || !RawJson.TryParse(hello.Body, ProtocolLimits.Default, out RawJson json, out _)
-            || !SealedContent.TryRead(json, out SealedContent? encrypted)
-            || !cipher.TryOpen(encrypted, SessionCipher.Info(client, transport.Mesh.Self, transport.Network), [], out byte[]? body)
-            || body.Length < SessionCipher.SecretBytes)
-        {
+        if (Acceptor is not { Run: { } run } acceptor || DecryptHello(client, hello) is not { Length: >= SessionCipher.SecretBytes } body)
             return null;
-        }
 
         ServerSession[] ofClient = [.. _byPeer.GetValueOrDefault(client, []).OfType<ServerSession>()];
         if (ofClient.Length >= MaxPerClient)

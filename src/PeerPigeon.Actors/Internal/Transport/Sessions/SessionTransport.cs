@@ -85,10 +85,12 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
         if (retry > 0)
             mesh.Counters.Messaging.Add(MessagingEvent.Retransmitted, 1);
-        // A server learns its route from the client's packets, so only the client searches.
-        bool triesOtherPath = retry > 0 && retry % 2 == 0 && (link is null || !Queues.IsLineDelayed);
+
+        bool isEvenRetry = retry > 0 && retry % 2 == 0;
+        bool triesOtherPath = isEvenRetry && (link is null || !Queues.IsLineDelayed);
         Unicast datagram = new(to, UnicastKind.Session, packet.ToJson(), Attempt: triesOtherPath ? retry / 2 : 0)
         {
+            // A server learns its route from the client's packets, so only the client searches.
             NeedsSearch = retry > 1 && int.IsPow2(retry) && packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData,
         };
         if (link is not null && datagram.Attempt == 0)

@@ -116,7 +116,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
     private void Demand(PeerId member, int bytes, bool isUrgent)
     {
-        if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Elapsed))
+        if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Now))
             Tell(new OnDemandProtocol.LinkWanted(member, HasTunnel: false));
     }
 

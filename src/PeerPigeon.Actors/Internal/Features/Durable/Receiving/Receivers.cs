@@ -63,8 +63,8 @@ internal sealed class Receivers
             return null;
         }
 
-        TimeSpan? removedAt = Registry.Current.HandlerRemovedAt;
-        TimeSpan since = (removedAt > found.StartedAt ? removedAt : found.StartedAt) ?? messaging.Now;
+        MonotonicTime? removedAt = Registry.Current.HandlerRemovedAt;
+        MonotonicTime since = (removedAt > found.StartedAt ? removedAt : found.StartedAt) ?? messaging.Now;
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)
             : found;

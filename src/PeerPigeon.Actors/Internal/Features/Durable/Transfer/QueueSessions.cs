@@ -85,7 +85,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         });
     }
 
-    private void OnPacket(Channel channel, SessionMessage.QueueData data, TimeSpan sentAt)
+    private void OnPacket(Channel channel, SessionMessage.QueueData data, MonotonicTime sentAt)
     {
         if (network.IsFallback || Volatile.Read(ref _unreadBytes) > network.Context.Mesh.Settings.Memory.BufferBytes)
             return;
@@ -135,7 +135,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     /// <summary>The packets of one session. Other actors may use only <see cref="Peer"/> and <see cref="OnRead"/>.</summary>
     public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
     {
-        private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [], _answers = [];
+        private readonly Queue<(ReadOnlyMemory<byte> Packet, MonotonicTime At)> _packets = [], _answers = [];
         private long _acknowledged, _burstBytes;
 
         public PeerId Peer => peer;
@@ -178,7 +178,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
         public SessionMessage? TakeBulk() => _burstBytes > SmallBurstBytes ? Take(_packets) : null;
 
-        public void OnMessage(SessionMessage message, TimeSpan sentAt)
+        public void OnMessage(SessionMessage message, MonotonicTime sentAt)
         {
             if (message is SessionMessage.QueueData data)
                 owner.OnPacket(this, data, sentAt);
@@ -202,9 +202,9 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             owner.OnClosed(this);
         }
 
-        private SessionMessage.QueueData? Take(Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> queue)
+        private SessionMessage.QueueData? Take(Queue<(ReadOnlyMemory<byte> Packet, MonotonicTime At)> queue)
         {
-            if (!queue.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
+            if (!queue.TryDequeue(out (ReadOnlyMemory<byte> Packet, MonotonicTime At) next))
                 return null;
             QueuedBytes -= next.Packet.Length + PacketOverhead;
             return new(Session.Now - next.At, next.Packet) { IsCiphertext = PacketSegment.IsSegment(next.Packet.Span) };

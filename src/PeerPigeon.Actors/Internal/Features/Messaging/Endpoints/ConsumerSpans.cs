@@ -19,7 +19,11 @@ internal static class ConsumerSpans
             : null;
         span ??= hasParent ? new Activity(Name) { TraceStateString = parent.TraceState }.SetParentId(traceParent).Start() : null;
         if (MessageMetadata.BaggageOf(delivery) is { } baggage)
-            MessageMetadata.AddBaggage(span ??= new Activity(Name).Start(), baggage);
+        {
+            span ??= new Activity(Name).Start();
+            MessageMetadata.AddBaggage(span, baggage);
+        }
+
         return span;
     }
 }

@@ -30,7 +30,7 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     public virtual bool IsBatchHandler => false;
 
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
-    public TimeSpan? StartedAt { get; set; }
+    public MonotonicTime? StartedAt { get; set; }
 
     /// <summary>Passes a durable message, or a handler's publication, to the application, and reports how that ended. It never fails.</summary>
     /// <remarks>A durable message that the application has started is reported when that returns, also after a cancellation.</remarks>

@@ -181,7 +181,8 @@ internal sealed class EndpointRegistry
     {
         lock (_gate)
         {
-            if (_current.IsDraining == (isDraining |= _isStopping))
+            isDraining |= _isStopping;
+            if (_current.IsDraining == isDraining)
                 return;
             long version = _current.Version + (_current.Endpoints.Exists(endpoint => endpoint.SharesWork) ? 1 : 0);
             _current = _current with { Version = version, IsDraining = isDraining };
@@ -241,7 +242,7 @@ internal sealed class EndpointRegistry
     /// <summary>The endpoints in the order of their versions, and the version of the profile that announces them.</summary>
     public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false)
     {
-        public TimeSpan? HandlerRemovedAt { get; init; }
+        public MonotonicTime? HandlerRemovedAt { get; init; }
 
         public ImmutableArray<string> Problems { get; init; } = [];
 

@@ -12,10 +12,10 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
     public Delivery Delivery => delivery;
 
     /// <summary>The caller's deadline on the clock of <see cref="MessagingContext.Now"/>. Only a request has one.</summary>
-    public TimeSpan? Deadline { get; init; }
+    public MonotonicTime? Deadline { get; init; }
 
     /// <summary>The last moment at which a reply would still reach the caller before the deadline.</summary>
-    public TimeSpan? ReplyBy { get; init; }
+    public MonotonicTime? ReplyBy { get; init; }
 
     public TimeSpan? TimeLeft => ReplyBy - delivery.Context.Now;
 

@@ -99,7 +99,12 @@ internal static class MessageMetadata
         return text.Length > 0 ? text.ToString() : null;
     }
 
-    private static ImmutableSortedDictionary<string, string> AddIfValid(
-        ImmutableSortedDictionary<string, string> headers, string name, string? value) =>
-        value is not null && headers.Add(name, value) is var added && MessageHeaders.Validate(added) is null ? added : headers;
+    private static ImmutableSortedDictionary<string, string> AddIfValid(ImmutableSortedDictionary<string, string> headers, string name, string? value)
+    {
+        if (value is null)
+            return headers;
+
+        ImmutableSortedDictionary<string, string> added = headers.Add(name, value);
+        return MessageHeaders.Validate(added) is null ? added : headers;
+    }
 }

@@ -12,7 +12,7 @@ internal sealed class PublicationPump
     private readonly RequestHandler _handler;
     private readonly Subscription _subscription;
     private readonly Task _loop;
-    private TimeSpan _stopBy;
+    private MonotonicTime _stopBy;
     private volatile bool _isStopping;
 
     private PublicationPump(MessagingView view, RequestHandler handler)
@@ -38,7 +38,8 @@ internal sealed class PublicationPump
     private async Task RunAsync()
     {
         CancellationToken ended = _view.Ending.Ended;
-        long missed = 0, abandoned = 0;
+        long missed = 0;
+        long abandoned = 0;
         while (await _subscription.WaitToReadAsync())
         {
             if (_subscription.TryTake(ref missed) is not { } delivery)
@@ -71,7 +72,7 @@ internal sealed class PublicationPump
         try
         {
             await _subscription.DrainAsync();
-            _stopBy = (registry.Context?.Now ?? TimeSpan.Zero) + CallLimits.StallTimeout;
+            _stopBy = (registry.Context?.Now ?? MonotonicTime.Start) + CallLimits.StallTimeout;
             _isStopping = true;
             registry.Remove(_subscription);
             _subscription.Close();

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
-/// For one pattern: how many of each publisher's matching publications were received or reported as missed. Only the messaging actor uses it.
+/// Counts how many of each publisher's publications on one pattern were received or reported as missed. Only the messaging actor uses it.
 /// </summary>
 internal sealed class PublisherPositions
 {
@@ -17,7 +17,11 @@ internal sealed class PublisherPositions
         if (_last.Position is { } last && _last.Journal == journal && _last.Member == member)
             return last;
         if (!_positions.TryPromote((member, journal), out Position? position))
-            _positions.Set((member, journal), position = new());
+        {
+            position = new();
+            _positions.Set((member, journal), position);
+        }
+
         _last = (member, journal, position);
         return position;
     }
@@ -27,6 +31,6 @@ internal sealed class PublisherPositions
         public long Sequence { get; set; }
 
         /// <summary>The time up to which the publications are accounted for; null at the first contact.</summary>
-        public TimeSpan? Until { get; set; }
+        public MonotonicTime? Until { get; set; }
     }
 }

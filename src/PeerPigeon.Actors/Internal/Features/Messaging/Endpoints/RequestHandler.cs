@@ -34,7 +34,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         lock (_gate)
         {
             bool hasSlot = _usedSlots < Options.MaxConcurrency;
-            if (_isDisposed || (!hasSlot && !run.Delivery.IsPublication && !MayWait(run)))
+            if (_isDisposed || !(hasSlot || MayWait(run)))
             {
                 run.Complete(new SessionMessage.Reply(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
                 return;
@@ -106,8 +106,17 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     /// <summary>Calls the application. The task never fails.</summary>
     protected abstract Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel);
 
-    private bool MayWait(HandlerRun run) => _waiting.Count < Options.Capacity && _admittedBytes < run.Delivery.Context.Settings.ReceiveBytes
-        && (run.TimeLeft is not { } timeLeft || _shedder.TryQueue((_waiting.Count + 1.0) / Options.MaxConcurrency, timeLeft));
+    private bool MayWait(HandlerRun run)
+    {
+        if (run.Delivery.IsPublication)
+            return true;
+
+        bool hasRoom = _waiting.Count < Options.Capacity && _admittedBytes < run.Delivery.Context.Settings.ReceiveBytes;
+        if (!hasRoom)
+            return false;
+
+        return run.TimeLeft is not { } timeLeft || _shedder.TryQueue((_waiting.Count + 1.0) / Options.MaxConcurrency, timeLeft);
+    }
 
     private void Launch(HandlerRun run)
     {
@@ -144,7 +153,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             await Task.Yield();
         CurrentRun.Value = run;
         MessagingContext context = run.Delivery.Context;
-        TimeSpan start = context.Now;
+        MonotonicTime start = context.Now;
         run.Outcomes?.OnStarted(start);
         var mayRun = true;
         if (registry.Hold is { } hold && run.Delivery.From != context.Mesh.Self)

@@ -20,7 +20,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     /// <summary>How far it has got in each publisher's sequence. Subscriptions that receive the same messages share it.</summary>
     public PublisherPositions Positions { get; set; } = new();
 
-    /// <summary>For a stream: a stage whose demand would confirm unprocessed durable messages, so that the stream must not get any.</summary>
+    /// <summary>A stage of the stream whose demand would confirm unprocessed durable messages. If set, the stream gets none.</summary>
     public string? BufferingStage { get; init; }
 
     public override bool SharesWork => Options.Group is not null;
@@ -54,7 +54,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             }
 
             _queue.Enqueue((delivery, _missedAtTail + missedBefore));
-            _bytes = _bytes + delivery.Payload.Cost;
+            _bytes += delivery.Payload.Cost;
             _missedAtTail = 0;
 
             // The publisher of a group's message observes the capacity itself, unless it is leaving.
@@ -113,7 +113,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             if (_queue.Count == 0)
                 return null;
             Delivery delivery = Dequeue();
-            missed = missed + _missedAtHead;
+            missed += _missedAtHead;
             _missedAtHead = 0;
             return delivery;
         }
@@ -138,7 +138,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     {
         if (!SharesWork || FindOrphan()?.Context is not { } context)
             return;
-        for (TimeSpan deadline = context.Now + MaxDrainTime; context.Now < deadline && FindOrphan() is not null;)
+        for (MonotonicTime deadline = context.Now + MaxDrainTime; context.Now < deadline && FindOrphan() is not null;)
             await context.DelayAsync(DrainInterval, CancellationToken.None);
         HandBack(keepsOrphan: null);
     }
@@ -185,7 +185,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 if (!isPassedOn && entry.Delivery.Unread is { IsOrphaned: true })
                 {
                     context = entry.Delivery.Context;
-                    lost = lost + 1;
+                    lost++;
                 }
             }
 

@@ -47,7 +47,11 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
             get
             {
                 if (_delivery is not null && _span is null)
-                    _current = _current!.In(_span = ConsumerSpans.Start(_delivery));
+                {
+                    _span = ConsumerSpans.Start(_delivery);
+                    _current = _current!.In(_span);
+                }
+
                 return _current!;
             }
         }

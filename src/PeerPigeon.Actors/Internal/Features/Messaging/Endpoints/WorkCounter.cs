@@ -17,7 +17,8 @@ internal sealed class WorkCounter
     {
         lock (_gate)
         {
-            if (--_count > 0)
+            _count--;
+            if (_count > 0)
                 return;
             _idle?.SetResult();
             _idle = null;

@@ -16,10 +16,10 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
     private TopicIndex<InterestChange> _index = new([]);
     private long _version;
     private long _bytes;
-    private TimeSpan _usedAt;
+    private MonotonicTime _usedAt = MonotonicTime.Start;
     private bool _isFollowing;
     private bool _isTooLarge;
-    private TimeSpan _retryAt;
+    private MonotonicTime _retryAt;
 
     /// <summary>Whether the changes are no longer worth keeping a session open.</summary>
     public bool IsUnused => _isTooLarge || network.Now - _usedAt > IdleTimeout;

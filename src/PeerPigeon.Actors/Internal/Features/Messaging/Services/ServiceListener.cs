@@ -48,7 +48,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
     {
         if (IsDrainedByOwner || view.Endpoints.Context is not { } context)
             return;
-        for (TimeSpan deadline = context.Now + MaxDrainTime; context.Now < deadline && WasActiveSince(context.Now - DrainIdleTime);)
+        for (MonotonicTime deadline = context.Now + MaxDrainTime; context.Now < deadline && WasActiveSince(context.Now - DrainIdleTime);)
             await context.DelayAsync(DrainInterval, CancellationToken.None);
     }
 
@@ -84,7 +84,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
             cancellation.Cancel();
     }
 
-    private bool WasActiveSince(TimeSpan time)
+    private bool WasActiveSince(MonotonicTime time)
     {
         lock (_gate)
             return _running.Exists(tunnel => tunnel.ActiveAt > time);

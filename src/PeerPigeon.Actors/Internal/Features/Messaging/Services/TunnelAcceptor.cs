@@ -46,11 +46,12 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         if (service == ServiceNames.Remoting)
             return endpoints.RemotingListener ?? (static _ => false);
         EndpointRegistry.Snapshot current = endpoints.Current;
-        return !isV030 && !current.IsDraining && !network.Name.IsGlobal
-            && endpoints.Match(ServiceNames.TopicOf(service)).OfType<ServiceListener>().FirstOrDefault() is { } found
-            ? found.TryAccept
-            : throw new MeshException(
-                MeshErrors.NoHandler,
-                $"member {MemberLabel.Of(network.Self, network.OwnName)} has no service {Labels.Quote(service)}; check the name, or expose it there");
+        bool offersServices = !isV030 && !current.IsDraining && !network.Name.IsGlobal;
+        if (offersServices && endpoints.Match(ServiceNames.TopicOf(service)).OfType<ServiceListener>().FirstOrDefault() is { } found)
+            return found.TryAccept;
+
+        throw new MeshException(
+            MeshErrors.NoHandler,
+            $"member {MemberLabel.Of(network.Self, network.OwnName)} has no service {Labels.Quote(service)}; check the name, or expose it there");
     }
 }

@@ -2,6 +2,7 @@ using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
@@ -54,7 +55,7 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
         MemberQueue[] candidates = [.. call.Candidates.Select(directory.Find).OfType<MemberQueue>().Where(member => member.IsPresent)];
         if (candidates.Length <= 1)
             return candidates.FirstOrDefault();
-        TimeSpan now = network.Now;
+        MonotonicTime now = network.Now;
         InstanceHealth.Compare(Array.ConvertAll(candidates, member => HealthOf(member, call.Service)), now);
         return candidates.MinBy(member => (
             !ServiceNames.IsAnnounced(member.Profile, call.Service), !member.IsHealthy, HealthOf(member, call.Service).IsAvoided(now),
@@ -87,7 +88,8 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
             call.Result, isOnly ? Timeout : FailoverTimeout);
 
         // The first bytes then travel with the opening, and a refusal fails the first read.
-        if (isOnly && member.IsHealthy && session.ServerRun == member.Profile.Run && ServiceNames.IsAnnounced(member.Profile, service))
+        bool isSessionCurrent = member.IsHealthy && session.ServerRun == member.Profile.Run;
+        if (isOnly && isSessionCurrent && ServiceNames.IsAnnounced(member.Profile, service))
             call.Result.TrySetResult(tunnel);
 
         // The time of an opening can include a session's handshake, so it says little about the member.
