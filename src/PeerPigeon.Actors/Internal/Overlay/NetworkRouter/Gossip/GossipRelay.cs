@@ -1,7 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -49,40 +48,30 @@ internal sealed class GossipRelay
     private readonly bool _advertisesAll;
     private MonotonicTime _pushesNoticesUntil = MonotonicTime.MinValue;
 
-    /// <summary>Creates the component with an empty history.</summary>
-    /// <param name="mesh">The local peer's identity, settings and counters.</param>
-    /// <param name="neighbours">The router's open links.</param>
-    /// <param name="routes">Learns routes from advertised ids.</param>
     /// <param name="beacons">Knows which links are redundant.</param>
     /// <param name="credit">Records which neighbours forward frames.</param>
-    /// <param name="seen">The ids of frames already received, which are not requested again.</param>
     /// <param name="backlog">Queues broadcasts for slow neighbours.</param>
-    /// <param name="missed">Reports broadcasts that never arrive.</param>
-    /// <param name="queues">Reports whether this peer's line is congested.</param>
-    /// <param name="random">Samples the signatures to verify.</param>
-    public GossipRelay(
-        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons, RelayCredit credit,
-        SeenFrames seen, Backlog backlog, MissedBroadcasts missed, LinkQueues queues, Random random, IActorClock clock, IActorRef network)
+    public GossipRelay(RouterContext context, BeaconFlood beacons, RelayCredit credit, Backlog backlog)
     {
-        _mesh = mesh;
-        _neighbours = neighbours;
-        _routes = routes;
+        _mesh = context.Mesh;
+        _neighbours = context.Neighbours;
+        _routes = context.Routes;
+        _seen = context.Memory.Frames;
+        _random = context.Random;
+        _clock = context.Clock;
+        _network = context.NetworkActor;
         _beacons = beacons;
         _credit = credit;
-        _seen = seen;
         _backlog = backlog;
-        _missed = missed;
-        _random = random;
-        _clock = clock;
-        _network = network;
-        _rules = mesh.Settings.Gossip;
-        _counts = mesh.Counters.Gossip;
-        _advertisesAll = mesh.Settings.Topology.RequiresRelaying;
+        _rules = _mesh.Settings.Gossip;
+        _counts = _mesh.Counters.Gossip;
+        _advertisesAll = _mesh.Settings.Topology.RequiresRelaying;
+        _missed = new(_mesh, context.Network, _neighbours, context.MeshActor, _clock);
         _trees = new(_rules.Origins);
-        _kept = new(mesh.Settings, neighbours, _counts);
-        _ids = new(_rules, _advertisesAll, neighbours, _kept, _counts, clock);
-        _leaves = new(_rules, _kept, seen, _ids);
-        _pulls = new(_rules, neighbours, queues, _counts, clock, network, _ids.Resync);
+        _kept = new(_mesh.Settings, _neighbours, _counts);
+        _ids = new(_rules, _advertisesAll, _neighbours, _kept, _counts, _clock);
+        _leaves = new(_rules, _kept, _seen, _ids);
+        _pulls = new(_rules, _neighbours, _mesh.Sending.Queues, _counts, _clock, _network, _ids.Resync);
     }
 
     /// <summary>Whether this class spreads frames of the subtype. The other subtypes are routed frames and beacons.</summary>

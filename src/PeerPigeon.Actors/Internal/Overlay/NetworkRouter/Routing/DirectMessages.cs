@@ -37,33 +37,23 @@ internal sealed class DirectMessages
     private readonly RecentPeers _keyless;
     private readonly RecentPeers _legacy;
 
-    /// <summary>Creates the sender, with no pending messages.</summary>
-    /// <param name="mesh">The local peer's identity, settings and counters.</param>
-    /// <param name="neighbours">The router's open links.</param>
-    /// <param name="routes">Knows which peers are reachable, and which sign their frames.</param>
-    /// <param name="frames">Creates the frame of each attempt.</param>
     /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
-    /// <param name="queues">Reports whether this peer's line is congested.</param>
-    /// <param name="members">Fetches the announcement of a recipient whose key is unknown.</param>
-    /// <param name="backpressure">Replies to the publisher.</param>
-    public DirectMessages(
-        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, RoutedFrames routed, RouteSearches searches,
-        LinkQueues queues, MemberInquiries members, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
+    public DirectMessages(RouterContext context, RoutedFrames routed, RouteSearches searches)
     {
-        _mesh = mesh;
-        _neighbours = neighbours;
-        _routes = routes;
-        _frames = frames;
+        _mesh = context.Mesh;
+        _neighbours = context.Neighbours;
+        _routes = context.Routes;
+        _frames = context.Frames;
+        _members = context.Members;
+        _backpressure = context.Backpressure;
+        _encryption = context.Encryption;
+        _clock = context.Clock;
         _routed = routed;
         _searches = searches;
-        _queues = queues;
-        _backpressure = backpressure;
-        _encryption = encryption;
-        _clock = clock;
-        _settings = mesh.Settings.Router;
-        _members = members;
-        _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
-        _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now.ToCore());
+        _queues = _mesh.Sending.Queues;
+        _settings = _mesh.Settings.Router;
+        _keyless = new(_settings.Routes, _settings.SeenWindow, _clock.Now.ToCore());
+        _legacy = new(_settings.Routes, _settings.SeenWindow, _clock.Now.ToCore());
         routed.NoNextHop += OnNoNextHop;
         routed.Handed += OnHanded;
         searches.Reachable += OnReachable;

@@ -31,28 +31,18 @@ internal sealed class RoutedFrames
     private readonly SeenFrames _handed;                            // messages whose receipt a legacy neighbour has proved
     private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
-    /// <summary>Creates the component with no pending frames.</summary>
-    /// <param name="mesh">The local peer's identity, settings and counters.</param>
-    /// <param name="neighbours">The router's open links.</param>
-    /// <param name="routes">The routing table.</param>
-    /// <param name="nextHops">Chooses the next hops.</param>
-    /// <param name="queues">Reports whether a link is congested.</param>
-    /// <param name="frames">Creates this peer's frames, such as acknowledgements.</param>
-    /// <param name="network">The network actor, which probes an unresponsive neighbour.</param>
-    public RoutedFrames(
-        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, NextHops nextHops, LinkQueues queues, OwnFrames frames, IActorClock clock,
-        IActorRef network)
+    public RoutedFrames(RouterContext context, NextHops nextHops)
     {
-        _mesh = mesh;
-        _neighbours = neighbours;
-        _routes = routes;
-        _frames = frames;
-        _clock = clock;
-        _networkActor = network;
+        _mesh = context.Mesh;
+        _neighbours = context.Neighbours;
+        _routes = context.Routes;
+        _frames = context.Frames;
+        _clock = context.Clock;
+        _networkActor = context.NetworkActor;
         _nextHops = nextHops;
-        _queues = queues;
-        RouterSettings settings = mesh.Settings.Router;
-        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now.ToCore());
+        _queues = _mesh.Sending.Queues;
+        RouterSettings settings = _mesh.Settings.Router;
+        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, _clock.Now.ToCore());
         _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
     }
 
