@@ -33,9 +33,11 @@ internal static class CallNetworks
     public static NetworkName NetworkOf(INetworkCall call, CallOptions options, MeshView view)
     {
         MeshStatus status = view.Status;
-        return !IsAway(status)
-            ? status.OriginalNetworkName
-            : Select(options.InGlobal ? InFallback.Follows : HasLocalReceiver(call, view) ? InFallback.StaysHome : InFallback.Fails, status);
+        if (!IsAway(status))
+            return status.OriginalNetworkName;
+        if (options.InGlobal)
+            return Select(InFallback.Follows, status);
+        return Select(HasLocalReceiver(call, view) ? InFallback.StaysHome : InFallback.Fails, status);
     }
 
     private static bool HasLocalReceiver(INetworkCall call, MeshView view)
@@ -50,9 +52,12 @@ internal static class CallNetworks
             _ => false,
         };
 
-        bool Serves(To to, string? topic) => view.Status is var self
-            && to.Matches(self.PeerId, self.Name, self.Tags, view.Managed?.Access.RolesOf(self.PeerId))
-            && (topic is null || Has(topic, endpoint => endpoint is not Subscription));
+        bool Serves(To to, string? topic)
+        {
+            MeshStatus self = view.Status;
+            bool isAddressed = to.Matches(self.PeerId, self.Name, self.Tags, view.Managed?.Access.RolesOf(self.PeerId));
+            return isAddressed && (topic is null || Has(topic, endpoint => endpoint is not Subscription));
+        }
 
         bool Has(string topic, Func<Endpoint, bool> isOfKind) => view.Endpoints.Match(topic).Any(isOfKind);
     }

@@ -72,15 +72,18 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             return;
         }
 
+        string state = lost.IsRivalled ? "is connected to another process with this peer's id" : "is unreachable";
+        string retry = lost.Next is { } other ? Redact(other) : "again";
         Change(
             MeshStatusChange.Reconnecting,
-            $"hub {Redact(lost.Hub)} {(lost.IsRivalled ? "is connected to another process with this peer's id" : "is unreachable")}: {lost.Reason}; trying {(lost.Next is { } other ? Redact(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
+            $"hub {Redact(lost.Hub)} {state}: {lost.Reason}; trying {retry} in {lost.Pause.TotalSeconds:0.0} s",
             next);
         if (lost.IsRivalled)
         {
             Change(
                 MeshStatusChange.Error,
-                $"another process uses peer id {Status.PeerId}, and hub {Redact(lost.Hub)} accepts only one of them; give each its own state directory or id",
+                $"another process uses peer id {Status.PeerId}, and hub {Redact(lost.Hub)} accepts only one of them; "
+                + "give each its own state directory or id",
                 Status,
                 MeshErrors.IdInUse);
         }
@@ -108,7 +111,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         MeshLog.KeyMissed.To(log, Status.PeerId);
         Change(
             MeshStatusChange.Error,
-            $"members know peer id {Status.PeerId} by its key and ignore its unsigned messages; start it with the state directory that has the key, or under another id",
+            $"members know peer id {Status.PeerId} by its key and ignore its unsigned messages; "
+            + "start it with the state directory that has the key, or under another id",
             Status,
             MeshErrors.KeyMissing);
     }
@@ -206,8 +210,16 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private MeshStatus With(FallbackProtocol.Assessed assessed) =>
         Status with { Fallback = assessed.Status, Hub = Status.Hub with { HomeCount = assessed.HubCount } };
 
-    private static string Describe(FallbackStatus status) =>
-        $"{status.State.ToString().ToLowerInvariant()}, {(status.HomePeers is { } peers ? peers == 1 ? "1 other peer" : $"{peers} other peers" : "peer count unknown")}";
+    private static string Describe(FallbackStatus status)
+    {
+        string peers = status.HomePeers switch
+        {
+            null => "peer count unknown",
+            1 => "1 other peer",
+            int count => $"{count} other peers",
+        };
+        return $"{status.State.ToString().ToLowerInvariant()}, {peers}";
+    }
 
     // One link at a time, so that each status change has the count after its own link closed.
     private void Unlink(NetworkName network, string reason)

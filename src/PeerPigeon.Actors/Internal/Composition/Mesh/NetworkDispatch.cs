@@ -35,6 +35,13 @@ internal sealed class NetworkDispatch(IActorRef networks, IActorRef mesh)
             SendThroughNetworks(command.Network, command, sender);
     }
 
+    /// <summary>Sends commands that need no reply.</summary>
+    public void SendAll(IEnumerable<ToDht> commands)
+    {
+        foreach (ToDht command in commands)
+            Send(command, ActorRefs.NoSender);
+    }
+
     /// <summary>Closes the direct path until the home network has handled everything that was sent to it so far.</summary>
     public void Synchronize(NetworkName home)
     {

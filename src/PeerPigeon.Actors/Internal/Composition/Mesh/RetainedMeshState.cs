@@ -1,0 +1,16 @@
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
+
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
+
+/// <summary>State that survives a restart of the <see cref="MeshActor"/>. Each part is used by one actor at a time: that one or a child.</summary>
+internal sealed class RetainedMeshState
+{
+    public RecordSubscriptions Subscriptions { get; } = new();
+
+    public HubMemory Hub { get; } = new();
+
+    public NetworkMemories Networks { get; } = new();
+
+    public BridgedMessages? Bridged { get; set; }
+}
