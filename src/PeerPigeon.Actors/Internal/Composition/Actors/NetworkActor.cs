@@ -1,62 +1,36 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Actors.Internal.Overlay.OnDemand;
-using PeerPigeon.Actors.Internal.Overlay.Servers;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Manages the known peers and links of one network, and supervises its router, membership, DHT, stream and peer actors. <see cref="Topology"/>
-/// decides which links to open and close.
+/// This peer's membership of one network. It supervises the network's router, members, DHT and streams actors, and a
+/// <see cref="RemotePeerActor"/> for each neighbour.
 /// </summary>
 /// <remarks>
-/// While suspended or leaving, it answers offers but makes none. In both cases each link closes after sending its queue, which by then includes
-/// everything sent to the router earlier.
+/// <see cref="PeerDiscovery"/> finds peers, <see cref="NetworkLinks"/> decides which links to open and close, and <see cref="RemotePeerEvents"/>
+/// handles what happens on them. The actor itself passes commands to its children, and changes the <see cref="NetworkPhase"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkActor : GuardedActor, IWithTimers
 {
-    private const string LanActorName = "lan";
+    private const string LeaveTimer = "leave";
 
-    private static readonly TimeSpan NewLinkPeriod = TimeSpan.FromSeconds(30);
-
-    private readonly MeshContext _mesh;
-    private readonly NetworkName _network;
-    private readonly IActorRef _meshActor;
+    private readonly NetworkActorContext _context;
     private readonly IActorRef _router;
     private readonly IActorRef _members;
     private readonly IActorRef _dht;
     private readonly IActorRef _streams;
-    private readonly ILoggingAdapter _log;
-    private readonly Random _random;
-    private readonly RemotePeers _peers;
-    private readonly NetworkTopology _topology;
-    private readonly LinkPublisher _links;
-    private readonly LinkCounts _counts;
-    private readonly Graylist _graylist;
-    private readonly FailedHandshakes _failures;
-    private readonly LinkDecisions _decisions;
-    private readonly HubSignals _signals;
-    private readonly MeshSignals _meshSignals;
-    private readonly Newcomers _newcomers;
-    private readonly HubReports _hubReports;
-    private readonly LanNeighbours? _lan;      // null without LAN discovery, and in the fallback network
-    private readonly ServerPaths? _servers;      // null in the fallback network, and at an ordinary member without a roster
-    private readonly RosterWatch? _watch;
-    private IActorRef? _bootstrap;
-    private Roster? _reviewed;
-    private bool _isSuspended;
-    private bool _isLeaving;
+    private readonly NetworkLinks _links;
+    private readonly PeerDiscovery _discovery;
+    private readonly RemotePeerEvents _peerEvents;
+    private readonly RosterChanges? _roster;      // null unless the network is managed
     private IActorRef? _carryTo;
 
     /// <summary>Creates the actor, with no known peers.</summary>
@@ -68,137 +42,84 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     public NetworkActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        _log = mesh.LogOf(Context);
-        _mesh = mesh = mesh.WithOwnFaultFlag();
-        _network = network;
-        _meshActor = application;
-        _random = mesh.Ports.NewRandom();
+        mesh = mesh.WithOwnFaultFlag();
+        Random random = mesh.Ports.NewRandom();
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));
         _members = Context.ActorOf(MembersActor.Props(mesh, network, _router, application), "members");
         _dht = Context.ActorOf(DhtActor.Props(mesh, network, _router, _members), "dht");
         _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application, _router), "streams");
-
-        var clock = new ActorClock(this, mesh.ClockOf(Context));
-        TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
-        _topology = new(mesh.Self, rules, mesh.Settings.NodeType, _random, clock)
+        _context = new()
         {
-            // Any stranger can run a server in "global", so nobody waits for one there.
-            // Nor does an ordinary member without a roster, which could not learn that a server was retired.
-            KnowsServer = () => !network.IsGlobal && (mesh.Settings.NodeType != NodeType.Member || mesh.Ports.Managed is not null)
-                && mesh.Ports.Members.HasServer(network, mesh.ManagedIn(network)?.Roster),
+            Mesh = mesh,
+            Network = network,
+            Actor = Context,
+            MeshActor = application,
+            Router = _router,
+            Members = _members,
+            Dht = _dht,
+            Streams = _streams,
+            Clock = new ActorClock(this, mesh.ClockOf(Context)),
+            Log = mesh.LogOf(Context),
+            Random = random,
         };
-        _links = new(network, _topology, _router, _members, _dht);
-        _peers = new(
-            rules.KnownPeers,
-            [Capabilities.Topology, Capabilities.Probe, .. mesh.Ports.Links.Select(link => MeshContext.LinkCapability(link.Kind))],
-            Context,
-            peer => RemotePeerActor.Props(mesh, network, peer, _router, _streams),
-            _links);
-        _counts = new(_topology, _peers, mesh.Settings.TopologyTimes.Tick, clock);
-        _graylist = new(mesh, network, _topology, _peers, _router, _log, clock);
-        _failures = new(network, _topology, clock, isManaged: mesh.ManagedIn(network) is not null);
-        _decisions = new(mesh, network, _topology, _peers, _graylist, _counts, _failures, _router, application, _log, clock);
-        _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _streams, _log);
-        _meshSignals = new(mesh, _topology, _signals, _router, _random);
-        _newcomers = new(_topology, _decisions, clock, _random);
-        _hubReports = new(_topology, _members, mesh.ManagedIn(network));
-        _watch = RosterWatch.Start(mesh.ManagedIn(network), Self);
-        _topology.IsWaiting = mesh.ManagedIn(network)?.Admission.IsWaiting == true;
-        if (mesh is { Ports.Lan: not null, IsFallbackNetwork: false })
-            _lan = new(network, _topology, _signals, _newcomers, Context.ActorOf(LanActor.Props(mesh, network, application), LanActorName));
-        if (!mesh.IsFallbackNetwork && (mesh.Settings.NodeType != NodeType.Member || mesh.ManagedIn(network) is not null))
-            _servers = new(mesh, network, _topology, _signals, Context, clock);
-    }
-
-    /// <inheritdoc />
-    protected override void OnReceive(object message)
-    {
-        switch (message)
-        {
-            case TakeSignal m: OnSignal(m); break;
-            case MeshSignalReceived m: _meshSignals.Receive(m.From, m.Payload); break;
-            case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
-            case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
-            case HubAvailability m: OnHub(m); break;
-            case SpareHubs m: _servers?.OnHubs(m); break;
-            case SpareHubActor.Lost: _signals.ForgetPath(Sender); break;
-            case DirectSignalsActor.ServerAnswered m: _signals.OnServerAnswered(m.Server, Sender); break;
-            case DirectSignalsActor.SignalReceived m: _signals.Receive(m.Signal, Sender); break;
-            case MembersWanted m: _signals.Want(m.Members); break;
-            case RosterProtocol.Signal m: _meshSignals.Send(m); break;
-            case RosterProtocol.SuggestUplinks m: _signals.SuggestUplinks(m.Members); break;
-            case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
-            case LanProtocol.Found m: _lan!.OnFound(m); break;
-            case LanProtocol.Lost m: _lan!.OnLost(m.Peer); break;
-            case MeetNewcomers m: OnMeetNewcomers(m); break;
-            case MembersProtocol.MembersChanged m: OnMembers(m); _streams.Tell(m); _router.Tell(m); break;
-            case ToRouter m: _router.Forward(m.Command); break;
-            case ToDht m: _dht.Forward(m.Command); break;
-            case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
-            case SendBinaryTo m: ForwardTo(
-                m.To, new RemotePeerProtocol.SendBinary(m.Bytes), new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
-            case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new OnDemandProtocol.OpenToMember(m.To, m.Stream)); break;
-            case OnDemandProtocol.ILinkRequest m: _streams.Tell(m); break;
-            case OnDemandProtocol.Signal m: _signals.Send(m.Peer, m.Kind, m.Data, m.ThroughMesh); break;
-            case OpenStreamTo m: ForwardTo(m.To, m.Stream, NoLinkTo(m.To)); break;
-            case JoinNetwork: OnResume(); break;
-            case RestNetwork: OnSuspend(); break;
-            case LeaveNetwork m: OnLeave(m); break;
-            case NetworkRouterProtocol.Rested: CloseLinks(); break;
-            case LeaveOverdue: OnLeaveOverdue(); break;
-            case RemotePeerProtocol.IEvent m when m is not RemotePeerProtocol.BinaryHeard
-                && !_peers.IsCurrent(m.Peer, Sender): _log.Debug("{Event} of a retired actor ignored", m); break;
-            case RemotePeerProtocol.SignalReady m: _signals.Send(m.Peer, m.Kind, m.Data); break;
-            case RemotePeerProtocol.LinkOpened m: OnLinkOpened(m); break;
-            case RemotePeerProtocol.LinkClosed m: OnLinkClosed(m); break;
-            case RemotePeerProtocol.HandshakeFailed m: OnHandshakeFailed(m); break;
-            case RemotePeerProtocol.HelloHeard m: OnHello(m); break;
-            case RemotePeerProtocol.KeyMissed: _meshActor.Tell(new KeyMissed()); break;
-            case RemotePeerProtocol.ProbeOverdue m: _members.Tell(m); break;
-            case RemotePeerProtocol.HandoverHeard m: OnHandover(m); break;
-            case RemotePeerProtocol.RecordsHeard m: _dht.Forward(new DhtProtocol.NeighbourSaid(m.Peer, m.Message)); break;
-            case RemotePeerProtocol.BinaryHeard m: _meshActor.Tell(new BinaryArrived(_network, m.Peer, m.Bytes, m.Frame)); break;
-            case RemotePeerProtocol.StreamHeard m: _meshActor.Tell(new StreamArrived(m.Stream)); break;
-            case RemotePeerProtocol.MembersHeard m: _members.Tell(new MembersProtocol.Told(m.Peer, m.Told)); break;
-            case NetworkRouterProtocol.NeighbourKeyLearned: CloseImpostors(); break;
-            case MembersProtocol.Departed: OnDeparted(); break;
-            case MembersProtocol.ProbeWanted m: Probe(m.Peer); break;
-            case NetworkRouterProtocol.BeaconHeard m: OnBeacon(m); break;
-            case NetworkRouterProtocol.WakeReceived: _topology.OnWake(); _decisions.Decide(); break;
-            case NetworkRouterProtocol.BeaconRepeated m: _topology.OnDuplicateBeacon(m); break;
-            case NetworkRouterProtocol.BeaconSent m: _topology.SentBeacon(m.Id); break;
-            case ScoringProtocol.Misbehaved m: OnMisbehaved(m); break;
-            case ScoringProtocol.DeservedWell m: _graylist.Credit(m); break;
-            case ScoringProtocol.Yield m: _topology.OnGossip(m); break;
-            case Terminated m when m.ActorRef.Equals(_router): Context.Stop(Self); break;
-            case Terminated m: OnPeerActorGone(m.ActorRef); break;
-            case ActorClock.Due m: m.Call(); break;
-            default: Unhandled(message); break;
-        }
+        _links = new(_context);
+        _discovery = new(_context, _links, signaling);
+        _peerEvents = new(_context, _links, _discovery, StopIfUnlinked);
+        _roster = _context.Managed is { } managed ? new(_context, managed, _links, _discovery) : null;
     }
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private NetworkTopology Topology => _links.Topology;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory = null) =>
         ActorFactory<NetworkActor>.Props(() => new NetworkActor(mesh, network, application, signaling, memory));
 
     /// <inheritdoc />
-    protected override void PreStart()
+    protected override void OnReceive(object message)
     {
-        _meshActor.Tell(new RecordsBegun(_network));
-        _members.Tell(new MembersProtocol.Subscribe(Self));
-        _decisions.Start(_random.NextDouble());
-        _servers?.Review(_links.Table);
-        if (_watch is null)
-            return;
-        _mesh.Roster?.Tell(new RosterProtocol.NetworkStarted(Self));
-        ReviewServers(_mesh.Ports.Managed!.Roster);
+        switch (message)
+        {
+            case ToRouter m: _router.Forward(m.Command); break;
+            case ToDht m: _dht.Forward(m.Command); break;
+            case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
+            case SendBinaryTo m: OnSendBinary(m); break;
+            case OpenStreamTo m: OnOpenStream(m); break;
+            case OnDemandProtocol.ILinkRequest m: _streams.Tell(m); break;
+            case MembersProtocol.MembersChanged m: OnMembers(m); break;
+            case RemotePeerProtocol.RecordsHeard m when _links.Peers.IsCurrent(m.Peer, Sender): OnLegacyRecords(m); break;
+            case RosterProtocol.Changed: _roster!.OnChanged(); break;
+
+            case JoinNetwork when _context.Phase == NetworkPhase.Suspended: Resume(); break;
+            case JoinNetwork: break;
+            case RestNetwork: Suspend(); break;
+            case LeaveNetwork m: Leave(m); break;
+            case MembersProtocol.Departed: OnLeaveNoticeSent(); break;
+            case NetworkRouterProtocol.Rested: OnRouterFlushed(); break;
+            case LeaveOverdue when _context.Phase == NetworkPhase.Leaving: Stop(); break;
+            case LeaveOverdue: break;
+
+            case Terminated m when m.ActorRef.Equals(_router): Context.Stop(Self); break;
+            case Terminated m: _peerEvents.OnPeerActorGone(m.ActorRef); break;
+            case ActorClock.Due m: m.Call(); break;
+            default: Delegate(message); break;
+        }
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => _watch?.Stop();
+    protected override void PreStart()
+    {
+        _context.MeshActor.Tell(new RecordsBegun(_context.Network));
+        _members.Tell(new MembersProtocol.Subscribe(Self));
+        _links.Decisions.Start(_context.Random.NextDouble());
+        _discovery.ReviewServerPaths();
+        _roster?.Start();
+    }
+
+    /// <inheritdoc />
+    protected override void PostStop() => _roster?.Stop();
 
     /// <inheritdoc />
     /// <remarks>
@@ -207,330 +128,138 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => OnChildFailed(Sender));
 
-    private protected override void OnFault() => _mesh.Fault.Set();
+    private protected override void OnFault() => _context.Mesh.Fault.Set();
 
     private Directive OnChildFailed(IActorRef child)
     {
-        if (child.Equals(_router) || child.Equals(_streams) || child.Path.Name == LanActorName || _servers?.Owns(child) == true)
+        if (child.Equals(_router) || child.Equals(_streams) || _discovery.Owns(child))
             return Directive.Escalate;
         if (child.Equals(_members))
         {
             _members.Tell(new MembersProtocol.Subscribe(_dht));
             _members.Tell(new MembersProtocol.Subscribe(Self));
             _members.Tell(_links.Table);
-            _hubReports.Repeat();
+            _discovery.HubReports.Repeat();
             return Directive.Restart;
         }
 
-        if (!child.Equals(_dht))
-            return Directive.Stop;
-        _dht.Tell(_links.Table);
-        _meshActor.Tell(new RecordsBegun(_network));
-        return Directive.Restart;
-    }
-
-    private void OnPeerActorGone(IActorRef actor)
-    {
-        if (_peers.FindByActor(actor) is not { } remote)
-            return;
-        if (_links.Table.Contains(remote.Id))
-            OnLinkClosed(new RemotePeerProtocol.LinkClosed(remote.Id, "", LinkReasons.InternalFault, OnPurpose: false, LeftNetwork: false));
-        _topology.Failed(remote.Id, LinkReasons.InternalFault, []);
-        Retire(remote.Id);
-    }
-
-    private void OnLinkOpened(RemotePeerProtocol.LinkOpened opened)
-    {
-        LinkRole role = _topology.Opened(opened.Peer);
-        RemotePeer remote = _peers.GetOrAdd(opened.Peer);
-        if (role != LinkRole.Peer)
-            remote.Actor.Tell(new RemotePeerProtocol.TellLinks(0));      // the hello has to precede a leaf's interest
-        if (opened.Link.IsProven)
-            _mesh.Ports.PeerKeys.AddProvenOnLink(opened.Peer);
-        _links.Open(remote, opened, role, _mesh.ClockOf(Context).UtcNow);
-        CloseImpostors();
-        _graylist.OnLinked(opened.Peer);
-        _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing) { Links = _links.Table });
-        if (_isLeaving)
-            remote.Actor.Tell(new RemotePeerProtocol.LeaveLink());
-        _decisions.Decide();
-        _counts.SendToNew(opened.Peer);
-        _servers?.Review(_links.Table);
-    }
-
-    // A link can open without a proof before the key behind its id is known.
-    private void CloseImpostors()
-    {
-        foreach (PeerId peer in _topology.Links)
+        if (child.Equals(_dht))
         {
-            if (_links.Table.Find(peer) is { Link.IsProven: false } link && _mesh.Ports.PeerKeys.IsProven(peer))
-                link.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
+            _dht.Tell(_links.Table);
+            _context.MeshActor.Tell(new RecordsBegun(_context.Network));
+            return Directive.Restart;
         }
+
+        return Directive.Stop;
     }
 
-    private void OnLinkClosed(RemotePeerProtocol.LinkClosed closed)
+    private void Delegate(object message)
     {
-        _graylist.OnUnlinked(closed.Peer);
-        _links.Close(closed);
-        _signals.OnLinkClosed(closed.Peer);
-        _meshActor.Tell(new PeerGone(_network, closed.Peer, closed.Kind, closed.Reason) { Links = _links.Table });
-        _topology.Lost(closed.Peer, closed.OnPurpose);
+        bool isHandled = _peerEvents.TryHandle(message, Sender) || _discovery.TryHandle(message, Sender) || _links.TryHandle(message);
+        if (!isHandled)
+            Unhandled(message);
+    }
 
-        // The offer of a peer that has left and returned comes through the hub, so it can overtake the goodbye on its old link.
-        bool hasReturned = _topology.State.Attempts.GetValueOrDefault(closed.Peer) is { IsOffer: false };
-        if (closed.LeftNetwork && !hasReturned)
-            _decisions.Perform(_topology.LeftNetwork(closed.Peer));
+    private void OnSendBinary(SendBinaryTo command)
+    {
+        if (_links.FindLinked(command.To) is { } neighbour)
+            neighbour.Actor.Forward(new RemotePeerProtocol.SendBinary(command.Bytes));
         else
-            _lan?.Reintroduce();
-        OnPeerDone(closed.Peer);
+            Sender.Tell(new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed));
     }
 
-    private void OnHandshakeFailed(RemotePeerProtocol.HandshakeFailed failed)
+    private void OnOpenStream(OpenStreamTo command)
     {
-        // The actor has been given another handshake since, which retiring it would end without the peer's knowledge.
-        if (failed.Command != _peers.Find(failed.Peer)?.Handshakes)
-            return;
-        _peers.IntroduceNamed(failed.Try, _topology.IsKnown);
-        _signals.NotifyFailed(failed.Peer, failed.Reason);
-        if (failed.Reason == LinkReasons.SameComponent)
-            _newcomers.Remove(failed.Peer);
-        _lan?.OnHandshakeFailed(failed);
-        _failures.Add(failed);
-        _topology.Failed(failed.Peer, failed.Reason, failed.Try);
-        OnPeerDone(failed.Peer);
+        if (!Topology.IsLinked(command.To))
+            _streams.Forward(new OnDemandProtocol.OpenToMember(command.To, command.Stream));
+        else if (_links.Peers.Find(command.To) is { } neighbour)
+            neighbour.Actor.Forward(command.Stream);
+        else
+            Sender.Tell(NoLinkTo(command.To));
     }
 
-    private void OnPeerDone(PeerId peer)
-    {
-        Retire(peer);
-        _servers?.OnPeerDone(peer);
-        _servers?.Review(_links.Table);
-        if (_isLeaving)
-        {
-            EndWhenEmpty();
-            return;
-        }
-
-        _meshSignals.IntroduceMembers();
-        _decisions.DecideSoon();
-    }
-
-    private void OnHello(RemotePeerProtocol.HelloHeard hello)
-    {
-        RemotePeer remote = _peers.GetOrAdd(hello.Peer);
-        if (!remote.IsNative || remote.Agent != hello.Agent || !remote.Capabilities.SequenceEqual(hello.Capabilities))
-        {
-            if (!remote.IsNative)
-                remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.AdvertisedLinks));
-            remote.Capabilities = hello.Capabilities;
-            remote.Agent = hello.Agent;
-            _links.Identify(remote, hello.Agent);
-            _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent) { Links = _links.Table });
-        }
-
-        _topology.OnHello(hello, _signals.Prove(hello.Peer, hello.Capabilities).Contains(Capabilities.Server));
-        _servers?.Review(_links.Table);
-        _decisions.Arm();
-    }
-
-    private void OnHandover(RemotePeerProtocol.HandoverHeard handover)
-    {
-        _topology.HandedOver(handover.Peer, handover.Peers);
-        _peers.IntroduceNamed(handover.Peers, _topology.IsKnown);
-        _decisions.Decide();
-    }
-
-    private void OnMisbehaved(ScoringProtocol.Misbehaved report)
-    {
-        if (_graylist.Charge(report))
-            _decisions.Arm();
-    }
-
-    private void OnBeacon(NetworkRouterProtocol.BeaconHeard received)
-    {
-        if (_topology.OnBeacon(received))
-            _members.Tell(new MembersProtocol.MayHaveMerged { Leader = _topology.State.Component.Leader });
-    }
-
-    private void OnSignal(TakeSignal signal)
-    {
-        _signals.Receive(signal.Message, signal.By);
-        if (signal.By is not null)
-        {
-            _newcomers.OnSignal(signal.Message);
-            return;
-        }
-
-        _hubReports.OnSignal(signal.Message);
-        _lan?.OnHubSignal(signal.Message);
-        _servers?.OnHubSignal(signal.Message);
-    }
+    private void OnLegacyRecords(RemotePeerProtocol.RecordsHeard received) =>
+        _dht.Forward(new DhtProtocol.NeighbourSaid(received.Peer, received.Message));
 
     private void OnMembers(MembersProtocol.MembersChanged changed)
     {
-        bool awaitedServer = _topology.AwaitsServer;
-        _topology.OnMembers(changed);
-        if (_topology.AwaitsServer != awaitedServer)
-        {
-            _servers?.Review(_links.Table);
-            _decisions.DecideSoon();
-        }
-
-        _meshSignals.OnMembers(changed.Members);
-        _newcomers.OnMembers(changed.Members);
-        _lan?.OnMembers(changed);
-        if (_mesh.Settings.NodeType == NodeType.Leaf)
-            _signals.DiscoverServers(changed.Members);
+        _discovery.OnMembers(changed);
+        _streams.Tell(changed);
+        _router.Tell(changed);
     }
 
-    // Each link closes by itself. This keeps the topology from offering new ones to removed members.
-    private void OnRosterChanged(ManagedNetwork managed)
+    private void Enter(NetworkPhase phase)
     {
-        foreach (PeerId removed in _topology.State.Known.Keys.Where(peer => managed.Roster.RemovalOf(peer) is not null))
-            _decisions.Perform(_topology.LeftNetwork(removed));
-        ReviewServers(managed.Roster);
-        _hubReports.Report();
-        if (_topology.IsWaiting == managed.Admission.IsWaiting)
-            return;
-        _topology.IsWaiting = managed.Admission.IsWaiting;
-        _lan?.Reintroduce();
-        _decisions.Decide();
+        _context.Phase = phase;
+        Topology.IsPassive = phase != NetworkPhase.Joined;
     }
 
-    // The hub introduces only a few of the members that claim to be servers, so a leaf also knows the named ones by itself.
-    private void ReviewServers(Roster roster)
+    private void Resume()
     {
-        if (_mesh.Settings.NodeType != NodeType.Leaf || roster == _reviewed)
-            return;
-        _reviewed = roster;
-        ImmutableArray<PeerId> named = [.. roster.NamedServers.Select(server => server.Id)];
-        _peers.IntroduceNamed(named, _topology.IsKnown);
-        foreach (PeerId member in roster.Members.Select(member => member.Id).Where(member => named.Contains(member) || !roster.MayServe(member)))
-            _topology.SetServer(member, isServer: named.Contains(member));
-        _servers?.Review(_links.Table);
-        _decisions.DecideSoon();
-    }
-
-    private void OnHub(HubAvailability hub)
-    {
-        _servers?.OnHubChanged();
-        if (!hub.IsGone)
-            _topology.OnHubJoined(hub.IsV030);
-        _meshSignals.OnHub(hub);
-        _hubReports.OnHub(hub);
-        _lan?.OnHub(hub);
-        bool hadNoPath = _topology.SignalsOnlyOverLinks;
-        _topology.SignalsOnlyOverLinks = hub.IsGone && _lan is null && _bootstrap is null;
-        _servers?.Review(_links.Table);
-        if (hadNoPath && !hub.IsGone)
-            _decisions.DecideSoon();
-    }
-
-    private void OnMeetNewcomers(MeetNewcomers meet)
-    {
-        if (_bootstrap is not null)
-            Context.Stop(_bootstrap);
-        _bootstrap = Context.ActorOf(BootstrapActor.Props(_mesh, _network, meet.Hub));
-        _topology.SignalsOnlyOverLinks = false;
-        Sender.Tell(new MeshProtocol.Done());
-    }
-
-    private void OnResume()
-    {
-        if (!_isSuspended)
-            return;
-        _isSuspended = false;
-        _topology.IsPassive = _isLeaving;
+        Enter(NetworkPhase.Joined);
         _router.Tell(new NetworkRouterProtocol.Wake());
-        if (_topology.IsEmpty)
-            _topology.Reset();      // known peers may be long gone; the hub introduces peers again
-        _lan?.Reintroduce();
-        _servers?.Review(_links.Table);
-        _decisions.DecideSoon();
+        if (Topology.IsEmpty)
+            Topology.Reset();      // known peers may be long gone; the hub introduces peers again
+        _discovery.Lan?.Reintroduce();
+        _discovery.ReviewServerPaths();
+        _links.Decisions.DecideSoon();
     }
 
-    private void OnSuspend()
+    // Suspending and leaving take the same three steps, so that no message is lost: the members actor floods a leave notice, the router flushes
+    // its broadcasts, and each link closes after it has sent its queue.
+    private void Suspend()
     {
-        _topology.IsPassive = _isSuspended = true;
+        Enter(NetworkPhase.Suspended);
         _carryTo = null;
-        _servers?.Review(_links.Table);
+        _discovery.ReviewServerPaths();
         _members.Tell(new MembersProtocol.Depart { IsFallback = true });
     }
 
-    private void OnLeave(LeaveNetwork leave)
+    private void Leave(LeaveNetwork leave)
     {
-        _topology.IsPassive = _isLeaving = true;
+        Enter(NetworkPhase.Leaving);
         _carryTo = leave.CarryTo;
         if (leave.AtOnce)
         {
-            _router.Tell(new NetworkRouterProtocol.Rest(leave.CarryTo));
-            _router.Tell(PoisonPill.Instance);
+            _router.Tell(new NetworkRouterProtocol.Rest(_carryTo));
+            Stop();
         }
         else
         {
-            Timers.StartSingleTimer("leave", LeaveOverdue.Instance, _mesh.Settings.Link.LeaveTimeout);
+            StartLeaveTimer();
             _members.Tell(new MembersProtocol.Depart());
         }
     }
 
-    // If the network resumed in the meantime, announce this peer again.
-    private void OnDeparted()
+    private void OnLeaveNoticeSent()
     {
-        if (_topology.IsPassive)
+        if (_context.Phase == NetworkPhase.Joined)
+            _members.Tell(new MembersProtocol.Resume());      // the network has resumed in the meantime, so announce this peer again
+        else
             _router.Tell(new NetworkRouterProtocol.Rest(_carryTo));
-        else
-            _members.Tell(new MembersProtocol.Resume());
     }
 
-    private void CloseLinks()
+    private void OnRouterFlushed()
     {
-        _decisions.Perform([.. _topology.Attempts.Select(peer => new TopologyEffect.Abandon(peer, LinkReasons.LeftNetwork))]);
-        foreach (PeerId peer in _topology.Links)
-            _peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.LeaveLink());
-        Timers.StartSingleTimer("leave", LeaveOverdue.Instance, _mesh.Settings.Link.LeaveTimeout);
-        if (_isLeaving)
-            EndWhenEmpty();
+        _links.LeaveAll();
+        StartLeaveTimer();
+        if (_context.Phase == NetworkPhase.Leaving)
+            StopIfUnlinked();
     }
 
-    private void EndWhenEmpty()
+    private void StartLeaveTimer() => Timers.StartSingleTimer(LeaveTimer, LeaveOverdue.Instance, _context.Mesh.Settings.Link.LeaveTimeout);
+
+    private void StopIfUnlinked()
     {
-        if (_topology.IsEmpty)
-            _router.Tell(PoisonPill.Instance);
+        if (Topology.IsEmpty)
+            Stop();
     }
 
-    private void OnLeaveOverdue()
-    {
-        if (_isLeaving)
-            _router.Tell(PoisonPill.Instance);
-    }
-
-    private void Retire(PeerId peer)
-    {
-        if (!_topology.HasLinkOrHandshake(peer))
-            _peers.Retire(peer);
-    }
-
-    private void ForwardTo(PeerId neighbour, RemotePeerProtocol.ICommand command, object otherwise)
-    {
-        if (_topology.IsLinked(neighbour) && _peers.Find(neighbour) is { } remote)
-            remote.Actor.Forward(command);
-        else
-            Sender.Tell(otherwise);
-    }
+    // The router stops first, after it has answered the publications in its mailbox. This actor follows on Terminated.
+    private void Stop() => _router.Tell(PoisonPill.Instance);
 
     private sealed class LeaveOverdue : IDeadLetterSuppression
     {
         public static readonly LeaveOverdue Instance = new();
-    }
-
-    // A leaf has few links, and reopening them all would add to the load of a congested server.
-    // A new link first carries the member list. On a slow line that delays every answer, and its replacement would only start over.
-    private void Probe(PeerId peer)
-    {
-        if (!_topology.IsLinked(peer))
-            return;
-        bool isEstablished = _topology.State.Links.TryGetValue(peer, out OpenLink? link)
-            && _mesh.ClockOf(Context).Now.ToCore() - link.OpenedAt >= NewLinkPeriod;
-        _peers.Find(peer)?.Probe(allowsSlowLine: !isEstablished);
     }
 }

@@ -16,7 +16,8 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
 
     private static readonly LinkDiagnosis Full = new("it has no room for another link", "raise its limit (--max-peers, MaxPeers)");
 
-    private static readonly LinkDiagnosis NotAdmitted = new(RosterSignals.NotAdmitted, "ask an admin for an invitation (--invitation-file, Invitation)");
+    private static readonly LinkDiagnosis NotAdmitted =
+        new(RosterSignals.NotAdmitted, "ask an admin for an invitation (--invitation-file, Invitation)");
 
     // A member that cannot decrypt an offer ignores it, so an outdated key looks the same as a peer that has stopped.
     private static readonly LinkDiagnosis NoAnswerInPrivateNetwork = new(

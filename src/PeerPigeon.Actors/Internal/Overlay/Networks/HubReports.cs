@@ -24,7 +24,10 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     {
         if (message is { Kind: SignalKind.NetworkCounts, FromSystem: true }
             && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _))
-            topology.OnCount((_counts = counts).Active);
+        {
+            _counts = counts;
+            topology.OnCount(counts.Active);
+        }
         else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
             members.Tell(new MembersProtocol.LeftHub(gone.PeerId));
         else if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _))
@@ -42,13 +45,23 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     /// </remarks>
     public void Report()
     {
+        int? expected = _hasHub ? CountExpected() : null;
+        if (expected == _reported.Members && ReferenceEquals(_counts, _reported.Counts))
+            return;
+        _reported = new(expected, _counts);
+        members.Tell(_reported);
+    }
+
+    private int? CountExpected()
+    {
         bool[] areNative = [.. topology.State.Known.Values.Where(known => !known.IsAbsent).Select(known => known.Traits.IsOurs)];
+        if (_counts is null)
+            return areNative.Contains(true) ? null : 1;
+
         // The result includes this peer, which the hub does not count as active during its fallback.
-        bool isAway = _counts?.AwayIds.Contains(topology.State.Self) == true;
-        int? expected = !_hasHub ? null
-            : _counts is { } counts ? (managed?.WithoutRemoved(counts) ?? counts).Active + (isAway ? 1 : 0) - areNative.Count(isNative => !isNative)
-            : areNative.Contains(true) ? null : 1;
-        if (expected != _reported.Members || !ReferenceEquals(_counts, _reported.Counts))
-            members.Tell(_reported = new(expected, _counts));
+        int active = (managed?.WithoutRemoved(_counts) ?? _counts).Active;
+        int awaySelf = _counts.AwayIds.Contains(topology.State.Self) ? 1 : 0;
+        int legacy = areNative.Count(isNative => !isNative);
+        return active + awaySelf - legacy;
     }
 }

@@ -62,7 +62,10 @@ internal sealed class LanNeighbours(NetworkName network, NetworkTopology topolog
     /// <summary>A leaf that has a server refuses links, and forwards no signals to that server either.</summary>
     public void OnHandshakeFailed(RemotePeerProtocol.HandshakeFailed failed)
     {
-        if (_isLanOnly && failed.Reason == LinkReasons.Leaf && !topology.Links.Any() && !failed.Try.Any(_neighbours.ContainsKey))
+        if (!_isLanOnly || failed.Reason != LinkReasons.Leaf)
+            return;
+        bool isIsolated = !topology.Links.Any() && !failed.Try.Any(_neighbours.ContainsKey);
+        if (isIsolated)
         {
             lan.Tell(new LanCallbacks.Trouble(
                 "this peer has no hub, and the members in its LAN are leaves, which carry nothing for others; give it the hub's URL"));

@@ -9,24 +9,24 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>Schedules the topology decisions of one network and performs their effects, such as offering or closing a link.</summary>
 internal sealed class LinkDecisions(
-    MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, Graylist graylist, LinkCounts counts,
-    FailedHandshakes failures, IActorRef router, IActorRef application, ILoggingAdapter log, IActorClock clock)
+    NetworkActorContext context, NetworkTopology topology, RemotePeers peers, Graylist graylist, LinkCounts counts, FailedHandshakes failures)
 {
-    private readonly TopologyTimes _times = mesh.Settings.TopologyTimes;
+    private readonly IActorClock _clock = context.Clock;
+    private readonly TopologyTimes _times = context.Mesh.Settings.TopologyTimes;
     private NetworkProtocol.PeersCounted? _counted;
     private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
     /// <summary>
     /// Schedules the first decision at a random point of the first interval, so that peers that start together do not stay in step.
     /// </summary>
-    public void Start(double jitter) => Arm(clock.Now + (_times.Tick * jitter));
+    public void Start(double jitter) => Arm(_clock.Now + (_times.Tick * jitter));
 
     public void Decide()
     {
         graylist.ReleaseRecovered();
         Perform(topology.Decide(peers.IsRelayed));
         if (topology.TryTakeWake())
-            router.Tell(new NetworkRouterProtocol.PublishWake());
+            context.Router.Tell(new NetworkRouterProtocol.PublishWake());
         counts.SendToAll();
         Report();
         Arm();
@@ -37,15 +37,15 @@ internal sealed class LinkDecisions(
     /// </summary>
     public void DecideSoon()
     {
-        if (!clock.IsRunning("soon"))
-            clock.Once("soon", _times.Gather, Decide);
+        if (!_clock.IsRunning("soon"))
+            _clock.Once("soon", _times.Gather, Decide);
     }
 
     /// <summary>Moves the timer forward if an event requires an earlier decision.</summary>
     /// <remarks>An idle network needs no decision until the leader's next probe.</remarks>
     public void Arm()
     {
-        MonotonicTime soonest = clock.Now + _times.Tick;
+        MonotonicTime soonest = _clock.Now + _times.Tick;
         MonotonicTime deadline = graylist.IsEmpty ? topology.NextDeadline : soonest;
         deadline = counts.NextDeadline is { } due && due < deadline ? due : deadline;
         Arm(deadline > soonest ? deadline : soonest);
@@ -74,16 +74,16 @@ internal sealed class LinkDecisions(
             case TopologyEffect.Close close when peers.Find(close.Peer) is { } closed:
                 closed.Actor.Tell(new RemotePeerProtocol.CloseLink(close.Reason, close.Notify));
                 if (close.Reason == LinkReasons.Barren)
-                    mesh.Counters.CountIdleLink();
+                    context.Mesh.Counters.CountIdleLink();
                 break;
             case TopologyEffect.HandOver handOver:
                 peers.Find(handOver.To)?.Actor.Tell(new RemotePeerProtocol.HandOver(handOver.Peers));
                 break;
             case TopologyEffect.SendBeacon:
-                router.Tell(new NetworkRouterProtocol.PublishBeacon());
+                context.Router.Tell(new NetworkRouterProtocol.PublishBeacon());
                 break;
             case TopologyEffect.Ignore ignore:
-                log.Debug("Offer of {Peer} in {Network} ignored: {Reason}", ignore.Peer, network, ignore.Reason);
+                context.Log.Debug("Offer of {Peer} in {Network} ignored: {Reason}", ignore.Peer, context.Network, ignore.Reason);
                 break;
         }
     }
@@ -91,15 +91,15 @@ internal sealed class LinkDecisions(
     private void Report()
     {
         if (failures.TryTakeChange(out ImmutableArray<UnreachablePeer> unreachable))
-            application.Tell(new NetworkProtocol.PeersUnreachable(network, unreachable));
-        var counted = new NetworkProtocol.PeersCounted(network, topology.State.Known.Count, topology.Attempts.Count())
+            context.MeshActor.Tell(new NetworkProtocol.PeersUnreachable(context.Network, unreachable));
+        var counted = new NetworkProtocol.PeersCounted(context.Network, topology.State.Known.Count, topology.Attempts.Count())
         {
             AwaitsServer = topology.AwaitsServer, WaitsWithLeaves = topology.WaitsWithLeaves, OnlyLegacyPeers = topology.OnlyLegacyPeers,
         };
         if (counted == _counted)
             return;
         _counted = counted;
-        application.Tell(counted);
+        context.MeshActor.Tell(counted);
     }
 
     private void Arm(MonotonicTime due)
@@ -107,7 +107,7 @@ internal sealed class LinkDecisions(
         if (due >= _armedFor)
             return;
         _armedFor = due;
-        clock.Once("tick", due - clock.Now, OnDue);
+        _clock.Once("tick", due - _clock.Now, OnDue);
     }
 
     private void OnDue()

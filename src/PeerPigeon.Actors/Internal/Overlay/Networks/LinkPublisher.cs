@@ -6,13 +6,16 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The only writer of a network's <see cref="LinkTable"/>. It sends each snapshot to the child actors that the change affects.</summary>
+/// <remarks>Consumers call <see cref="LinkTable.ChangesSince"/>, so they can skip snapshots, and a restarted actor needs only the latest.</remarks>
 internal sealed class LinkPublisher(NetworkName network, NetworkTopology topology, IActorRef router, IActorRef members, IActorRef dht)
 {
     public LinkTable Table { get; private set; } = LinkTable.Empty with { Network = network };
 
     public void Open(RemotePeer remote, RemotePeerProtocol.LinkOpened opened, LinkRole role, DateTimeOffset now)
     {
-        router.Tell(Table = Table.Set(new LinkEntry(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now) { Role = role }));
+        Table = Table.Set(new LinkEntry(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now) { Role = role });
+        router.Tell(Table);
+
         // The DHT would treat a peer without capabilities as a legacy peer.
         if (remote.IsNative)
             Identify(remote, remote.Agent);
@@ -22,7 +25,8 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
 
     public void Identify(RemotePeer remote, string? agent)
     {
-        router.Tell(Table = Table.Identify(remote.Id, remote.Capabilities, agent));
+        Table = Table.Identify(remote.Id, remote.Capabilities, agent);
+        router.Tell(Table);
         dht.Tell(Table);
         if (topology.IsLinked(remote.Id) && remote.Capabilities.Contains(Capabilities.Members))
             members.Tell(Table);
@@ -31,10 +35,12 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
     public void Close(RemotePeerProtocol.LinkClosed closed)
     {
         bool isLost = !closed.OnPurpose && !closed.LeftNetwork && closed.Reason != LinkReasons.Replaced;
-        router.Tell(Table = Table.Close(new LinkClosure(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)
+        LinkClosure closure = new(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)
         {
             RemoteLinks = topology.State.Links.GetValueOrDefault(closed.Peer)?.RemoteLinks ?? 0,
-        }));
+        };
+        Table = Table.Close(closure);
+        router.Tell(Table);
         dht.Tell(Table);
         members.Tell(Table);
     }

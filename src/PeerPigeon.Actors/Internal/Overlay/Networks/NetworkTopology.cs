@@ -17,7 +17,9 @@ internal sealed class NetworkTopology
     private const int MaxWantedLinks = 24;
 
     // A link that was opened for some work gets this long before it gives way to another.
-    private static readonly TimeSpan MinWantedLinkAge = TimeSpan.FromSeconds(30), DirectPathLifetime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinWantedLinkAge = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan DirectPathLifetime = TimeSpan.FromSeconds(30);
 
     private readonly TopologyRules _rules;
     private readonly TopologyRules _passiveRules;
@@ -67,10 +69,10 @@ internal sealed class NetworkTopology
     public bool HasServers => KnowsServer();
 
     /// <summary>Whether the network has servers, and this peer reaches none of them.</summary>
-    public bool AwaitsServer => !_isServer && !_listsServer && !ServerUplinks.Any() && HasServers;
+    public bool AwaitsServer => !ReachesServer && HasServers;
 
     /// <summary>Whether this peer is a leaf that awaits a server, and knows of other leaves to which it makes no offers.</summary>
-    public bool WaitsWithLeaves => _uplinks is not null && !IsPassive && AwaitsServer && OtherLeaves.Any();
+    public bool WaitsWithLeaves => IsActiveLeaf && AwaitsServer && OtherLeaves.Any();
 
     /// <summary>The number of known peers that are present, if all of them are legacy peers; otherwise 0.</summary>
     public int OnlyLegacyPeers => State.Known.Values.Any(known => known is { IsAbsent: false, Traits.IsOurs: true })
@@ -82,7 +84,15 @@ internal sealed class NetworkTopology
     /// <summary>Whether this peer seeks links in the overlay. A leaf does so only without an uplink, and if the network has no server.</summary>
     public bool IsInOverlay => _uplinks is null || (_uplinks.IsStandalone && !HasServers);
 
-    public TopologyRules Rules => !IsInOverlay ? (HasServers ? _waitingRules : _passiveRules) : MayOffer ? _rules : _passiveRules;
+    public TopologyRules Rules
+    {
+        get
+        {
+            if (!IsInOverlay)
+                return HasServers ? _waitingRules : _passiveRules;
+            return MayOffer ? _rules : _passiveRules;
+        }
+    }
 
     /// <summary>The peers with an open link, in any role.</summary>
     public IEnumerable<PeerId> Links => State.Links.Keys.Concat(_leaves.Links).Concat(_uplinks?.Links ?? Enumerable.Empty<PeerId>());
@@ -108,8 +118,22 @@ internal sealed class NetworkTopology
 
     // An offer that cannot be delivered would only delay the next one, and report its peer as unreachable.
     // Without a hub, a server that answers at its address is also the only way back from a fallback.
-    private bool MayOffer =>
-        !IsWaiting && (SignalsOnlyOverLinks ? CoreNow < _directPathUntil || (!IsPassive && Links.Any()) : !IsPassive);
+    private bool MayOffer
+    {
+        get
+        {
+            if (IsWaiting)
+                return false;
+            if (!SignalsOnlyOverLinks)
+                return !IsPassive;
+            bool hasDirectPath = CoreNow < _directPathUntil;
+            return hasDirectPath || (!IsPassive && Links.Any());
+        }
+    }
+
+    private bool ReachesServer => _isServer || _listsServer || ServerUplinks.Any();
+
+    private bool IsActiveLeaf => _uplinks is not null && !IsPassive;
 
     private bool SeeksUplinks => MayOffer && _rules.AutoDiscovery;
 
@@ -118,8 +142,7 @@ internal sealed class NetworkTopology
             .Select(known => known.Key);
 
     /// <summary>Whether there is a link with the peer, or a handshake.</summary>
-    public bool HasLinkOrHandshake(PeerId peer) =>
-        IsLinked(peer) || State.Attempts.ContainsKey(peer) || _leaves.IsAttempt(peer) || _uplinks?.IsAttempt(peer) == true;
+    public bool HasLinkOrHandshake(PeerId peer) => IsLinked(peer) || HasHandshake(peer);
 
     public bool IsLinked(PeerId peer) => State.Links.ContainsKey(peer) || _leaves.Links.Contains(peer) || IsUplink(peer);
 
@@ -148,7 +171,8 @@ internal sealed class NetworkTopology
             SeeksUplinks, peer => State.Attempts.ContainsKey(peer) || KnownPeers.IsBanned(State, peer, now), isRelayed, _random, now);
 
         // A leaf with an uplink leaves the overlay. The overlay's policy then runs again, or its last deadlines would stay overdue forever.
-        if (_uplinks.Links.Count > 0 && !(State.Links.IsEmpty && State.Attempts.IsEmpty && State.Handovers.IsEmpty))
+        bool hasLeftOverlay = State.Links.IsEmpty && State.Attempts.IsEmpty && State.Handovers.IsEmpty;
+        if (_uplinks.Links.Count > 0 && !hasLeftOverlay)
         {
             State = State with { Handovers = [] };
             return
@@ -224,7 +248,8 @@ internal sealed class NetworkTopology
 
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
     {
-        bool isNative = capabilities.Contains(Capabilities.Topology), isQuiet = capabilities.Contains(Capabilities.Quiet);
+        bool isNative = capabilities.Contains(Capabilities.Topology);
+        bool isQuiet = capabilities.Contains(Capabilities.Quiet);
         if (canLink && isQuiet && !capabilities.Contains(Capabilities.Leaf))
             _uplinks?.Add(peer, capabilities.Contains(Capabilities.Server));
         _uplinks?.OnPresent(peer, CoreNow);
@@ -272,8 +297,7 @@ internal sealed class NetworkTopology
         DateTimeOffset now = CoreNow;
         if (_uplinks?.IsAttempt(peer) == true)
             return [new TopologyEffect.Ignore(peer, LinkReasons.Glare)];
-        bool acceptsPeers = _uplinks is not { IsStandalone: false } || (_uplinks.Links.Count == 0 && hints.Need == LinkNeed.Handover && HasServers);
-        if (_uplinks is not null && (!acceptsPeers || hints.Need == LinkNeed.Uplink))
+        if (_uplinks is not null && !LeafAccepts(_uplinks, hints.Need))
             return [new TopologyEffect.Refuse(peer, hints.IsNative ? LinkReasons.Leaf : LinkReasons.MaxPeersReached, [.. _uplinks.Links])];
 
         if (hints.Need != LinkNeed.Uplink || peer.SameBytes(_self) || KnownPeers.IsBanned(State, peer, now))
@@ -318,8 +342,8 @@ internal sealed class NetworkTopology
         }
 
         // A spare link within the component leaves its leader and its spanning tree as they are.
-        bool isSpare = State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Links.Count < _rules.MaxPeers && !State.Links.IsEmpty
-            && State.Component.IsQuiet(_rules, CoreNow);
+        bool isFurtherLink = !State.Links.IsEmpty && State.Links.Count < _rules.MaxPeers;
+        bool isSpare = isFurtherLink && State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Component.IsQuiet(_rules, CoreNow);
         State = Topology.Opened(State, peer, CoreNow);
         if (State.Links[peer].IsOurs && !isSpare)
             OnNativeLink();
@@ -393,11 +417,32 @@ internal sealed class NetworkTopology
 
     public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, CoreNow);
 
-    // A leaf with an uplink leaves this to that member. Its LAN can wait until a restart of the server has been ruled out.
-    private IEnumerable<(PeerId Peer, DateTimeOffset Due)> Wanted() => _wanted.IsEmpty || _uplinks?.Links.Count > 0 || !MayOffer || !AwaitsServer
-        ? []
-        : _wanted.All().Where(want => !HasLinkOrHandshake(want.Peer) && !_members.Contains(want.Peer) && _uplinks?.IsCandidate(want.Peer) != true
-            && (!_wanted.IsInLan(want.Peer) || _uplinks?.IsStandalone == true));
+    private bool HasHandshake(PeerId peer) => State.Attempts.ContainsKey(peer) || _leaves.IsAttempt(peer) || _uplinks?.IsAttempt(peer) == true;
+
+    // A leaf is nobody's uplink. While it looks for its own, it accepts only peers that have work for it during an outage of the servers.
+    private bool LeafAccepts(Uplinks uplinks, LinkNeed need)
+    {
+        if (uplinks.IsStandalone)
+            return need != LinkNeed.Uplink;
+        return uplinks.Links.Count == 0 && need == LinkNeed.Handover && HasServers;
+    }
+
+    // A leaf with an uplink leaves this to that member.
+    private IEnumerable<(PeerId Peer, DateTimeOffset Due)> Wanted()
+    {
+        if (_wanted.IsEmpty || _uplinks?.Links.Count > 0)
+            return [];
+        return MayOffer && AwaitsServer ? _wanted.All().Where(want => NeedsOffer(want.Peer)) : [];
+    }
+
+    // The peers in a leaf's LAN can wait until a restart of the server has been ruled out.
+    private bool NeedsOffer(PeerId wanted)
+    {
+        bool isReached = HasLinkOrHandshake(wanted) || _members.Contains(wanted);
+        if (isReached || _uplinks?.IsCandidate(wanted) == true)
+            return false;
+        return !_wanted.IsInLan(wanted) || _uplinks?.IsStandalone == true;
+    }
 
     private ImmutableArray<TopologyEffect> OfferWanted(DateTimeOffset now)
     {

@@ -12,14 +12,13 @@ internal readonly record struct OfferHints(bool IsNative, LinkNeed Need, PeerId?
     public static OfferHints Read(RawJson offer)
     {
         bool isNative = offer.TryGetMember("attempt", out _);
-        LinkNeed need = offer.TryGetMember("need", out RawJson text)
-            && text.TryGetString(out string? word) && Enum.TryParse(word, out LinkNeed named) && Enum.IsDefined(named)
-            ? named
-            : LinkNeed.None;
+        LinkNeed need = offer.TryGetMember("need", out RawJson text) && text.TryGetString(out string? word) ? ParseNeed(word) : LinkNeed.None;
         PeerId? component = offer.TryGetMember("component", out RawJson id)
             && id.TryGetString(out string? hex) && PeerId.TryParse(hex, out PeerId leader)
             ? leader
             : null;
         return new(isNative, need, component);
     }
+
+    private static LinkNeed ParseNeed(string word) => Enum.TryParse(word, out LinkNeed need) && Enum.IsDefined(need) ? need : LinkNeed.None;
 }

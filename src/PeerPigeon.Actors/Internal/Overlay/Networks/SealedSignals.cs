@@ -40,8 +40,9 @@ internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
     {
         opened = data;
         string associatedData = AssociatedData(kind, from, mesh.Self);
-        if (_cipher is null || _cipher.TryOpen(data, associatedData, out opened)
-            || (data.TryGetMember("older", out RawJson older) && _cipher.TryOpen(older, associatedData, out opened)))
+        if (_cipher is null || _cipher.TryOpen(data, associatedData, out opened))
+            return true;
+        if (data.TryGetMember("older", out RawJson older) && _cipher.TryOpen(older, associatedData, out opened))
             return true;
         HasOtherKey |= data.TryGetMember("sealed", out _);
         return false;
