@@ -62,27 +62,24 @@ internal sealed class RosterGate
     /// <summary>Lets a transfer outlast its handshake's timeout. The link then closes, and the next one opens quickly.</summary>
     public bool TryOutlast(string reason) => _isOverdue = reason == Core.LinkReasons.Timeout && IsTransferring;
 
-    /// <returns>False if the frame is not of the link that is held back.</returns>
-    public bool TryTake(LinkCallbacks.Arrived arrived)
+    /// <summary>Whether the link of this attempt is the one that is held back.</summary>
+    public bool IsHolding(int attempt) => _pending?.Opened.Attempt == attempt;
+
+    /// <summary>Handles a frame of the link that is held back.</summary>
+    public void Take(InboundFrame inbound)
     {
-        if (_pending is not var (opened, exchange) || opened.Attempt != arrived.Attempt)
-            return false;
-        _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Upkeep, arrived.Frame.Payload.Length);
-        _ = DataFrameCodec.TryDecode(arrived.Frame.Payload, ProtocolLimits.Default, out DataFrame? frame, out _);
-        if (frame?.Control is LinkControl.Roster roster)
-            exchange.Receive(RosterMessage.Read(roster.Content));
-        else
-            _handshakes.Abandon(frame?.Control is LinkControl.Goodbye { Reason: RosterExchange.NotAMember } ? RosterSignals.NotAdmitted : "refused");
-        arrived.Frame.Release();
+        _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Upkeep, inbound.Payload.Length);
+        _ = DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out _);
+        switch (frame?.Control)
+        {
+            case LinkControl.Roster roster: _pending!.Value.Exchange.Receive(RosterMessage.Read(roster.Content)); break;
+            case LinkControl.Goodbye { Reason: RosterExchange.NotAMember }: _handshakes.Abandon(RosterSignals.NotAdmitted); break;
+            default: _handshakes.Abandon("refused"); break;
+        }
+
+        inbound.Release();
         WatchProgress();
         Update();
-        return true;
-    }
-
-    public void OnClosed(LinkCallbacks.Closed closed)
-    {
-        if (_pending?.Opened.Attempt == closed.Attempt)
-            _handshakes.Abandon(closed.Reason);
     }
 
     /// <summary>Handles a message on the open link.</summary>
