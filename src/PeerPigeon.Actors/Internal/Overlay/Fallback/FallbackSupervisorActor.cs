@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>
 /// Switches a mesh between its home network and the global network. It collects facts about home, evaluates <see cref="FallbackPolicy"/> and performs
-/// the resulting effects (docs/architecture.md, "A fallback, from decision to switch").
+/// the resulting effects (docs/internals/flows.md, "A fallback, from decision to switch").
 /// </summary>
 /// <remarks>No other actor makes routers escalate or return home. It has no children.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
