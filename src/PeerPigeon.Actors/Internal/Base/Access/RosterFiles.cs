@@ -75,7 +75,7 @@ internal sealed class RosterFiles(string directory) : IRosterStore
             return records;
         }
 
-        // A crash or a full disk during a write leaves such an end too, but that cannot be told from damage.
+        // A crash or a full disk during a write leaves such an end too, but that cannot be distinguished from damage.
         string fate;
         try
         {

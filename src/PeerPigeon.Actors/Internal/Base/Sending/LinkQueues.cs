@@ -28,7 +28,7 @@ internal sealed class LinkQueues
     private readonly Dictionary<ILink, Sample> _samples = [];
     private readonly Dictionary<ILink, bool> _isOnDemand = [];
     private readonly Dictionary<PeerIdentity, List<ILink>> _byPeer = [];
-    private IActorClock? _clock;      // that of any link's actor, since they all tell the same time
+    private IActorClock? _clock;      // that of any link's actor, since they all have the same time
     private MonotonicTime? _sampledAt, _movedAt, _congestedAt;
     private bool? _isLineQueued;
     private (int Count, int Of)? _delayed;

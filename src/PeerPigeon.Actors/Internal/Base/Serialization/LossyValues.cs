@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Finds the values that a JSON library would accept although they cannot arrive unchanged.</summary>
 /// <param name="losesDerivedTypes">Whether the library reads a member of this type as exactly this type.</param>
-/// <param name="remedy">How the library is told about derived types.</param>
+/// <param name="remedy">How derived types are registered with the library.</param>
 internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string remedy)
 {
     private readonly ConcurrentDictionary<Type, Action<object?>?> _checks = [];

@@ -68,7 +68,7 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
 
     private MeshPeer? LinkTo(PeerId member) => view.Peers.Concat(view.OnDemandLinks).FirstOrDefault(link => link.PeerId.SameBytes(member));
 
-    /// <returns>Null if the error itself says it.</returns>
+    /// <returns>Null if the error's own message is enough.</returns>
     private string? FindFailedStep(To member, MeshException error)
     {
         MeshStatus status = view.Status;

@@ -150,7 +150,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private bool HasServer(MeshStatus status) =>
         status.IsActive && _mesh.Ports.Members.HasServer(status.OriginalNetworkName, _mesh.Ports.Managed?.Roster);
 
-    // A server that gets the report is there, so the lack of one is never news to it.
+    // A server that receives the report is reachable, so the lack of a server is not reported to it.
     private void Report()
     {
         ImmutableArray<string> codes = [.. _problems.Read().Select(problem => problem.Code).Distinct().Except([MeshStatus.Problem.NoServer])];

@@ -159,7 +159,7 @@ internal sealed class HubUpdates(
         ? new(NetworkKey.Of(network.Profile.Meeting, secret), network.Profile.Network, _random.Value, TimeProvider.System)
         : null;
 
-    // The hub does not tell every admin that a leaf has started, and an admin's next round may be an hour away.
+    // The hub does not notify every admin that a leaf has started, and an admin's next round may be an hour away.
     private void GreetAdmins()
     {
         if (_hasGreeted || !network.HasCompared || !IsLeaf)

@@ -26,7 +26,7 @@ internal sealed class Contradictions(MemberList members, LinkQueues queues, Rand
             clock.Once(new TimerKey(announced.Id), MinDelay + (Spread * random.NextDouble()), () => OnDue(announced));
     }
 
-    /// <summary>Another peer has told the member of its later incarnation.</summary>
+    /// <summary>Another peer has notified the member of its later incarnation.</summary>
     public void Cancel(PeerId member) => clock.Cancel(new TimerKey(member));
 
     // While floods wait in queues, one suspicion would not suppress the others.

@@ -130,7 +130,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 
     public void AddGone(IEnumerable<PeerId> peers) => _gone.UnionWith(peers);
 
-    /// <summary>Records that a member which is gone has said goodbye.</summary>
+    /// <summary>Records that a member which is gone has announced its departure.</summary>
     public void AddStopped(PeerId peer) => _stopped.Add(peer);
 
     public void RemoveGone(PeerId peer) => _gone.Remove(peer);

@@ -72,7 +72,7 @@ public static partial class MembersProtocol
         /// </summary>
         public ImmutableArray<PeerId> Gone { get; init; } = [];
 
-        /// <summary>Those of <see cref="Gone"/> that said goodbye, as opposed to failing or falling back.</summary>
+        /// <summary>Those of <see cref="Gone"/> that announced their departure, as opposed to failing or falling back.</summary>
         internal ImmutableArray<PeerId> Stopped { get; init; } = [];
 
         /// <inheritdoc cref="MemberList.Directory" />

@@ -36,7 +36,7 @@ internal sealed class SessionTable(SessionTransport transport)
     public void Register<TMessage>(Func<ServerSession, ISessionHandler> accept)
         where TMessage : SessionMessage => _protocols.Add(typeof(TMessage), accept);
 
-    /// <summary>For a server session: what serves the protocol of a message; null if that is the acceptor's.</summary>
+    /// <summary>Finds what serves the protocol of a message in a server session; null if the acceptor's own handler does.</summary>
     public Func<ServerSession, ISessionHandler>? ProtocolOf(SessionMessage message) => _protocols.GetValueOrDefault(message.GetType());
 
     /// <summary>Opens a session. Its handshake starts with the first <see cref="Session.TransmitSoon"/>.</summary>
@@ -123,7 +123,7 @@ internal sealed class SessionTable(SessionTransport transport)
 
     public void CloseAll() => Array.ForEach([.. All], session => session.Close());
 
-    /// <summary>For a server session: its memory has changed by this many bytes.</summary>
+    /// <summary>Called by a server session when its memory has changed by this many bytes.</summary>
     public void OnBuffered(long bytes)
     {
         _bufferedBytes += bytes;

@@ -39,7 +39,7 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>Hands back the shared work that has not started.</summary>
     public abstract void RefuseWaiting();
 
-    /// <summary>For a stopping host: waits, for a limited time, for work that no other member can take over.</summary>
+    /// <summary>Called when the host stops. Waits, for a limited time, for work that no other member can take over.</summary>
     public virtual Task DrainAsync() => Task.CompletedTask;
 }
 

@@ -62,7 +62,7 @@ internal static class MessageMetadata
 
     public static TopicPayload WithoutTimeLimit(TopicPayload payload) => payload with { Headers = payload.Headers.Remove(TimeLimitHeader) };
 
-    /// <summary>The encoded baggage of a message. That of a stranger is ignored, because this peer's own calls would pass it on.</summary>
+    /// <summary>The encoded baggage of a message. In "global" it is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
         delivery.Payload.Headers.GetValueOrDefault(BaggageHeader) is { Length: <= MaxBaggageBytes } baggage && !delivery.Network.IsGlobal
             ? baggage

@@ -76,7 +76,7 @@ internal sealed class ExactInterests(NetworkContext network, MemberQueue member)
     public string? FindShared(string group, string topic) =>
         member.Profile.IsSummary ? Array.Find(_index.Match(topic), one => Topics.Comparer.Equals(one.Group, group))?.Pattern : null;
 
-    /// <summary>For a new profile: the subscriptions outside groups that it has added; null if only the profile can tell.</summary>
+    /// <summary>The subscriptions outside groups that a new profile has added; null if the feed of changes does not show them.</summary>
     public string[]? TakeAnnounced()
     {
         long[] ids = [.. _unannounced.TakeWhile(id => id <= member.Profile.Version)];

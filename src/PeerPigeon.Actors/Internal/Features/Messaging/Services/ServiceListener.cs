@@ -43,7 +43,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
         return true;
     }
 
-    /// <summary>For a stopping host: waits, for a limited time, for the handlers whose streams are in use.</summary>
+    /// <summary>Called when the host stops. Waits, for a limited time, for the handlers whose streams are in use.</summary>
     public override async Task DrainAsync()
     {
         if (IsDrainedByOwner || view.Endpoints.Context is not { } context)
