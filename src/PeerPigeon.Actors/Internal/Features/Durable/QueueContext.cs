@@ -21,7 +21,7 @@ internal sealed class QueueContext
 
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
     private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
-    private readonly long _startOffset;
+    private readonly long _createdOn;      // milliseconds since 1970
     private readonly MonotonicTime _createdAt;
     private int _suppressed;
 
@@ -31,12 +31,12 @@ internal sealed class QueueContext
         Network = network;
         Self = actor.Mesh.Self.ToLowerCase();
         Clock = new(new BatchingClock(actor.Clock));
+        _createdOn = Now;
         _createdAt = Clock.Now;
         Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, actor.Self);
         Deadlines = new(Clock, () => Now);
         Cipher = new(Mesh, network);
         Members = new(this, actor.Memory);
-        _startOffset = Now - Clock.ElapsedMilliseconds;
         Confirmed = new(Clock, ErasureTime.MinDelay);
         SteadyDeadlines = new(Clock, () => Steady);
         HistoryDeadlines = new(Clock, () => Confirmed.Now);
@@ -103,7 +103,7 @@ internal sealed class QueueContext
     public long Now => Math.Max(Clock.UnixTime, 0);
 
     /// <summary>The wall clock without any adjustments made during this run. The deadlines that other members report use it.</summary>
-    public long Steady => _startOffset + Clock.ElapsedMilliseconds;
+    public long Steady => _createdOn + (long)(Clock.Now.RoundDownToMillisecond() - _createdAt.RoundDownToMillisecond()).TotalMilliseconds;
 
     /// <summary>How far the wall clock has been set forward in this run, or for how long the machine was suspended.</summary>
     public long ClockStep => Now - Steady;

@@ -1,5 +1,6 @@
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -17,7 +18,7 @@ internal sealed class QueueMonitor
     private readonly BlockedTopics _blocked;
     private readonly WorkWarnings _work;
     private readonly FormerAddressees _former;
-    private TimeSpan? _reportedAt;
+    private MonotonicTime? _reportedAt;
     private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
@@ -52,11 +53,11 @@ internal sealed class QueueMonitor
     {
         QueueUsage usage = Measure();
         ScopedClock clock = _context.Clock;
-        TimeSpan at = clock.Elapsed;
+        MonotonicTime at = clock.Now;
         _context.Queue.Usage = () => usage with
         {
             Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
-            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Elapsed - at) })],
+            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Now - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
         string?[] warnings =
@@ -72,7 +73,7 @@ internal sealed class QueueMonitor
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
-            [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Elapsed - at) })];
+            [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Now - at) })];
     }
 
     public void PublishSoon()
@@ -89,9 +90,9 @@ internal sealed class QueueMonitor
 
     public void OnCommitFailed(string error)
     {
-        if (_context.Clock.Elapsed - _reportedAt < ReportEvery)
+        if (_context.Clock.Now - _reportedAt < ReportEvery)
             return;
-        _reportedAt = _context.Clock.Elapsed;
+        _reportedAt = _context.Clock.Now;
         MeshLog.DocumentsUnusable.To(_context.Log, error);
     }
 

@@ -14,12 +14,12 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMinutes(1);
 
     private readonly HashSet<PeerIdentity> _holders = [];
-    private TimeSpan? _wantedAt;
+    private MonotonicTime? _wantedAt;
 
     /// <summary>The number of deferred messages.</summary>
     public int Deferred { get; set; }
 
-    private TimeSpan Now => context.Clock.Elapsed;
+    private MonotonicTime Now => context.Clock.Now;
 
     /// <summary>A holder has offered a deferred message, and is asked for its content.</summary>
     public void OnWanted(IncomingMessage message)

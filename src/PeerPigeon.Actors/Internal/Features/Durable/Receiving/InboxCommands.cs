@@ -142,7 +142,7 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     private static MeshException Encrypted(string code, IncomingMessage message) =>
         new(code, $"message {message.Key.Id} is encrypted for the machine that this one has replaced; {DecryptRemedy}");
 
-    private bool IsOverdue(PeerId sender) => context.Clock.Elapsed - Kept.SinceOf(sender) >= ConfirmationTime;
+    private bool IsOverdue(PeerId sender) => context.Clock.Now - Kept.SinceOf(sender) >= ConfirmationTime;
 
     private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
 

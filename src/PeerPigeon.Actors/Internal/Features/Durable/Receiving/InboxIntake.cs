@@ -178,7 +178,7 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
     private Arrival? TakeBody(QueuePacket.Offer offer)
     {
         if (!offer.Body.IsEmpty)
-            return new Arrival(offer.Body.ToArray(), context.Clock.Elapsed);
+            return new Arrival(offer.Body.ToArray(), context.Clock.Now);
 
         return _refused.Remove(offer.Key, out Arrival? refused) ? refused : null;
     }
@@ -189,7 +189,7 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
     {
         ItemKey key = offer.Key;
         bool cameFromCustodian = member != key.From;
-        bool awaitsDisk = !cameFromCustodian && MayUseReserve(0) && context.Clock.Elapsed - arrival.At >= MaxRefusalTime;
+        bool awaitsDisk = !cameFromCustodian && MayUseReserve(0) && context.Clock.Now - arrival.At >= MaxRefusalTime;
         bool mustWait = offer.MayDefer && (awaitsDisk || ShouldDefer(key, opened.Content.Payload.Topic, arrival.Body.Length + QueueQuota.Overhead));
         bool defers = mustWait && table.DeferredQuota.Allows(key.From, key.To, QueueQuota.Overhead);
         Action? remember = RememberIfLarge(key, arrival);
@@ -271,5 +271,5 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
     }
 
     /// <summary>The body of a message, and when it first arrived.</summary>
-    private sealed record Arrival(byte[] Body, TimeSpan At);
+    private sealed record Arrival(byte[] Body, MonotonicTime At);
 }

@@ -46,7 +46,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     public bool IsDeferred { get; set; }
 
     /// <summary>For a deferred message, when a holder was last asked for its content in answer to an offer.</summary>
-    public TimeSpan? WantedAt { get; set; }
+    public MonotonicTime? WantedAt { get; set; }
 
     /// <summary>For a deferred message, the requests that its sender has not answered.</summary>
     public int Requests { get; set; }

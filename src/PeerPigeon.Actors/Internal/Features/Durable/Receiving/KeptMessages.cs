@@ -6,55 +6,46 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Keeps the incoming messages that have failed or expired, until their sender confirms that it has them too.</summary>
 /// <remarks>
-/// A sender that has lost its disk never does, so this may be the last copy, which an operator can retry or purge. An expired message has no
-/// outcome here, and neither has an unreadable one that its sender has not offered. Those return to the inbox when the cause may have passed.
+/// A sender that has lost its disk never confirms, so this may be the last copy, which an operator can retry or purge. A message that has no
+/// outcome here returns to the inbox when its sender offers it again, or when the cause may have passed:
+/// <list type="bullet">
+/// <item>An unreadable message returns when the receivers change, because a new one may be able to deserialize it.</item>
+/// <item>An expired message returns when this peer's clock is set back, because that clock may have been ahead.</item>
+/// </list>
 /// </remarks>
 internal sealed class KeptMessages
 {
-    private const int MaxStreams = 1024, PauseGrowth = 4;
+    private const double ClockCheckGrowth = 1.1;
 
-    // The first query waits, so that the receipt reaches the sender before it.
-    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2), MaxPause = TimeSpan.FromHours(12);
-    private static readonly TimeSpan MinClockCheck = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan FirstClockCheck = TimeSpan.FromMinutes(1), SlowestClockCheck = TimeSpan.FromHours(12);
 
     private readonly QueueContext _context;
     private readonly IncomingTable _table;
-    private readonly Dictionary<PeerIdentity, Sender> _senders = [];
-
-    // The highest number of each stream that a sender has offered since it appeared. A restored sender lacks only the end of a stream.
-    private readonly TwoGenerationDictionary<PeerIdentity, Dictionary<ulong, long>> _offered = new(4096);
+    private readonly Dictionary<PeerIdentity, KeptSender> _senders = [];
+    private readonly SenderOffers _offers = new();
     private readonly HashSet<PeerIdentity> _askedToResend = [];
-    private long _clockStep;
+    private long _checkedClockStep;      // QueueContext.ClockStep at the last check
 
     public KeptMessages(QueueContext context, IncomingTable table)
     {
         _context = context;
         _table = table;
-        context.Members.PresenceChanged += member =>
-        {
-            _offered.Remove(member, out _);
-            _askedToResend.Remove(member);
-            if (_senders.TryGetValue(member, out Sender? sender))
-                AskSoon(sender);
-        };
+        context.Members.PresenceChanged += OnPresenceChanged;
     }
 
     public IEnumerable<IncomingMessage> All => _senders.Values.SelectMany(sender => sender.Messages.Values);
 
     public IEnumerable<PeerId> Senders => _senders.Keys.Select(sender => sender.Id);
 
-    public IEnumerable<BlockedTopic> Blocked => All.Where(IsUnreadable).Select(message => new BlockedTopic(message.Topic, BlockedReason.Failing)
-    {
-        Waiting = 1, OldestAge = TimeSpan.FromMilliseconds(Math.Max(_context.Now - message.StoredAt, 0)), LastError = message.Failure!.Reason,
-    });
+    public IEnumerable<BlockedTopic> Blocked => All.Where(IsUnreadable).Select(DescribeBlocked);
 
     public IncomingMessage? Find(ItemKey key) => _senders.GetValueOrDefault(key.From)?.Messages.GetValueOrDefault(key.Id);
 
     public IReadOnlyCollection<IncomingMessage> Of(PeerId sender) =>
-        _senders.TryGetValue(sender, out Sender? found) ? found.Messages.Values : Array.Empty<IncomingMessage>();
+        _senders.TryGetValue(sender, out KeptSender? found) ? found.Messages.Values : Array.Empty<IncomingMessage>();
 
-    /// <summary>Since when a sender has had messages here, on the monotonic clock.</summary>
-    public TimeSpan? SinceOf(PeerId sender) => _senders.GetValueOrDefault(sender)?.Since;
+    /// <summary>Since when a sender has had messages here; null if it has none.</summary>
+    public MonotonicTime? SinceOf(PeerId sender) => _senders.GetValueOrDefault(sender)?.Since;
 
     /// <summary>Keeps a message that is not in the inbox.</summary>
     public void Add(IncomingMessage message, Outcome failure)
@@ -64,21 +55,22 @@ internal sealed class KeptMessages
         Load(message);
     }
 
+    /// <summary>Keeps a message whose row already records its failure.</summary>
     public void Load(IncomingMessage message)
     {
         ItemKey key = message.Key;
-        if (!_senders.TryGetValue(key.From, out Sender? sender))
+        if (!_senders.TryGetValue(key.From, out KeptSender? sender))
         {
-            sender = new(key.From, _context.Clock.Elapsed);
+            sender = new(_context, _table, key.From);
             _senders[key.From] = sender;
         }
 
         sender.Messages.Add(key.Id, message);
         _table.Quota.Count(key.From, key.To, message.Size);
-        if (sender.Pause > MinPause || !_context.Clock.IsRunning(sender))
-            AskSoon(sender);
-        if (message.Failure!.State == QueueState.Expired && !_context.Clock.IsRunning(this))
-            WatchClock(MinClockCheck);
+        if (!sender.IsRoundDueSoon)
+            sender.AskSoon();
+        if (IsExpired(message) && !_context.Clock.IsRunning(this))
+            ScheduleClockCheck(FirstClockCheck);
     }
 
     /// <summary>Call it after all rows have been loaded. The receiver or the clock may have been corrected since the last run.</summary>
@@ -92,10 +84,10 @@ internal sealed class KeptMessages
     /// <param name="deadline">When it expires according to the sender.</param>
     public void OnOffered(ItemKey key, long deadline)
     {
-        if (!_offered.TryPromote(key.From, out Dictionary<ulong, long>? streams) || streams.Count > MaxStreams)
-            _offered.Set(key.From, streams = []);
-        streams[key.Id.Origin.Replica] = Math.Max(streams.GetValueOrDefault(key.Id.Origin.Replica), key.Id.Origin.Number);
-        if (Find(key) is { IsForPredecessor: false } message && !HasOutcome(message) && deadline > _context.Steady)
+        _offers.Add(key);
+        if (Find(key) is not { IsForPredecessor: false } message)
+            return;
+        if (!HasOutcome(message) && deadline > _context.Steady)
             Restore(message, deadline);
     }
 
@@ -103,29 +95,25 @@ internal sealed class KeptMessages
     public bool TryAddUnreadable(IncomingMessage message, Outcome failure)
     {
         ItemKey key = message.Key;
-        Dot origin = message.Key.Id.Origin;
-        if (message.IsDocument
-            || (_offered.TryGetValue(key.From, out Dictionary<ulong, long>? streams) && streams.GetValueOrDefault(origin.Replica) >= origin.Number))
+        if (message.IsDocument || _offers.Covers(key))
             return false;
         _table.Remove(message);
-        message.Attempts--;
+        message.Attempts--;      // an attempt that could not read it does not count
         Add(message, failure);
 
-        // The record of the sender's offers is cleared when it appears in the member list, so it is asked to repeat them.
-        if (_context.Members.IsPresent(key.From) && _askedToResend.Add(key.From))
-            _context.Send(key.From, new QueuePacket.Resend());
+        if (_context.Members.IsPresent(key.From))
+            AskToResendOnce(key.From);
         return true;
     }
 
     /// <summary>Erases the messages whose outcome their sender knows.</summary>
     public void OnFinished(PeerId member, IEnumerable<DurableId> ids)
     {
-        if (!_senders.TryGetValue(member, out Sender? sender))
+        if (!_senders.TryGetValue(member, out KeptSender? sender))
             return;
         foreach (IncomingMessage message in ids.Select(sender.Messages.GetValueOrDefault).OfType<IncomingMessage>())
             End(message);
-        if (sender is { Unasked.Count: > 0, Messages.Count: > 0 })
-            Ask(sender);
+        sender.OnAnswered();
     }
 
     /// <summary>Returns a message to the inbox.</summary>
@@ -145,7 +133,8 @@ internal sealed class KeptMessages
 
     public void RestoreUnreadable()
     {
-        foreach (IncomingMessage message in All.Where(one => IsUnreadable(one) && one.Deadline > _context.Steady).ToArray())
+        IncomingMessage[] unreadable = [.. All.Where(message => IsUnreadable(message) && message.Deadline > _context.Steady)];
+        foreach (IncomingMessage message in unreadable)
             Restore(message, message.Deadline);
     }
 
@@ -159,84 +148,83 @@ internal sealed class KeptMessages
     public void End(IncomingMessage message)
     {
         Delete(message);
-        foreach (PeerId custodian in message.Custodians.Where(custodian => message.IsForPredecessor && _context.Members.IsPresent(custodian)))
+        if (!message.IsForPredecessor)
+            return;
+        foreach (PeerId custodian in message.Custodians.Where(_context.Members.IsPresent))
             _context.Send(custodian, new QueuePacket.Release(message.Key));
     }
 
     public void DeleteAllOf(PeerId sender) => Array.ForEach([.. Of(sender)], Delete);
 
+    private static bool IsExpired(IncomingMessage message) => message.Failure!.State == QueueState.Expired;
+
     private bool HasOutcome(IncomingMessage message) => _context.Ledger.Get(message.Key.From, message.Key.Id) != QueueState.Waiting;
 
     private bool IsUnreadable(IncomingMessage message) => message.Failure!.Cause == RejectionCause.Content && !HasOutcome(message);
 
-    // If the sender's clock was ahead, its deadline has passed although the time in its id has not.
+    private BlockedTopic DescribeBlocked(IncomingMessage message) => new(message.Topic, BlockedReason.Failing)
+    {
+        Waiting = 1,
+        OldestAge = TimeSpan.FromMilliseconds(Math.Max(_context.Now - message.StoredAt, 0)),
+        LastError = message.Failure!.Reason,
+    };
+
+    private void OnPresenceChanged(PeerId member)
+    {
+        _offers.Forget(member);
+        _askedToResend.Remove(member);
+        _senders.GetValueOrDefault(member)?.AskSoon();
+    }
+
+    // A sender's offers are forgotten when it appears in the member list, so it may have offered the message before that.
+    private void AskToResendOnce(PeerId sender)
+    {
+        bool isFirstRequest = _askedToResend.Add(sender);
+        if (isFirstRequest)
+            _context.Send(sender, new QueuePacket.Resend());
+    }
+
+    private void ScheduleClockCheck(TimeSpan pause) => _context.Clock.Once(this, pause, () => CheckClock(pause));
+
+    private void CheckClock(TimeSpan pause)
+    {
+        bool wasSetBack = _context.ClockStep < _checkedClockStep - ClockSteps.Tolerance;
+        if (wasSetBack)
+            RestoreUnexpired();
+        _checkedClockStep = _context.ClockStep;
+        if (All.Any(IsExpired))
+            ScheduleClockCheck(pause < SlowestClockCheck ? pause * ClockCheckGrowth : pause);
+    }
+
     private void RestoreUnexpired()
     {
-        _clockStep = _context.ClockStep;
-        foreach (IncomingMessage message in All.Where(one => one.Failure!.State == QueueState.Expired && !HasOutcome(one)
-            && Math.Min(one.Deadline, one.Key.Id.Expires) > _context.Now + ClockSteps.Tolerance).ToArray())
-            Restore(message, message.Deadline - _clockStep);
+        _checkedClockStep = _context.ClockStep;
+        IncomingMessage[] unexpired = [.. All.Where(HasExpiredTooEarly)];
+        foreach (IncomingMessage message in unexpired)
+        {
+            long steadyDeadline = message.Deadline - _checkedClockStep;
+            Restore(message, steadyDeadline);
+        }
     }
 
-    private void WatchClock(TimeSpan pause) => _context.Clock.Once(this, pause, () =>
+    // Both dates must lie ahead. If the sender's clock was ahead, the deadline has really passed, although the date in the id has not.
+    private bool HasExpiredTooEarly(IncomingMessage message)
     {
-        if (_context.ClockStep < _clockStep - ClockSteps.Tolerance)
-            RestoreUnexpired();
-        _clockStep = _context.ClockStep;
-        if (All.Any(message => message.Failure!.State == QueueState.Expired))
-            WatchClock(pause < MaxPause ? pause * 1.1 : pause);
-    });
-
-    private void AskSoon(Sender sender) => _context.Clock.Once(sender, sender.Pause = MinPause, () => BeginRound(sender));
-
-    private void BeginRound(Sender sender)
-    {
-        if (_context.Managed?.Roster.IsMember(sender.Id) == false)
-            return;
-        _context.Members.Follow(new MemberSelector { Id = sender.Id });
-        if (!_context.Members.IsPresent(sender.Id))
-            return;
-        sender.Pause = sender.Pause * PauseGrowth < MaxPause ? sender.Pause * PauseGrowth : MaxPause;
-        _context.Clock.Once(sender, sender.Pause, () => BeginRound(sender));
-
-        // An inbox that was just loaded sends a query too, and would mistake the answer to this query for the answer to its own.
-        if (_table.Senders.GetValueOrDefault(sender.Id) is { IsUnconfirmed: true })
-            return;
-        sender.Unasked = new(sender.Messages.Keys);
-        Ask(sender);
-    }
-
-    private void Ask(Sender sender)
-    {
-        List<DurableId> page = [];
-        while (page.Count < QueuePacket.MaxIds && sender.Unasked.TryDequeue(out DurableId? id))
-            page.Add(id);
-        _context.Send(sender.Id, new QueuePacket.Query([.. page]));
+        if (!IsExpired(message) || HasOutcome(message))
+            return false;
+        long expires = Math.Min(message.Deadline, message.Key.Id.Expires);
+        return expires > _context.Now + ClockSteps.Tolerance;
     }
 
     private void Forget(IncomingMessage message)
     {
         ItemKey key = message.Key;
-        Sender sender = _senders[key.From];
+        KeptSender sender = _senders[key.From];
         sender.Messages.Remove(key.Id);
         _table.Quota.Count(key.From, key.To, -message.Size);
         if (sender.Messages.Count > 0)
             return;
         _senders.Remove(key.From);
-        _context.Clock.Cancel(sender);
-    }
-
-    private sealed class Sender(PeerId id, TimeSpan since)
-    {
-        public PeerId Id => id;
-
-        public TimeSpan Since => since;
-
-        public Dictionary<DurableId, IncomingMessage> Messages { get; } = [];
-
-        /// <summary>The rest of the round of queries that is running.</summary>
-        public Queue<DurableId> Unasked { get; set; } = [];
-
-        public TimeSpan Pause { get; set; }
+        sender.Stop();
     }
 }

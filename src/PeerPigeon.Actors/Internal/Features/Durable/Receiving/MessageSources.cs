@@ -16,12 +16,12 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
     private static readonly TimeSpan GapTimeout = TimeSpan.FromMinutes(10);
 
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
-    private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
+    private readonly TwoGenerationDictionary<ItemKey, MonotonicTime> _gaps = new(4096);
 
     /// <summary>One member at a time sends a sender's messages, because its custodians all notice at once that this peer is back.</summary>
     public bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
     {
-        TimeSpan now = context.Clock.Elapsed;
+        MonotonicTime now = context.Clock.Now;
         bool hasSource = _sources.TryGetValue(sender, out Source source);
         if (!hasSource || source.Member != member)
         {
@@ -35,16 +35,20 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
         return true;
     }
 
-    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new Source(member, context.Clock.Elapsed, Bytes: 0));
+    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new Source(member, context.Clock.Now, Bytes: 0));
 
     /// <summary>Whether a custodian's message must wait for an earlier one. If no member supplies that, the later ones go ahead.</summary>
     public bool HasGap(ItemKey key, DurableId? after)
     {
         if (after is null || after.Expires <= context.Now || isKnown(key with { Id = after }))
             return false;
-        if (!_gaps.TryGetValue(key, out TimeSpan since))
-            _gaps.Set(key, since = context.Clock.Elapsed);
-        if (context.Clock.Elapsed - since < GapTimeout)
+        if (!_gaps.TryGetValue(key, out MonotonicTime since))
+        {
+            since = context.Clock.Now;
+            _gaps.Set(key, since);
+        }
+
+        if (context.Clock.Now - since < GapTimeout)
             return true;
         context.Warn(after, $"no member has supplied it while its sender {key.From} is away, so later messages go ahead");
         return false;
@@ -53,8 +57,9 @@ internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> i
     /// <summary>
     /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.
     /// </summary>
-    private readonly record struct Source(PeerId Member, TimeSpan Since, int Bytes)
+    private readonly record struct Source(PeerId Member, MonotonicTime Since, int Bytes)
     {
-        public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
+        public MonotonicTime Until =>
+            Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
     }
 }

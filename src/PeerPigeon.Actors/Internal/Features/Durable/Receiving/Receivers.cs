@@ -13,7 +13,7 @@ internal sealed class Receivers
     private static readonly TimeSpan DeniedRetry = TimeSpan.FromMinutes(1);
 
     private readonly QueueContext _context;
-    private readonly OrderedDictionary<DeliveryAttempt, (string Topic, TimeSpan Since)> _abandoned = [];
+    private readonly OrderedDictionary<DeliveryAttempt, (string Topic, MonotonicTime Since)> _abandoned = [];
     private readonly HashSet<string> _reportedStreams = new(Topics.Comparer);
     private volatile bool _isUsed;
 
@@ -37,7 +37,7 @@ internal sealed class Receivers
     /// <summary>The calls that delivery has continued without. Each keeps a slot, so enough of them stop their receiver for good.</summary>
     public IEnumerable<BlockedTopic> Abandoned => _abandoned.Values.Select(call => new BlockedTopic(call.Topic, BlockedReason.LongRunning)
     {
-        Waiting = 1, OldestAge = _context.Clock.Elapsed - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
+        Waiting = 1, OldestAge = _context.Clock.Now - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
     });
 
     private EndpointRegistry Registry => _context.Endpoints;
@@ -105,7 +105,7 @@ internal sealed class Receivers
 
     public void OnAbandoned(DeliveryAttempt attempt, string topic)
     {
-        _abandoned[attempt] = (topic, _context.Clock.Elapsed);
+        _abandoned[attempt] = (topic, _context.Clock.Now);
         OnBlocksChanged();
     }
 

@@ -17,7 +17,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private DeliveryAttempt? _current;      // the one that holds back the other topics
     private Endpoint? _awaited;
     private readonly ClockSteps _clockSteps = new(context.Clock);
-    private TimeSpan _startedAt, _retriesYieldUntil;
+    private MonotonicTime _startedAt = MonotonicTime.Start, _retriesYieldUntil;
     private bool _isScheduled, _isQuerying;
 
     /// <summary>The messages in memory.</summary>
@@ -218,7 +218,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private bool MayStartAttempt() => !IsUnconfirmed && _current is null && !context.HoldsBack(sender);
 
     // Two topics that fail slowly would otherwise take turns forever, and leave no time for the others.
-    private IncomingMessage? ChooseNext() => context.Clock.Elapsed < _retriesYieldUntil
+    private IncomingMessage? ChooseNext() => context.Clock.Now < _retriesYieldUntil
         ? _order.NextThat(message => !IsPassable(message) && !Tails.HoldsBack(message)) ?? _order.Next
         : _order.Next;
 
@@ -257,7 +257,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         {
             DeliveryAttempt attempt = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
             _current = attempt;
-            _startedAt = context.Clock.Elapsed;
+            _startedAt = context.Clock.Now;
             TryAdd(attempt, first, item);
             foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
             {
@@ -355,7 +355,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         }
 
         if (IsPassable(message))
-            _retriesYieldUntil = context.Clock.Elapsed + (context.Clock.Elapsed - _startedAt);
+            _retriesYieldUntil = context.Clock.Now + (context.Clock.Now - _startedAt);
         Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts));
         if (message.Attempts <= AttemptsAlwaysReported || message.Attempts >= message.ReportedAttempts * 1.25)
             Report(message);

@@ -34,7 +34,7 @@ internal sealed class WorkRunner
 
     public bool HasFailures => _failures.Count > 0;
 
-    private TimeSpan Now => _context.Clock.Elapsed;
+    private MonotonicTime Now => _context.Clock.Now;
 
     public void OnAssign(PeerId sender, QueuePacket.Assign assign, TimeSpan age, QueueSessions.Channel? channel)
     {
@@ -259,7 +259,7 @@ internal sealed class WorkRunner
         job.Channel);
 
     /// <summary>The consecutive failures on a topic.</summary>
-    private sealed record Failures(int Count, TimeSpan Since, TimeSpan LastAt, string Reason);
+    private sealed record Failures(int Count, MonotonicTime Since, MonotonicTime LastAt, string Reason);
 
     /// <summary>The jobs that wait for one receiver.</summary>
     private sealed class Line(WorkRunner runner, Endpoint endpoint)
@@ -275,7 +275,7 @@ internal sealed class WorkRunner
     {
         public Endpoint Endpoint => endpoint;
 
-        public TimeSpan ArrivedAt { get; init; }
+        public MonotonicTime ArrivedAt { get; init; }
 
         /// <summary>Its place in the queue of a busy receiver; null once it has started.</summary>
         public LinkedListNode<Job>? Waiting { get; set; }

@@ -107,8 +107,11 @@ internal sealed class DurableOutbox
         string publicKey = message.PublicKey;
         if (to.MemberId is { } former && message.Name.Length > 0)
         {
-            (to, publicKey) = _context.IsRemoved(former) ? Successions.Resolve(To.Name(message.Name), acceptsChange: false)
+            (PeerId Id, string Key) addressee = _context.IsRemoved(former)
+                ? Successions.Resolve(To.Name(message.Name), acceptsChange: false)
                 : Successions.FindAccepted(message) ?? (former, publicKey);
+            to = addressee.Id;
+            publicKey = addressee.Key;
         }
 
         RequireSubscriber(to, message.Topic);

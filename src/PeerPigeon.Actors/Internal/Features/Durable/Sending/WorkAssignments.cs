@@ -14,7 +14,7 @@ internal sealed class WorkAssignments(
     private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
     private readonly Dictionary<OutgoingMessage, HashSet<PeerIdentity>> _overdue = [];      // the workers that may still be running it
 
-    private TimeSpan Now => context.Clock.Elapsed;
+    private MonotonicTime Now => context.Clock.Now;
 
     public bool Contains(OutgoingMessage message) => _assigned.ContainsKey(message);
 

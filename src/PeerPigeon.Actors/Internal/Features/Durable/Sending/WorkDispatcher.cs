@@ -42,7 +42,7 @@ internal sealed class WorkDispatcher
 
     public WorkWarnings Warnings { get; }
 
-    public void OnActivity(PeerId member) => _workers.Find(member)?.OnActivity(_context.Clock.Elapsed);
+    public void OnActivity(PeerId member) => _workers.Find(member)?.OnActivity(_context.Clock.Now);
 
     public void OnWorkersChanged()
     {
@@ -136,7 +136,7 @@ internal sealed class WorkDispatcher
 
     private void Dispatch(WorkQueue queue)
     {
-        TimeSpan now = _context.Clock.Elapsed;
+        MonotonicTime now = _context.Clock.Now;
         RejectUnreadable(queue);
         if (queue.HasReady)
             AssignReady(queue, now);
@@ -148,7 +148,8 @@ internal sealed class WorkDispatcher
 
         List<WorkerSlots> candidates = _workers.CandidatesOf(queue);
         candidates.ForEach(slots => slots.Await(queue));
-        if (candidates.SelectMany(slots => queue.WakeTimesOf(slots.Worker)).Min(time => time > now ? time : (TimeSpan?)null) is { } next)
+        IEnumerable<MonotonicTime> wakeTimes = candidates.SelectMany(slots => queue.WakeTimesOf(slots.Worker));
+        if (wakeTimes.Min(time => time > now ? time : (MonotonicTime?)null) is { } next)
             Backlog.WakeAfter(queue, next - now);
     }
 
@@ -165,7 +166,7 @@ internal sealed class WorkDispatcher
         }
     }
 
-    private void AssignReady(WorkQueue queue, TimeSpan now)
+    private void AssignReady(WorkQueue queue, MonotonicTime now)
     {
         List<WorkerSlots> available = _workers.CandidatesOf(queue).FindAll(slots => queue.AvailableAt(slots.Worker) <= now);
         Func<OutgoingMessage, Worker, bool> suits = (message, worker) =>

@@ -13,7 +13,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     private const int ProbeLookahead = 1024;
 
     // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
-    private readonly Dictionary<PeerIdentity, (long Version, int Count, TimeSpan Until)> _declined = [];
+    private readonly Dictionary<PeerIdentity, (long Version, int Count, MonotonicTime Until)> _declined = [];
 
     // First attempts back off separately, so a few messages that always fail do not delay new ones.
     private readonly Dictionary<PeerIdentity, (Worker Worker, long Version, FailureStreak Fresh, FailureStreak All)> _streaks = [];
@@ -39,7 +39,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool SelectsSelf { get; set; }
 
     /// <summary>Since when members with its role or tag have been online, although none of them handles its topic.</summary>
-    public TimeSpan? UnhandledSince { get; set; }
+    public MonotonicTime? UnhandledSince { get; set; }
 
     /// <summary>The last worker that has given a reason for declining this work.</summary>
     public (Worker Worker, string Reason)? Refusal { get; set; }
@@ -58,7 +58,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message);
 
     /// <summary>The next message for a worker. One that keeps failing gets a single message after each backoff.</summary>
-    public OutgoingMessage? NextFor(Worker worker, TimeSpan now, Func<OutgoingMessage, Worker, bool> suits)
+    public OutgoingMessage? NextFor(Worker worker, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
     {
         bool hasFailures = _failed.Count + _streaks.Count + Unreadable.Count > 0;
         OutgoingMessage? first = hasFailures ? null : _fresh.Min;
@@ -72,33 +72,29 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>Whether first attempts keep failing at a worker.</summary>
     public bool IsBackingOff(Worker worker) => StreaksOf(worker).Fresh is { IsBackingOff: true };
 
-    public TimeSpan AvailableAt(Worker worker)
-    {
-        TimeSpan until = DeclinesOf(worker).Until;
-        return until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
-    }
+    public MonotonicTime AvailableAt(Worker worker) => MonotonicTime.Later(DeclinesOf(worker).Until, worker.AvoidedUntil);
 
     /// <summary>The times at which a worker may get more than it does now.</summary>
-    public TimeSpan[] WakeTimesOf(Worker worker) =>
+    public MonotonicTime[] WakeTimesOf(Worker worker) =>
         StreaksOf(worker) is ({ } fresh, { } all) ? [AvailableAt(worker), fresh.Until, all.Until] : [AvailableAt(worker)];
 
     /// <summary>Whether a worker has repeatedly had no receiver for this work.</summary>
     public bool IsRefusedBy(Worker worker) => DeclinesOf(worker).Count > RetryPolicy.PersistentFailures;
 
-    public void OnAssigned(Worker worker, bool isFirstAttempt, TimeSpan now) =>
+    public void OnAssigned(Worker worker, bool isFirstAttempt, MonotonicTime now) =>
         (isFirstAttempt ? StreaksOf(worker).Fresh : StreaksOf(worker).All)?.OnAssigned(now);
 
     public void OnAccepted(PeerId worker) => _declined.Remove(worker);
 
     /// <param name="busyFor">For how long to avoid a worker that is merely busy; otherwise null.</param>
-    public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? busyFor)
+    public void OnDeclined(Worker worker, MonotonicTime now, TimeSpan? busyFor)
     {
-        (_, int count, TimeSpan until) = DeclinesOf(worker);
+        (_, int count, MonotonicTime until) = DeclinesOf(worker);
         if (until <= now)
             _declined[worker.Id] = (worker.Version, busyFor is null ? count + 1 : 0, now + (busyFor ?? Worker.Avoidance(count + 1)));
     }
 
-    public void OnFailed(Assignment assignment, bool isFirstAttempt, TimeSpan now)
+    public void OnFailed(Assignment assignment, bool isFirstAttempt, MonotonicTime now)
     {
         Worker worker = assignment.Worker;
         if (StreaksOf(worker).All is null)
@@ -119,7 +115,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool IsUnreadable(OutgoingMessage message, Worker worker) =>
         Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains((worker, worker.Version));
 
-    private OutgoingMessage? Search(Worker worker, TimeSpan now, Func<OutgoingMessage, Worker, bool> suits)
+    private OutgoingMessage? Search(Worker worker, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
     {
         (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
         IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
@@ -148,7 +144,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
             ? (streaks.Fresh, streaks.All)
             : default;
 
-    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker)
+    private (long Version, int Count, MonotonicTime Until) DeclinesOf(Worker worker)
     {
         var declines = _declined.GetValueOrDefault(worker.Id);
         return declines.Version == worker.Version ? declines : default;
@@ -158,15 +154,15 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     private sealed class FailureStreak
     {
         private int _failures, _rounds;
-        private TimeSpan _failedAt;
+        private MonotonicTime _failedAt;
 
         public bool IsBackingOff => _rounds > 0;
 
-        public TimeSpan Until { get; private set; }
+        public MonotonicTime Until { get; private set; }
 
         public int Probes { get; private set; }
 
-        public void OnAssigned(TimeSpan now)
+        public void OnAssigned(MonotonicTime now)
         {
             if (IsBackingOff)
             {
@@ -176,7 +172,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
         }
 
         // Messages that were running together have failed for one reason, and double the delay once.
-        public void OnFailed(TimeSpan sentAt, TimeSpan now)
+        public void OnFailed(MonotonicTime sentAt, MonotonicTime now)
         {
             _failures++;
             if (_failures < RetryPolicy.PersistentFailures || (IsBackingOff && sentAt <= _failedAt))

@@ -37,7 +37,7 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
             + "check its spelling, and register a handler or cancel the messages"
         : null;
 
-    private TimeSpan? UnhandledFor(WorkQueue queue) => context.Clock.Elapsed - queue.UnhandledSince;
+    private TimeSpan? UnhandledFor(WorkQueue queue) => context.Clock.Now - queue.UnhandledSince;
 
     private string? DescribeRefusal(WorkQueue queue)
     {

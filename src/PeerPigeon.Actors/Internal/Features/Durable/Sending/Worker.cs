@@ -25,11 +25,11 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     public IReadOnlyList<Assignment> Assignments => _assignments;
 
-    public TimeSpan AssignedAt { get; private set; }
+    public MonotonicTime AssignedAt { get; private set; } = MonotonicTime.Start;
 
-    public TimeSpan LastActivity { get; private set; }
+    public MonotonicTime LastActivity { get; private set; } = MonotonicTime.Start;
 
-    public TimeSpan AvoidedUntil { get; private set; }
+    public MonotonicTime AvoidedUntil { get; private set; }
 
     /// <summary>Whether so much is on its way that more would only wait on the line.</summary>
     public bool IsLineFull => _bytesOnLine >= WindowBytes;
@@ -50,14 +50,14 @@ internal sealed class Worker(PeerId id, string publicKey)
         return slots;
     }
 
-    public void OnActivity(TimeSpan now)
+    public void OnActivity(MonotonicTime now)
     {
         LastActivity = now;
         _silences = 0;
     }
 
     /// <summary>Returns whether its assignments are overdue, and then avoids it for a while.</summary>
-    public bool HasFallenSilent(TimeSpan now)
+    public bool HasFallenSilent(MonotonicTime now)
     {
         if (now - LastActivity < AnswerTimeout)
             return false;
@@ -67,14 +67,14 @@ internal sealed class Worker(PeerId id, string publicKey)
     }
 
     /// <summary>The assignments that it has not answered although it answers other packets, so that they must have been lost.</summary>
-    public Assignment[] FindLost(TimeSpan now, TimeSpan sendingAt)
+    public Assignment[] FindLost(MonotonicTime now, MonotonicTime sendingAt)
     {
         // While the session is busy, those behind the last answered one may still be on the line.
         int sent = now - sendingAt < CheckInterval ? _assignments.FindLastIndex(one => one.HasArrived) : _assignments.Count;
         return [.. _assignments.Take(sent).Where(one => !one.HasArrived && now - one.SentAt >= AnswerTimeout)];
     }
 
-    public void Add(Assignment assignment, TimeSpan now)
+    public void Add(Assignment assignment, MonotonicTime now)
     {
         AssignedAt = now;
         LastActivity = _assignments.Count == 0 ? now : LastActivity;
@@ -145,7 +145,7 @@ internal sealed class WorkerSlots(Worker worker)
 }
 
 /// <summary>A message that a worker has been given.</summary>
-internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, WorkerSlots slots, TimeSpan sentAt)
+internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, WorkerSlots slots, MonotonicTime sentAt)
 {
     public OutgoingMessage Message => message;
 
@@ -155,7 +155,7 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
 
     public Worker Worker => slots.Worker;
 
-    public TimeSpan SentAt => sentAt;
+    public MonotonicTime SentAt => sentAt;
 
     public bool HasArrived { get; set; }
 

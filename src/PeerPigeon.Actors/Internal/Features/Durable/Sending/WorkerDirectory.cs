@@ -36,7 +36,7 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
         if (isUnhandled == queue.UnhandledSince.HasValue)
             return;
 
-        queue.UnhandledSince = isUnhandled ? context.Clock.Elapsed : null;
+        queue.UnhandledSince = isUnhandled ? context.Clock.Now : null;
         receivers.OnBlocksChanged();
     }
 

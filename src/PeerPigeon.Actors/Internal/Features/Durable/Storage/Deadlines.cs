@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -15,7 +16,7 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
         new(Comparer<Deadline>.Create(static (left, right) => (left.At, left.Order).CompareTo((right.At, right.Order))));
 
     private long _order;
-    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private MonotonicTime _armedFor = MonotonicTime.MaxValue;
 
     public long Now => now();
 
@@ -37,15 +38,15 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
     {
         long left = at - now();
         TimeSpan delay = TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Math.Clamp(left / 16, MinCheck, MaxCheck)));
-        if (clock.Elapsed + delay >= _armedFor)
+        if (clock.Now + delay >= _armedFor)
             return;
-        _armedFor = clock.Elapsed + delay;
+        _armedFor = clock.Now + delay;
         clock.Once(this, delay, OnTimer);
     }
 
     private void OnTimer()
     {
-        _armedFor = TimeSpan.MaxValue;
+        _armedFor = MonotonicTime.MaxValue;
         long started = now();
         for (var i = 0; i < MaxPerTurn && _pending.Min is { } next && next.At <= started; i++)
         {

@@ -98,7 +98,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     private IEnumerable<QueueItem> Deposits => _items.Where(IsDeposited);
 
-    private TimeSpan Now => context.Clock.Elapsed;
+    private MonotonicTime Now => context.Clock.Now;
 
     public void Add(QueueItem item)
     {
@@ -314,28 +314,30 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         _direct = null;
     }
 
-    private TimeSpan DepositTime(QueueItem item)
+    private MonotonicTime DepositTime(QueueItem item)
     {
         if (_direct is null)
             return item.AddedAt + (context.Members.IsComplete || forwarder.IsV030(key.To) ? TimeSpan.Zero : TakeTimeout);
 
         // An addressee that is still taking items is limited by the line, which custodians would have to share.
-        return (item.AddedAt > _direct.TakingUntil ? item.AddedAt : _direct.TakingUntil) + TakeTimeout;
+        return MonotonicTime.Later(item.AddedAt, _direct.TakingUntil) + TakeTimeout;
     }
 
     private void ScheduleDeposit()
     {
         if (key.To == context.Self)
             return;
-        bool isDue = _untaken.Min is { } first && DepositTime(first) <= Now, isDeferred = isDue && DefersCopies;
+        bool isDue = _untaken.Min is { } first && DepositTime(first) <= Now;
+        bool isDeferred = isDue && DefersCopies;
         if (isDue && !isDeferred)
             Deposit([.. _untaken.TakeWhile(item => DepositTime(item) <= Now)]);
 
         // An absent addressee may return from a backup, and must not get later messages without the ones that it has lost.
         if (_direct is null && _taken.Count > 0 && HasDeposits)
             Deposit([.. _taken]);
-        if (!SharesTail && _untaken.Count == 0 && _direct is null or { IsFailing: true } or { HasDeferred: true }
-            && Tail is not null && !DefersCopies)
+        bool isAddresseeStalled = _direct is null or { IsFailing: true } or { HasDeferred: true };
+        bool isOnlyTailLeft = !SharesTail && _untaken.Count == 0 && Tail is not null;
+        if (isAddresseeStalled && isOnlyTailLeft && !DefersCopies)
             DepositWithTail();
         if (_isDepositDue || _untaken.Min is not { } next)
             return;

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -51,7 +52,7 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     public bool WasSent { get; set; }
 
     /// <summary>When it joined its flow, on the monotonic clock.</summary>
-    public TimeSpan AddedAt { get; set; }
+    public MonotonicTime AddedAt { get; set; } = MonotonicTime.Start;
 
     /// <returns>Null if it is damaged.</returns>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>

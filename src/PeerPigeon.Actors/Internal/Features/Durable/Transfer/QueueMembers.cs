@@ -17,7 +17,7 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
     // A member that has sent a packet is there, although its announcement may be late, or unknown to a leaf.
     private static readonly TimeSpan ActivityLifetime = TimeSpan.FromMinutes(2);
 
-    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _lastActivity = new(4096), _sending = new(4096);
+    private readonly TwoGenerationDictionary<PeerIdentity, MonotonicTime> _lastActivity = new(4096), _sending = new(4096);
     private readonly Dictionary<PeerIdentity, Keeper[]> _ranked = [];
     private Dictionary<PeerIdentity, Member>? _members;      // null until it is needed, because most peers never use durable messages
 
@@ -55,7 +55,7 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
     {
         if (peer == context.Self || Members.ContainsKey(peer))
             return true;
-        return _lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Elapsed < until;
+        return _lastActivity.TryGetValue(peer, out MonotonicTime until) && context.Clock.Now < until;
     }
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
@@ -87,14 +87,14 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
     }
 
     /// <summary>When the session to a member was last seen to be carrying data. An answer is not overdue while it does.</summary>
-    public TimeSpan SendingAt(PeerId peer) => _sending.TryGetValue(peer, out TimeSpan time) ? time : default;
+    public MonotonicTime SendingAt(PeerId peer) => _sending.TryGetValue(peer, out MonotonicTime time) ? time : MonotonicTime.Start;
 
-    public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Elapsed);
+    public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Now);
 
     public void OnActivity(PeerId peer)
     {
         bool wasPresent = IsPresent(peer);
-        _lastActivity.Set(peer, context.Clock.Elapsed + ActivityLifetime);
+        _lastActivity.Set(peer, context.Clock.Now + ActivityLifetime);
         if (!wasPresent)
             PresenceChanged?.Invoke(peer);
     }
@@ -110,7 +110,7 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
         _ranked.Clear();
         foreach (PeerId peer in lost)
         {
-            _lastActivity.Set(peer, TimeSpan.MinValue);
+            _lastActivity.Set(peer, MonotonicTime.MinValue);
             context.Tell(new QueueSessions.Reset(context.Network, peer));
         }
 

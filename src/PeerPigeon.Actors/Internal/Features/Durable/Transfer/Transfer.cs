@@ -27,9 +27,9 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private long _round, _sent, _bytes;
     private RowPosition _readUpTo;      // in the tail
     private int _offers;
-    private TimeSpan _activeAt = context.Clock.Elapsed, _quietSince = context.Clock.Elapsed, _timerAt = TimeSpan.MaxValue;
-    private TimeSpan _storedAt;
-    private TimeSpan? _failingSince, _pausedUntil;
+    private MonotonicTime _activeAt = context.Clock.Now, _quietSince = context.Clock.Now;
+    private MonotonicTime _storedAt = MonotonicTime.Start, _timerAt = MonotonicTime.MaxValue;
+    private MonotonicTime? _failingSince, _pausedUntil;
     private QueueItem? _checked;
     private bool _isPumping, _isStopped, _needsRestart;
 
@@ -46,11 +46,13 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     public bool IsFailing => Now - _failingSince >= 2 * MinRetry;
 
     /// <summary>Until when the member is known to be taking items: it has stored one, or large ones are crossing a slow line.</summary>
-    public TimeSpan TakingUntil => _bytes < LargeBytes
+    public MonotonicTime TakingUntil => _bytes < LargeBytes
         ? _storedAt
-        : Later(_storedAt, Later(_activeAt, context.Members.SendingAt(target)) + TimeSpan.FromSeconds((double)_bytes / UsualBytesPerSecond));
+        : MonotonicTime.Later(_storedAt, LastProgressAt + TimeSpan.FromSeconds((double)_bytes / UsualBytesPerSecond));
 
-    private TimeSpan Now => context.Clock.Elapsed;
+    private MonotonicTime LastProgressAt => MonotonicTime.Later(_activeAt, context.Members.SendingAt(target));
+
+    private MonotonicTime Now => context.Clock.Now;
 
     /// <summary>Whether the member has stored an item that this transfer was given.</summary>
     public bool Has(QueueItem item)
@@ -238,9 +240,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     private static bool IsAfter(QueueItem? first, QueueItem last) => first is null || QueueItem.InOrder.Compare(first, last) > 0;
 
-    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
-
-    private static TimeSpan Clamp(TimeSpan delay, TimeSpan min, TimeSpan max) => Later(delay < max ? delay : max, min);
+    private static TimeSpan Clamp(TimeSpan delay, TimeSpan min, TimeSpan max) => TimeSpan.FromTicks(Math.Clamp(delay.Ticks, min.Ticks, max.Ticks));
 
     // The delay grows with the length of the trouble, so a short one ends quickly and a long one costs little.
     private void Fail()
@@ -376,11 +376,16 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         context.Send(target, offer);
     }
 
-    private TimeSpan NextDeadline() => _pausedUntil ?? (_pending.Count > 0
-        ? Later(_activeAt, context.Members.SendingAt(target)) + AnswerTimeout + TimeSpan.FromSeconds((double)_bytes / MinBytesPerSecond)
-        : _activeAt + Clamp(_activeAt - _quietSince, FirstCheck, MaxCheck));
+    private MonotonicTime NextDeadline()
+    {
+        if (_pausedUntil is { } pauseEnd)
+            return pauseEnd;
+        return _pending.Count > 0
+            ? LastProgressAt + AnswerTimeout + TimeSpan.FromSeconds((double)_bytes / MinBytesPerSecond)
+            : _activeAt + Clamp(_activeAt - _quietSince, FirstCheck, MaxCheck);
+    }
 
-    private void WakeAt(TimeSpan time)
+    private void WakeAt(MonotonicTime time)
     {
         if (_isStopped || time >= _timerAt)
             return;
@@ -390,7 +395,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     private void OnTimer()
     {
-        _timerAt = TimeSpan.MaxValue;
+        _timerAt = MonotonicTime.MaxValue;
         if (NextDeadline() > Now)
             WakeAt(NextDeadline());
         else if (_pausedUntil is not null)
