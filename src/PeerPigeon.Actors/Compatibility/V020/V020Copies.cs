@@ -10,7 +10,6 @@ namespace PeerPigeon.Actors.Compatibility.V020;
 /// If they would choose another version than the causal winner, they get a copy of the winner with a higher life. Every member creates the same
 /// copy. It has no origin and can outrank a tombstone, so it has to be removed when its original is deleted or replaced.
 /// </remarks>
-/// <param name="mesh">Identifies this peer.</param>
 /// <param name="writers">Sign copies and write tombstones.</param>
 /// <param name="isOffered">Whether others may have a version.</param>
 /// <param name="publish">Publishes an entry to the other members.</param>
@@ -21,9 +20,10 @@ internal sealed class V020Copies(
     /// <inheritdoc cref="DocumentReplica.Changed" />
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
-        if (after.FirstOrDefault(head => head is { Causality: null, IsDeleted: false, IsRegister: true }) is { } copy
-            && (copy.Owner is not { } owner || mesh.Ports.Key?.Id.SameBytes(owner) == true)
-            && before.Any(head => IsDeletedOriginal(head, copy) || IsReplacedOriginal(head, copy, after)))
+        if (after.FirstOrDefault(head => head is { Causality: null, IsDeleted: false, IsRegister: true }) is not { } copy)
+            return;
+        bool mayDelete = copy.Owner is not { } owner || mesh.Ports.Key?.Id.SameBytes(owner) == true;
+        if (mayDelete && before.Any(head => IsDeletedOriginal(head, copy) || IsReplacedOriginal(head, copy, after)))
             clock.Next(() => Delete(copy));
     }
 
@@ -33,9 +33,8 @@ internal sealed class V020Copies(
         EntryHead[] held = [.. table.Entries.At(place).Where(isOffered)];
         if (held is [{ Kind: DocumentKind.Cleared } marker])
             DeleteSum(marker);
-        else if (held is [{ IsRegister: true }, _, ..] && VersionRules.Visible(held) is [var winner, ..]
-            && VersionRules.V020Winner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
-            Copy(winner, top.Life + 1);
+        else if (held is [{ IsRegister: true }, _, ..] && VersionRules.Visible(held) is [var winner, ..])
+            CopyIfOutranked(winner, VersionRules.V020Winner(held)!);
     }
 
     private static bool IsReplacedOriginal(EntryHead head, EntryHead copy, IReadOnlyList<EntryHead> after) =>
@@ -67,11 +66,18 @@ internal sealed class V020Copies(
         }
     }
 
+    private void CopyIfOutranked(EntryHead winner, EntryHead v020Winner)
+    {
+        if (!VersionRules.IsSameWrite(v020Winner, winner) && v020Winner.Life <= winner.Time)
+            Copy(winner, v020Winner.Life + 1);
+    }
+
     private void Copy(EntryHead winner, long life)
     {
         bool isOwn = mesh.Ports.Key?.Id.SameBytes(winner.Owner ?? winner.Writer) == true;
-        if ((winner.Owner is not null && !isOwn) || table.Cache.Find(winner)?.Entry is not { } entry
-            || entry.Value.Utf8.Length > mesh.Settings.Documents.ValueBytes)
+        if (winner.IsOwned && !isOwn)
+            return;
+        if (table.Cache.Find(winner)?.Entry is not { } entry || entry.Value.Utf8.Length > mesh.Settings.Documents.ValueBytes)
             return;
         DocumentEntry copy = DocumentEntry.Create(
             entry.Key, entry.Value, entry.Writer, entry.Time, life, entry.IsPrivate, entry.Kind, entry.Item, entry.Parts, entry.Past);

@@ -74,13 +74,20 @@ internal sealed class V020Members(MeshContext mesh, DocumentTable table, Storage
     /// <returns>Whether <see cref="Review"/> is due, and was not before.</returns>
     public bool OnChanged(IReadOnlyList<EntryHead> after)
     {
-        if (after is [] or [{ Kind: DocumentKind.Note }] && _notes is not null && (after.Any(IsNote) || _notes.Values.Any(note => !note.Head.IsHeld)))
+        if (after is [] or [{ Kind: DocumentKind.Note }] && HaveNotesChanged(after))
             _notes = null;
-        return after is [{ IsRegister: true }, _, ..] or [{ Kind: DocumentKind.Cleared or DocumentKind.Note }] && AreAny
-            && _changed.Add(after[0].Place) && _changed.Count == 1;
+        bool mayNeedRepair = after is [{ IsRegister: true }, _, ..] or [{ Kind: DocumentKind.Cleared or DocumentKind.Note }];
+        if (!mayNeedRepair || !AreAny)
+            return false;
+        bool isFirst = _changed.Count == 0;
+        _changed.Add(after[0].Place);
+        return isFirst;
     }
 
     private static string ItemOf(PeerId member) => member.ToLowerCase().ToString();
+
+    private bool HaveNotesChanged(IReadOnlyList<EntryHead> after) =>
+        _notes is not null && (after.Any(IsNote) || _notes.Values.Any(note => !note.Head.IsHeld));
 
     private double AgeOf(EntryHead note) => (double)clock.UnixTime - note.Time;
 
@@ -108,12 +115,14 @@ internal sealed class V020Members(MeshContext mesh, DocumentTable table, Storage
         }
     }
 
-    private void Write(Writers writers, IEnumerable<(string Item, bool IsActive)> notes, Action<MeshProtocol.Refused?> then) => writers.Entries.Write(
-        Label,
-        [
-            .. notes.Select(note => writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, RawJson.From(note.IsActive ? 1 : 0), mesh.Self,
-                Math.Max(writers.Run.Now, Notes.GetValueOrDefault(note.Item).Head?.Time + 1 ?? 0), kind: DocumentKind.Note, item: note.Item))),
-        ],
-        deleted: [], then);
+    private void Write(Writers writers, IEnumerable<(string Item, bool IsActive)> notes, Action<MeshProtocol.Refused?> then)
+    {
+        writers.Entries.Write(Label, [.. notes.Select(note => Make(note.Item, note.IsActive))], deleted: [], then);
+
+        EntryHead Make(string item, bool isActive)
+        {
+            long afterStored = Notes.GetValueOrDefault(item).Head?.Time + 1 ?? 0;
+            return writers.MakeNote(_key, RawJson.From(isActive ? 1 : 0), Math.Max(writers.Run.Now, afterStored), item);
+        }
+    }
 }

@@ -2,19 +2,19 @@ using PeerPigeon.Actors.Internal.Features.Durable;
 
 namespace PeerPigeon.Actors.Compatibility.V040;
 
-/// <summary>Undoes the duplicates that version 0.4.0 creates during a downgrade, because it sees only rows of <see cref="RowKind.Outgoing"/>.</summary>
+/// <summary>Undoes the duplicates that version 0.4.0 creates during a downgrade, because it sees only <see cref="RowKind.Outgoing"/> rows.</summary>
 internal static class V040Downgrade
 {
     private const string Superseded = "a later message with its deduplication key was enqueued during a downgrade";
 
-    /// <summary>It adopts a message that it does not see as one of its own, if that was also written as a document.</summary>
+    /// <summary>Whether version 0.4.0 has adopted a message a second time, because it saw the message's document but not its row.</summary>
     /// <param name="loaded">A message that is being loaded.</param>
     /// <param name="table">Has the earlier rows.</param>
     public static bool IsCopy(OutgoingMessage loaded, OutgoingTable table) => loaded.Kind == RowKind.Outgoing
         && (table.Find(loaded.MessageId) ?? table.Reader.Find(loaded.MessageId)) is { Kind: not RowKind.Outgoing } hidden
         && hidden.Id == loaded.MessageId;
 
-    /// <summary>It enqueues a new message where this version would have revived the kept one, so a retry of that would repeat the effect.</summary>
+    /// <summary>Cancels a kept message whose key version 0.4.0 has used for a new one, because a retry would repeat the effect.</summary>
     /// <inheritdoc cref="IsCopy" />
     public static void CancelSuperseded(OutgoingMessage loaded, OutgoingTable table)
     {

@@ -95,7 +95,11 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         }
 
         foreach (PeerIdentity member in present.Where(member => !_candidates.ContainsKey(member)))
-            Probe(member.Id, _candidates[member] = new(), attempt: 1, FirstDelay);
+        {
+            Candidate candidate = new();
+            _candidates[member] = candidate;
+            Probe(member.Id, candidate, attempt: 1, FirstDelay);
+        }
     }
 
     private void Probe(PeerId member, Candidate candidate, int attempt, TimeSpan delay)

@@ -36,11 +36,7 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
         HashSet<PeerId> before = _members;
         // Without the default bucket, this peer would have to download it to find the durable messages in it.
         bool isActive = Memory.HasV030Holder && !(context.Bucket.KeepsOnlyQueues && Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault));
-        HashSet<PeerId> holders = isActive ? [.. custody.OtherHolders] : [];
-        _members = !isActive ? [] : [.. Memory.Holders.Keys.Where(member => !Memory.Keepers.ContainsKey(member)).Where(member =>
-            Memory.Links.Contains(member) || holders.Contains(member.ToLowerCase())
-            || (context.Transport.Network.WasComplete && custody.CustodiansOf(member) is var custodians
-                && (custodians.Length == 0 || custodians.Any(context.Mesh.Self.SameBytes))))];
+        _members = isActive ? ChooseMembers() : [];
         IEnumerable<PeerId> linked = Memory.Links.ChangesSince(_links).OfType<LinkChange.Opened>().Select(link => link.Entry.Peer);
         foreach (PeerId member in isActive ? _members.Except(before).Union(linked.Where(_members.Contains)) : [])
             ScheduleWith(member);
@@ -84,6 +80,15 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
             4.0 * (Clock.Now - _changedAt).Ticks, Settings.CompareEvery.Ticks, Math.Max(MaxInterval.Ticks, Settings.CompareEvery.Ticks))));
         Schedule();
     }
+
+    private HashSet<PeerId> ChooseMembers()
+    {
+        HashSet<PeerId> privateHolders = [.. custody.OtherHolders];
+        IEnumerable<PeerId> older = Memory.Holders.Keys.Where(member => !Memory.Keepers.ContainsKey(member));
+        return [.. older.Where(member => Memory.Links.Contains(member) || privateHolders.Contains(member.ToLowerCase()) || IsCustodianOf(member))];
+    }
+
+    private bool IsCustodianOf(PeerId member) => context.Transport.Network.WasComplete && custody.IsSelfOrNobodyCustodianOf(member);
 
     // A server has hundreds of neighbours to pass a change to.
     private void Schedule()

@@ -32,7 +32,11 @@ internal sealed class DocumentComparison(
     /// <summary>Whether a comparison that this peer began is under way.</summary>
     public bool IsInProgress => _round is not null;
 
-    public void Begin(PeerId other, bool isCausal) => AskBranches(_round = new(other, isCausal) { Without = isCausal ? host.Blocked : [] });
+    public void Begin(PeerId other, bool isCausal)
+    {
+        _round = new(other, isCausal) { Without = isCausal ? host.Blocked : [] };
+        AskBranches(_round);
+    }
 
     /// <summary>Forgets the versions that were refused from some members.</summary>
     public void Forget(Func<PeerId, bool> isOutdated)
@@ -52,9 +56,8 @@ internal sealed class DocumentComparison(
     public void On(PeerId from, DocumentMessage message)
     {
         // Version 0.2.0 does not echo the request number, so any of its answers counts as current.
-        Round? round = _round?.Other == from && _round.IsCausal == message.IsCausal && (!message.IsCausal || message.Request == _request)
-            ? _round
-            : null;
+        bool isCurrent = !message.IsCausal || message.Request == _request;
+        Round? round = isCurrent && _round?.Other == from && _round.IsCausal == message.IsCausal ? _round : null;
         switch (message.Step)
         {
             case DocumentStep.Branches when message.Numbers.Length == Width: AnswerBranches(from, message); break;
@@ -85,8 +88,9 @@ internal sealed class DocumentComparison(
     private void OnLeaves(Round round, DocumentMessage message)
     {
         DocumentView view = ViewFor(message);
-        if (!view.Without.SequenceEqual(round.Without) && round.Restarts++ == 0)
+        if (!view.Without.SequenceEqual(round.Without) && !round.HasRestarted)
         {
+            round.HasRestarted = true;
             round.Without = view.Without;      // the other member blocks more owners, so the hashes we sent are not comparable
             AskBranches(round);
             return;
@@ -100,8 +104,8 @@ internal sealed class DocumentComparison(
         foreach ((int index, int branch) in ahead.Take(count).Index())
         {
             IReadOnlyList<ulong> local = view.Tree.LeavesOf(branch), remote = message.Numbers.Slice(index * Width, Width);
-            pending.OnShared(pending.In(branch, round.LastWrite)
-                .Where(head => DocumentSlots.LeafOf(head.Place) % Width is var leaf && local[leaf] == remote[leaf] && view.Includes(head)));
+            bool IsSameLeaf(int leaf) => local[leaf % Width] == remote[leaf % Width];
+            pending.OnShared(pending.In(branch, round.LastWrite).Where(head => IsSameLeaf(DocumentSlots.LeafOf(head.Place)) && view.Includes(head)));
             foreach (int leaf in From(0).Where(leaf => local[leaf] != remote[leaf]))
             {
                 if (!MemberOf(round.Other).IsSettled((branch * Width) + leaf, local[leaf], remote[leaf]))
@@ -138,7 +142,7 @@ internal sealed class DocumentComparison(
         else
         {
             _round = null;
-            member.Failures = member.Failures / 2;
+            member.Failures /= 2;
             clock.Cancel(this);
             host.OnCompared(round.Other, round.FirstAnswer!);
             onEnded(null);
@@ -200,11 +204,15 @@ internal sealed class DocumentComparison(
 
     private void Settle(Round round, DocumentView view, V030Member member, ImmutableArray<ulong> stillWanted)
     {
+        // The other member has every version that it does not ask for, unless its list was cut off.
+        bool listsAllMissing = round.IsCausal && stillWanted.Length < DocumentMessage.MaxEntries;
         foreach ((int leaf, ulong remote) in round.Asked)
         {
             member.Settle(leaf, view.Tree.LeavesOf(leaf / Width)[leaf % Width], remote);
-            pending.OnShared(pending.In(leaf / Width, round.LastWrite).Where(head => DocumentSlots.LeafOf(head.Place) == leaf && view.Includes(head)
-                && round.IsCausal && stillWanted.Length < DocumentMessage.MaxEntries && !stillWanted.Contains(head.Number)));
+            if (!listsAllMissing)
+                continue;
+            IEnumerable<EntryHead> inLeaf = pending.In(leaf / Width, round.LastWrite).Where(head => DocumentSlots.LeafOf(head.Place) == leaf);
+            pending.OnShared(inLeaf.Where(head => view.Includes(head) && !stillWanted.Contains(head.Number)));
         }
 
         round.Asked.Clear();
@@ -215,13 +223,15 @@ internal sealed class DocumentComparison(
     private void Request(Round round, DocumentView view, DocumentMessage message)
     {
         V030Member member = MemberOf(round.Other);
-        Send(round.Other, view, _request = (_request + 1) % int.MaxValue, message);
+        _request = (_request + 1) % int.MaxValue;
+        Send(round.Other, view, _request, message);
         clock.Once(this, TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(member.Failures, MaxFailures), MaxTimeout.Ticks)), () =>
         {
             _round = null;
             if (round.FirstAnswer is null)
                 host.OnUnreachable(round.Other, isLasting: false);
-            onEnded(++member.Failures < MaxFailures ? round.Other : null);
+            member.Failures++;
+            onEnded(member.Failures < MaxFailures ? round.Other : null);
         });
     }
 
@@ -231,7 +241,9 @@ internal sealed class DocumentComparison(
             return member;
         if (_members.Count >= MaxMembers)
             _members.Clear();
-        return _members[peer] = new();
+        member = new();
+        _members[peer] = member;
+        return member;
     }
 
     // Both sides leave out the owners that either of them blocks.
@@ -277,7 +289,7 @@ internal sealed class DocumentComparison(
 
         public required ImmutableArray<ulong> Without { get; set; }
 
-        public int Restarts { get; set; }
+        public bool HasRestarted { get; set; }
 
         public DocumentMessage? FirstAnswer { get; set; }
 

@@ -32,7 +32,7 @@ internal sealed class DocumentPublisher(StorageContext context, Action<bool> onP
             context.Clock.Next(Flush);
         bool isFlooded = entry.Kind != DocumentKind.Part && _rate.TryTake(DocumentSlots.SizeOf(entry), context.Clock.Now);
         _isDue = true;
-        _hasLeftOut = _hasLeftOut || !isFlooded;
+        _hasLeftOut |= !isFlooded;
         if (isFlooded)
             _unpublished.Add(entry);
         return isFlooded;

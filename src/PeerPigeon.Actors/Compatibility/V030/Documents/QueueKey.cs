@@ -22,11 +22,16 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
     public static bool IsAddress(EntryHead head) => head is { Kind: DocumentKind.Note, Name: AddressLabel };
 
     /// <returns>Null if the entry belongs to neither a message nor a receipt.</returns>
-    public static QueueKey? Of(EntryHead head) =>
-        head is { IsQueued: true, IsFrozen: false, Owner: { } owner } && head.Name.Split('/') is [_, _, ("m" or "r") and var kind, var peer, var text]
-        && PeerId.TryParse(peer, out PeerId other) && other == other.ToLowerCase() && DurableId.Parse(text) is { } id
-            ? kind == "m" ? new(owner, other, id) : new(other, owner, id, IsReceipt: true)
-            : null;
+    public static QueueKey? Of(EntryHead head)
+    {
+        if (head is not { IsQueued: true, IsFrozen: false } || head.Owner is not { } owner)
+            return null;
+        if (head.Name.Split('/') is not [_, _, string kind, string peer, string text] || kind is not ("m" or "r"))
+            return null;
+        if (!PeerId.TryParse(peer, out PeerId other) || other != other.ToLowerCase() || DurableId.Parse(text) is not { } id)
+            return null;
+        return kind == "m" ? new(owner, other, id) : new(other, owner, id, IsReceipt: true);
+    }
 
     /// <summary>The size up to which the queues accept an entry. Full queues must still accept the entries that drain them.</summary>
     public static long LimitFor(EntryHead head, MeshContext mesh)

@@ -36,7 +36,11 @@ internal sealed class V030Member
         if (HasRefused(number, version) || _count >= MaxRefused)
             return false;
         if (!_refused.TryGetValue(leaf, out Dictionary<ulong, ulong>? versions))
-            _refused[leaf] = versions = [];
+        {
+            versions = [];
+            _refused[leaf] = versions;
+        }
+
         _count += versions.ContainsKey(number) ? 0 : 1;
         versions[number] = version;
         return true;

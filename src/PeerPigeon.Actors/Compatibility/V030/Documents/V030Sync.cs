@@ -17,7 +17,8 @@ internal sealed class V030Sync
         _context = context;
         _withheld = withheld;
         _comparison = new(table, new DocumentViews(table, withheld), pending, host, context.Clock, context.Random, OnComparisonEnded);
-        (_scheduler, _publisher) = (new(context, _comparison, custody), new(context, OnFlooded));
+        _scheduler = new(context, _comparison, custody);
+        _publisher = new(context, OnFlooded);
     }
 
     /// <summary>Whether local writes are flooded.</summary>
@@ -37,8 +38,12 @@ internal sealed class V030Sync
     public void OnTaken(PeerId from, IntakeResult result, EntrySource source)
     {
         result.Arriving.ForEach(_comparison.OnArriving);
+        if (result.Taken == 0)
+            return;
+
         // A flood reaches the older members too, unless it has parts, or members without the default bucket lie in between.
-        if (result.Taken > 0 && (source != EntrySource.Flood || result.Arriving.Count > 0 || _context.Memory.HasQueuesOnlyKeeper))
+        bool hasReachedAll = source == EntrySource.Flood && result.Arriving.Count == 0 && !_context.Memory.HasQueuesOnlyKeeper;
+        if (!hasReachedAll)
             _scheduler.ScheduleAll(except: source == EntrySource.Flood ? null : from);
     }
 

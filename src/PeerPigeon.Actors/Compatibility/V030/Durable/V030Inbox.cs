@@ -72,7 +72,11 @@ internal sealed class V030Inbox
     private void SetWaiting(QueueKey key, bool isWaiting)
     {
         if (!_senders.TryGetValue(key.From, out V030Sender? sender) && isWaiting)
-            _senders[key.From] = sender = new(_context, _store, this, _inbox, key.From);
+        {
+            sender = new(_context, _store, this, _inbox, key.From);
+            _senders[key.From] = sender;
+        }
+
         sender?.Set(key, isWaiting);
         if (sender is { IsEmpty: true })
             _senders.Remove(key.From);

@@ -112,7 +112,7 @@ internal sealed class V030Outbox
         {
             _outbox.Adopt(key.To, key.Id, QueueStore.OutcomeOf(failure));
         }
-        else if (found.Content is var (envelope, publicKey, _))
+        else if (found.Content is { Envelope: { } envelope, OtherKey: { } publicKey })
         {
             MessageContent content = new(key.Id, envelope.FromName, envelope.Payload) { After = envelope.After is [var last, ..] ? last : null };
             _outbox.Adopt(key.To, publicKey, content, error =>

@@ -6,7 +6,6 @@ using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Restores the order of the messages that arrive from one sender as documents, and passes them to the inbox.</summary>
-/// <param name="context">The shared components.</param>
 /// <param name="receipts">Writes receipts.</param>
 /// <param name="inbox">Delivers the messages.</param>
 internal sealed class V030Sender(QueueContext context, QueueStore store, V030Inbox receipts, DurableInbox inbox, PeerId sender)
@@ -26,7 +25,10 @@ internal sealed class V030Sender(QueueContext context, QueueStore store, V030Inb
 
     public void Set(QueueKey key, bool isWaiting)
     {
-        _ = isWaiting ? _waiting.Add(key.Id) : _waiting.Remove(key.Id);
+        if (isWaiting)
+            _waiting.Add(key.Id);
+        else
+            _waiting.Remove(key.Id);
         WakeAfter(TimeSpan.Zero);
     }
 
@@ -85,17 +87,17 @@ internal sealed class V030Sender(QueueContext context, QueueStore store, V030Inb
             return true;
         }
 
-        if (found.Content is not var (envelope, publicKey, predecessors))
+        if (found.Content is not { } stored)
         {
             context.Warn(key.Id, $"it came from {context.View.LabelOf(sender)}, and cannot be decrypted or is malformed");
             receipts.WriteReceipt(key, MeshErrors.BadContent);
             return true;
         }
 
-        if (HasGap(found, predecessors))
+        if (HasGap(found, stored.Predecessors))
             return !found.IsStoreFull && AskSender();
-        MessageContent content = new(key.Id, envelope.FromName, envelope.Payload);
-        byte[] body = context.Cipher.Seal(item, publicKey, content.Encode().Span);
+        MessageContent content = new(key.Id, stored.Envelope.FromName, stored.Envelope.Payload);
+        byte[] body = context.Cipher.Seal(item, stored.OtherKey, content.Encode().Span);
         if (context.Journal.Fault is not null || !inbox.Quota.Allows(sender, item.To, body.Length + QueueQuota.Overhead))
             return false;
         long deadline = _clock.ExpiryOf(key.Id) - context.ClockStep;

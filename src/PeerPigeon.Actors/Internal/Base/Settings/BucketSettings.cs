@@ -24,11 +24,16 @@ internal sealed record BucketSettings(ImmutableArray<BucketName> Names, bool Kee
     public bool Keeps(BucketName bucket) => KeepsAll || Names.Contains(bucket);
 
     /// <summary>Returns why a member cannot keep these buckets, or null if it can.</summary>
-    public static string? Validate(IReadOnlyCollection<string> names) =>
-        names.Where(name => name != BucketName.Wildcard).Select(BucketName.Validate).FirstOrDefault(error => error is not null)
-        ?? (Of(names).Names.Count(name => !name.IsDefault) is > AnnouncedBuckets.MaxCount and var count
+    public static string? Validate(IReadOnlyCollection<string> names)
+    {
+        IEnumerable<string?> errors = names.Where(name => name != BucketName.Wildcard).Select(BucketName.Validate);
+        if (errors.FirstOrDefault(error => error is not null) is { } first)
+            return first;
+        int count = Of(names).Names.Count(name => !name.IsDefault);
+        return count > AnnouncedBuckets.MaxCount
             ? $"{count} buckets are listed, and the limit is {AnnouncedBuckets.MaxCount}; list fewer, or keep all with '*'"
-            : null);
+            : null;
+    }
 
     /// <param name="chosen">The buckets of the mesh's options, which override the setting.</param>
     public static BucketSettings Read(SettingsReader read, IReadOnlyList<string>? chosen)

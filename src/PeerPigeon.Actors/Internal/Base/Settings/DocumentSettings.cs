@@ -64,5 +64,6 @@ public sealed record DocumentSettings
     }
 
     private static PeerIdentity OperatorOf(string text) => PeerId.TryParse(text, out PeerId id) ? id : throw new ConfigurationException(
-        $"peerpigeon.storage.operators holds {Labels.Quote(text)}, which is not a peer id; use the {PeerId.TextLength} characters from pigeon status");
+        $"peerpigeon.storage.operators holds {Labels.Quote(text)}, which is not a peer id; "
+        + $"use the {PeerId.TextLength} characters from pigeon status");
 }

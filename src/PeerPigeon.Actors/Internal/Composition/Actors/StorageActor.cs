@@ -38,10 +38,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private readonly RosterWatch? _watch;
     private readonly bool _startedAsNewcomer;
     private int? _keysAtStart;       // null once the roster has been compared
-    private bool _isLoaded;
-    private bool _isListed;
-    private bool _isSwitching;      // waits for the commits of the former home network
-    private string? _fault;
+    private Phase _phase;
+    private bool _isListed;      // whether the stored buckets are known
+    private string? _fault;      // why the last attempt to load has failed, until the next one begins
     private (HomeDocuments? Home, string? Fault) _lastFailure;
     private IActorRef? _awaitingCommits;
     private QueueDocuments? _v030Queues;      // null until the documents are loaded
@@ -62,6 +61,17 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _visitors = new(_context, (member, probe) => Documents.Default.Sync.Send(member, probe), OnMembers);
     }
 
+    private enum Phase
+    {
+        /// <summary>Calls wait. Messages of other members are dropped, and a later comparison recovers their entries.</summary>
+        Loading,
+
+        Running,
+
+        /// <summary>All messages wait for the commits of the former home network.</summary>
+        Switching,
+    }
+
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -69,6 +79,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     public IStash Stash { get; set; } = null!;
 
     private HomeDocuments Documents { get; set; }
+
+    private bool IsLoaded => _phase != Phase.Loading;
+
+    private bool IsCommitting => IsLoaded && Documents.IsCommitting;
 
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, NetworkName home, StorageProblems problems)
@@ -118,58 +132,61 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         bool hadUnshared = _view.Documents.OnlyInMemory > 0;
         switch (message)
         {
-            case not (DocumentCommits.Committed or ActorClock.Due) when _isSwitching: Stash.Stash(); break;
+            case ActorClock.Due m: m.Call(); break;
+            case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
+            case not null when _phase == Phase.Switching: Stash.Stash(); break;
             case Loaded m: OnLoaded(m); break;
-            case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && IsOpen(m.Bucket): OnCall(m); break;
-            case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
-            case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
-            case MeshProtocol.UseStorage when _context.Memory.AwaitsKeys && _context.Mesh.Ports.Managed!.Admission.Error is null: AwaitKeys(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case QueueDocumentProtocol.Request m: OnQueueRequest(m); break;
-            case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
-            case MoveHome when _isLoaded && Documents.IsCommitting: _isSwitching = true; Stash.Stash(); break;
-            case MoveHome m: OnMoveHome(m.Network); break;
-            case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
+            case MoveHome m: OnMoveHome(m.Network); break;
+            case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
             case Connecting: IfLoaded(Documents.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m); break;
-            case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Links; TellDurable(m); break;
+            case OnDemandProtocol.LinksChanged m: OnDemandLinksChanged(m); break;
             case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => Documents.Default.Sync.OnReceived(m, _rateLimiter)); break;
-            case UnicastReceived m when m.Network == Documents.Network: _visitors.OnReceived(m.From); IfLoaded(() => Documents.OnMessage(m)); break;
-            case LegacyStored m when m.Record.Network == Documents.Network && Documents.Default.Bucket.IsKept:
-                IfLoaded(() => Documents.Default.Legacy.OnStore(m.Record)); break;
-            case LegacyLinked m when m.Network == Documents.Network: IfLoaded(Documents.Default.OnLegacyLinked); break;
-            case UnicastReceived or LegacyStored or LegacyLinked: break;      // from a former home network, or not kept
+            case UnicastReceived m: OnUnicast(m); break;
+            case LegacyStored m: OnLegacyStored(m.Record); break;
+            case LegacyLinked m: OnLegacyLinked(m.Network); break;
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
-            case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
 
+        PublishState(hadUnshared);
+        ContinueAfterCommits();
+    }
+
+    /// <param name="hadUnshared">Whether some writes existed only in this process before the last message.</param>
+    private void PublishState(bool hadUnshared)
+    {
         Documents.PublishCounts();
         PublishFacts();
         _problems.Review();
         if (hadUnshared && _view.Documents.OnlyInMemory == 0 && _view.Endpoints.IsStopping)
             _view.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
-        if (_isSwitching && !Documents.IsCommitting)
+    }
+
+    private void ContinueAfterCommits()
+    {
+        if (_phase == Phase.Switching && !IsCommitting)
         {
-            _isSwitching = false;
+            _phase = Phase.Running;
             Stash.UnstashAll();
         }
 
-        if (_awaitingCommits is not null && !(_isLoaded && Documents.Buckets.All.Any(store => store.IsCommitting)))
+        if (_awaitingCommits is not null && !IsCommitting)
         {
             _awaitingCommits.Tell(new Done());
             _awaitingCommits = null;
         }
     }
 
-    // Messages that arrive before loading completes are ignored; a later comparison recovers their entries.
     private void IfLoaded(Action then)
     {
-        if (_isLoaded)
+        if (IsLoaded)
             then();
     }
 
@@ -182,62 +199,70 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _fault = null;
         _context.Clock.Cancel(nameof(Load));
-        HomeDocuments home = Documents;
+        while (ReadNext() is { } step)
+        {
+            if (!TryApply(step))
+                return;
+        }
+    }
+
+    /// <returns>The step, if the storage has answered at once. Null if it arrives as a message, or if all has been loaded.</returns>
+    private Loaded? ReadNext()
+    {
         IDocumentStorage storage = _context.Mesh.Ports.Documents;
-        Loaded? step;
-        do
-            step = Next();
-        while (step is not null && Apply(step));
-
-        Loaded? Next()
+        if (!_isListed)
+            return Await(storage.ListNetworksAsync(), OnListed);
+        if (Documents.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
         {
-            if (!_isListed)
-            {
-                return Await(storage.ListNetworksAsync(), names =>
-                {
-                    home.Buckets.AddStored(names);
-                    _isListed = true;
-                });
-            }
-
-            if (home.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
-            {
-                return storage is IIndexedDocumentStorage indexed
-                    ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
-                    : Await(storage.LoadAsync(next.Network), next.Restore);
-            }
-
-            _isLoaded = true;
-            _context.Memory.AwaitsKeys = _startedAsNewcomer && _keysAtStart is not null && HasUnreadable();
-            home.Start();
-            _v030Queues = new(home.Default, TellDurable);
-            _v030Queues.Start();
-            _lastFailure = default;
-            Stash.UnstashAll();
-            if (_watch is not null)
-                Self.Tell(RosterProtocol.Changed.Instance);
-            return null;
+            return storage is IIndexedDocumentStorage indexed
+                ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
+                : Await(storage.LoadAsync(next.Network), next.Restore);
         }
 
-        Loaded? Await<T>(ValueTask<T> read, Action<T> use)
-        {
-            if (read.IsCompletedSuccessfully)
-                return Found(read.Result);
-            read.AsTask().PipeTo(Self, useConfigureAwait: true, success: Found, failure: error => new Loaded(home, Use: null, error));
-            return null;
+        StartRunning();
+        return null;
+    }
 
-            Loaded Found(T found) => new(home, () => use(found), Error: null);
-        }
+    private Loaded? Await<T>(ValueTask<T> read, Action<T> use)
+    {
+        HomeDocuments home = Documents;
+        if (read.IsCompletedSuccessfully)
+            return Found(read.Result);
+        read.AsTask().PipeTo(Self, useConfigureAwait: true, success: Found, failure: error => new Loaded(home, Use: null, error));
+        return null;
+
+        Loaded Found(T found) => new(home, () => use(found), Error: null);
+    }
+
+    private void OnListed(IReadOnlyList<NetworkName> stored)
+    {
+        Documents.Buckets.AddStored(stored);
+        _isListed = true;
+    }
+
+    private void StartRunning()
+    {
+        _phase = Phase.Running;
+        _context.Memory.AwaitsKeys = _startedAsNewcomer && _keysAtStart is not null && HasUnreadable();
+        Documents.Start();
+        _v030Queues = new(Documents.Default, TellDurable);
+        _v030Queues.Start();
+        _lastFailure = default;
+        Stash.UnstashAll();
+        if (_watch is not null)
+            Self.Tell(RosterProtocol.Changed.Instance);
     }
 
     private void OnLoaded(Loaded loaded)
     {
-        if (loaded.Home == Documents && !_isLoaded && Apply(loaded))
+        if (loaded.Home != Documents || IsLoaded)
+            return;
+        if (TryApply(loaded))
             Load();
     }
 
     // All rows are read before the first is added, so a failure leaves the table empty for the next attempt.
-    private bool Apply(Loaded step)
+    private bool TryApply(Loaded step)
     {
         try
         {
@@ -265,6 +290,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnMoveHome(NetworkName home)
     {
+        if (IsCommitting)
+        {
+            _phase = Phase.Switching;
+            Stash.Stash();
+            return;
+        }
+
         if (home == Documents.Network)
             return;
         MeshException changed = NetworkRules.Changed(Documents.Network);
@@ -273,7 +305,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _visitors.Clear();
         _context.Clock.Cancel(nameof(LegacyGracePeriod));
         _context.Memory.Clear();
-        Reload(_context.Memory.Home = home, "the mesh has changed its home network", changed);
+        _context.Memory.Home = home;
+        Reload(home, "the mesh has changed its home network", changed);
     }
 
     // The documents of an adopted network, or of a peer that has lost its roster, were loaded before their keys arrived.
@@ -282,8 +315,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         ManagedNetwork managed = _context.Mesh.Ports.Managed!;
         ForEachStore(store => store.Sync.CatchUp.GiveUpIfRemoved());
         bool hasNewKeys = managed.HasCompared && managed.KeyCount > _keysAtStart;
-        _keysAtStart = managed.HasCompared ? null : _keysAtStart;
-        if (_context.Memory.AwaitsKeys ? managed.HasCompared : hasNewKeys && HasUnreadable())
+        if (managed.HasCompared)
+            _keysAtStart = null;
+        bool haveKeysArrived = _context.Memory.AwaitsKeys ? managed.HasCompared : hasNewKeys && HasUnreadable();
+        if (haveKeysArrived)
         {
             Reload(Documents.Network, "the keys of the documents have arrived");
             return;
@@ -313,7 +348,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void Reload(NetworkName home, string reason, MeshException? error = null)
     {
         End(reason, error);
-        _isLoaded = false;
+        _phase = Phase.Loading;
         _isListed = false;
         _v030Queues = null;
         _roster = null;
@@ -378,7 +413,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void PublishFacts()
     {
-        DocumentFacts facts = new(Documents.Network, _isLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _visitors.Silent);
+        DocumentFacts facts = new(Documents.Network, IsLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _visitors.Silent);
         if (facts == _view.Documents.Facts)
             return;
         Interlocked.Exchange(ref _view.Documents.Facts, facts);
@@ -393,6 +428,30 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     });
 
     private void OnCall(MeshProtocol.UseStorage call)
+    {
+        if (!IsLoaded)
+            OnCallWhileLoading(call);
+        else if (_context.Memory.AwaitsKeys && _context.Mesh.Ports.Managed!.Admission.Error is null)
+            AwaitKeys();
+        else
+            Execute(call);
+    }
+
+    private void OnCallWhileLoading(MeshProtocol.UseStorage call)
+    {
+        // This wait has its own timeout, which must not depend on the disk.
+        if (call.Command is AwaitCatchUp && IsOpen(call.Bucket))
+        {
+            Execute(call);
+            return;
+        }
+
+        Stash.Stash();
+        if (_fault is not null)
+            Load();
+    }
+
+    private void Execute(MeshProtocol.UseStorage call)
     {
         try
         {
@@ -412,9 +471,36 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void RefuseStashed(MeshProtocol.Refused refused) => UnansweredCalls.RefuseAll(Stash, refused);
 
+    private void OnDemandLinksChanged(OnDemandProtocol.LinksChanged changed)
+    {
+        _context.Memory.OnDemandLinks = changed.Links;
+        TellDurable(changed);
+    }
+
+    private void OnUnicast(UnicastReceived received)
+    {
+        if (received.Network != Documents.Network)
+            return;      // from a former home network
+        _visitors.OnReceived(received.From);
+        if (IsLoaded)
+            Documents.OnMessage(received);
+    }
+
+    private void OnLegacyStored(DhtRecord record)
+    {
+        if (IsLoaded && record.Network == Documents.Network && Documents.Default.Bucket.IsKept)
+            Documents.Default.Legacy.OnStore(record);
+    }
+
+    private void OnLegacyLinked(NetworkName network)
+    {
+        if (IsLoaded && network == Documents.Network)
+            Documents.Default.OnLegacyLinked();
+    }
+
     private void OnFindForLegacyPeer(FindForLegacyPeer find)
     {
-        DhtRecord? found = _isLoaded && find.Query.Key.Network == Documents.Network ? Documents.Default.Legacy.OnLookUp(find.Query.Key) : null;
+        DhtRecord? found = IsLoaded && find.Query.Key.Network == Documents.Network ? Documents.Default.Legacy.OnLookUp(find.Query.Key) : null;
         Sender.Tell(new FoundForLegacyPeer(find, found));
     }
 

@@ -15,7 +15,8 @@ internal sealed class StorageProblems(MeshView view, IActorRef monitor)
         lock (_gate)
         {
             (bool, bool) before = _reported;
-            _reported = ((view.StorageFault() ?? view.Documents.Shortage) is not null, view.Queue.Warnings.Length > 0);
+            bool hasDiskProblem = view.StorageFault() is not null || view.Documents.Shortage is not null;
+            _reported = (Disk: hasDiskProblem, Messages: view.Queue.Warnings.Length > 0);
             if (_reported != before)
                 monitor.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
         }

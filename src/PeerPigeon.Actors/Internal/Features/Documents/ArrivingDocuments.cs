@@ -34,7 +34,11 @@ internal sealed class ArrivingDocuments
     public bool Add(EntryHead head, MonotonicTime now)
     {
         if (!_documents.TryGetValue(head.Place, out Versions? versions))
-            _documents[head.Place] = versions = new();
+        {
+            versions = new();
+            _documents[head.Place] = versions;
+        }
+
         versions.Heads.Add(head);
         versions.Heads.Sort(static (left, right) => VersionRules.CompareConcurrent(right, left));
         Bytes += head.Size;

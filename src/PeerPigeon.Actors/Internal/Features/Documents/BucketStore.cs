@@ -22,105 +22,73 @@ internal sealed class BucketStore
     private readonly PendingEntries _pending = new();
     private readonly WriteQueue _writeQueue;
     private readonly RunClock _run;
+    private readonly AgreedTime _agreed;
     private readonly DocumentWrites _writes;
     private readonly SharedWrites _shared;
-    private readonly CounterWrites _counters;
-    private readonly CounterUpkeep _counterUpkeep;
-    private readonly CounterBackups _counterBackups;
-    private readonly RetiredShares _retiredShares;
+    private readonly BucketCounters _counters;
     private readonly RetiredOwners _retired;
     private readonly BucketNameNote _nameNote;
     private readonly DocumentExpiry _expiry;
     private readonly DeletionHorizon _horizon;
     private readonly LegacyDocumentFeed _legacyFeed;
+    private readonly ChangeNotifier _notifier;
     private readonly Action _publishCounts;
-    private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
     private bool _isStopped;
     private int _calls;
 
+    /// <param name="blocked">The blocked owners of the default bucket, which all buckets share; null if this is the default bucket.</param>
+    /// <remarks>Several components subscribe to the table when they are created, so their order is the order in which they see a change.</remarks>
     public BucketStore(StorageContext context, SharedByBuckets shared, Capacity capacity, BlockedOwners? blocked)
     {
-        RunClock run = shared.Run;
-        _context = context;
-        _run = run;
-        _publishCounts = shared.PublishCounts;
-        Network = context.Bucket.KeyNetwork;
         MeshContext mesh = context.Mesh;
         IActorClock clock = context.Clock;
-        NetworkName network = Network;
-        _table = new(mesh, context.Bucket, capacity, new EntryCache(mesh.Ports.Documents as IIndexedDocumentStorage, network, shared.Cache, OnLost));
-        (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
+        _context = context;
+        _run = shared.Run;
+        _publishCounts = shared.PublishCounts;
+        Network = context.Bucket.KeyNetwork;
+
+        // The entries, in memory and on the disk.
+        EntryCache cache = new(mesh.Ports.Documents as IIndexedDocumentStorage, Network, shared.Cache, OnLost);
+        _table = new(mesh, context.Bucket, capacity, cache);
         EntryIndex index = new(_table.Encryption);
         _commits = new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self, mesh.Settings.Memory);
         _loader = new(mesh, _table, index);
 
-        AgreedTime agreed = new(clock);
-        ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
-        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
-        OwnRemovals removals = new(mesh, _table, entries, run, agreed, HasV020Members);
-        Writers writers = Writers = new(run, entries, removals, new OwnVersions(_table, entries, removals, run));
-        CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock, mesh.Ports.Managed?.Admission);
-        _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
-        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
-        Blocked = new(mesh, _table, writers, blocked);
-        _expiry = new(mesh, _table, writers, agreed, expiryClock, clock);
-        _horizon = new(mesh, _table, _pending, writers, agreed);
-        Sync = new(
-            context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, agreed, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
+        // Reads.
+        _names = new(mesh, _table, clock);
+        _catalogue = new(_table);
+        _notifier = new(context, _table, _catalogue);
+        CatchUp catchUp = new(context.Memory, Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock, mesh.Ports.Managed?.Admission);
 
-        ExclusiveSums exclusive = new(mesh, _table, writers, _counters);
-        _counterBackups = new(mesh, _table, _names, writers, _counters, exclusive);
-        _retiredShares = new(mesh, _table, writers, _counters, exclusive, _counterBackups, _pending.Contains);
-        _counterUpkeep = new(
-            _table, _commits, _counters, _retiredShares, new GraceTimers(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
-            mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
-        Sync.Compared += _ => _counterUpkeep.OnCompared();
-        Sync.Compared += _ =>
-        {
-            if (catchUp.HasCompared)
-                _horizon.OnCaughtUp();
-        };
-        Sync.ClockReported += (member, time) =>
-        {
-            agreed.OnClock(member, time);
-            if (Bucket.IsKept && Access?.MayWrite(mesh.Self) != false)
-                _horizon.RenewUnsent();
-        };
-        _retired = new(context, _table, writers, agreed);
-        _nameNote = new(context, _table, writers);
-        _retired.Ended += Sync.Resync;
-        Pruning = new(
-            mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares,
-            new UnreadableEntries(_table, _names, writers, _writes, _shared));
+        // Local writes.
+        _agreed = new(clock);
+        _writeQueue = new(Run);
+        ExpiryClock expiryClock = new(mesh.Self, _table.Replica, _run, _agreed, Postpone);
+        Writers = CreateWriters();
+        _writes = new(mesh, _table, _names, _catalogue, Writers, expiryClock, catchUp, context.Log);
+        _shared = new(mesh, _table, _names, Writers);
+        _counters = new(context, _table, _names, Writers, _commits, _pending, catchUp, TimeForRemovingShares, Write);
+
+        // Replication, and the rules for which entries stay.
+        Blocked = new(mesh, _table, Writers, blocked);
+        _expiry = new(mesh, _table, Writers, _agreed, expiryClock, clock);
+        _horizon = new(mesh, _table, _pending, Writers, _agreed);
+        Sync = new(context, _table, _pending, Writers, _writes, catchUp, Blocked, _horizon, _agreed, IsUnwanted, IsDiskBehind, Write, DropQuietly);
+        _retired = new(context, _table, Writers, _agreed);
+        _nameNote = new(context, _table, Writers);
+        UnreadableEntries unreadable = new(_table, _names, Writers, _writes, _shared);
+        Pruning = new(mesh, _table, () => _agreed.Now ?? _run.Now, catchUp, _retired, _counters.Retired, unreadable);
         Dropped = Bucket.IsKept ? null : new(context, _table, Sync);
-        if (Dropped is { } dropped)
-        {
-            Sync.Compared += _ => dropped.OnCompared();
-            dropped.HandOverEnded += Bucket.IsDefault ? Sync.Resync : Leave;
-        }
 
-        _legacyFeed = new(
-            label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
-            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender),
-            () => run.Now);
+        // Legacy peers, which know only the default bucket.
+        _legacyFeed = new(FindForLegacyPeers, SendToLegacyPeers, () => _run.Now);
         Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
         if (Bucket.IsDefault)
             context.Documents.Feeds.Add(_legacyFeed);
 
-        _table.Replica.Added += run.Observe;
-        _table.Replica.Added += _commits.OnAdded;
-        _table.Replica.Dropped += _commits.OnDropped;
-        _table.Replica.Changed += _pending.OnChanged;
-        _table.Replica.Changed += _counterUpkeep.OnChanged;
-        _table.Replica.Changed += NotifyItemChanged;
-        _table.DocumentChanged += NotifyDocumentChanged;
-        _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
-        _pending.Shared += _commits.Rewrite;
-        _table.Replica.Changed += (_, _) => shared.InvalidateCounts();
-        _pending.CountChanged += shared.InvalidateCounts;
-        catchUp.StateChanged += shared.InvalidateCounts;
-
-        bool HasV020Members() => Sync!.HasV020Members;
+        FollowReplication();
+        FollowTable();
+        FollowCounts(shared.InvalidateCounts);
     }
 
     /// <inheritdoc cref="Bucket.KeyNetwork" />
@@ -168,20 +136,21 @@ internal sealed class BucketStore
     // A peer that has been cut off since its comparison may have missed changes.
     private bool IsCurrent => Sync.CatchUp.HasCompared && !Memory.Holders.IsEmpty;
 
-    private bool MayRemoveShares => IsCurrent && Access?.MayWrite(_context.Mesh.Self) != false;
+    private bool MayWrite => Access?.MayWrite(_context.Mesh.Self) != false;
 
     /// <summary>Restores the rows stored by an earlier run.</summary>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public void Restore(IReadOnlyList<object> rows)
     {
-        if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
+        int forged = _loader.Restore(rows, Sync.OnPending, _commits);
+        if (forged > 0)
             MeshLog.DocumentsDamaged.To(_context.Log, forged);
         Blocked.Sweep();
         Dropped?.Begin();
         _expiry.PurgeQueues();
         _horizon.OnLoaded();
         Sync.OnLoaded();
-        _suppressEvents = false;
+        _notifier.IsSuppressed = false;
         IsLoaded = true;
         if (rows.Count > 0)
             _context.Clock.Once(this, FirstCheckAfter, CheckRows);
@@ -200,14 +169,7 @@ internal sealed class BucketStore
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
             case AwaitCopies m: Sync.AwaitCopies(m.Members, m.Within, replyTo.Tell); break;
             case Get m when _names.FindElsewhere(m.Name, m.Options) is { } key: LookUp(m, key, replyTo); break;
-            case IWrite m:
-                _calls++;
-                Write(m, answer =>
-                {
-                    _calls--;
-                    replyTo.Tell(answer);
-                });
-                break;
+            case IWrite m: OnWriteCall(m, replyTo); break;
             default: replyTo.Tell(Read(command)); break;
         }
     }
@@ -219,17 +181,20 @@ internal sealed class BucketStore
         Get m => new Found(_names.Find(m.Name, m.Options.Owner, m.Options.Space) is { } key ? _catalogue.Read(key, m.Admit) : null),
         GetItems m => _shared.Get(m),
         GetConflicts m => _shared.Get(m),
-        GetTotal m => _counters.Get(m.Name),
-        ExportCounter m => _counterBackups.Export(m.Name),
+        GetTotal m => _counters.Writes.Get(m.Name),
+        ExportCounter m => _counters.Backups.Export(m.Name),
         List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
         FindStale m => FindStale(m.Branch),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
     };
 
     /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
-    public void Write(IWrite write, Action<object> reply) => _writeQueue.Add(
-        DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
-        write is SetItem set ? set with { After = _run.Writes } : write, reply);
+    public void Write(IWrite write, Action<object> reply)
+    {
+        string label = DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name;
+        IWrite queued = write is SetItem set ? set with { After = _run.Writes } : write;
+        _writeQueue.Add(label, queued, reply);
+    }
 
     /// <summary>Handles a new link to a legacy peer.</summary>
     public void OnLegacyLinked() => _legacyFeed.NotifyAll();
@@ -239,7 +204,7 @@ internal sealed class BucketStore
     {
         _expiry.PurgeQueues();
         _horizon.RunMaintenance(IsCurrent);
-        _counterUpkeep.RunMaintenance();
+        _counters.Upkeep.RunMaintenance();
         _retired.RunMaintenance();
         Sync.OnMembers(isAnyNew: false);
         CheckRows();
@@ -251,14 +216,86 @@ internal sealed class BucketStore
     public void End(string reason, MeshProtocol.Refused refused)
     {
         _isStopped = true;
-        _suppressEvents = true;
+        _notifier.IsSuppressed = true;
         _context.Documents.Feeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();
-        _counterUpkeep.End();
+        _counters.Upkeep.End();
         Sync.End(refused);
         _commits.End($"{reason}, but the change may have been applied; read it again");
         (_context.Clock as ScopedClock)?.Stop();
+    }
+
+    private Writers CreateWriters()
+    {
+        OwnEntries entries = new(_context.Mesh, _table, _commits, Publish, makeRoom: () => _horizon.Purge());
+        OwnRemovals removals = new(_context.Mesh, _table, entries, _run, _agreed, hasV020Members: () => Sync.HasV020Members);
+        OwnVersions versions = new(_table, entries, removals, _run);
+        return new(_run, entries, removals, versions);
+    }
+
+    private void FollowReplication()
+    {
+        Sync.Compared += _ => OnCompared();
+        Sync.ClockReported += OnClockReported;
+        _retired.Ended += Sync.Resync;
+        if (Dropped is not null)
+            Dropped.HandOverEnded += Bucket.IsDefault ? Sync.Resync : Leave;
+    }
+
+    private void FollowTable()
+    {
+        _table.Replica.Added += _run.Observe;
+        _table.Replica.Added += _commits.OnAdded;
+        _table.Replica.Dropped += _commits.OnDropped;
+        _table.Replica.Changed += _pending.OnChanged;
+        _table.Replica.Changed += _counters.Upkeep.OnChanged;
+        _table.Replica.Changed += _notifier.OnPlaceChanged;
+        _table.DocumentChanged += _notifier.OnDocumentChanged;
+        _pending.Shared += _commits.Rewrite;
+        _commits.Failed += error => MeshLog.DocumentsUnusable.To(_context.Log, error);
+    }
+
+    private void FollowCounts(Action invalidate)
+    {
+        _table.Replica.Changed += (_, _) => invalidate();
+        _pending.CountChanged += invalidate;
+        Sync.CatchUp.StateChanged += invalidate;
+    }
+
+    private void OnCompared()
+    {
+        _counters.Upkeep.OnCompared();
+        if (Sync.CatchUp.HasCompared)
+            _horizon.OnCaughtUp();
+        Dropped?.OnCompared();
+    }
+
+    private void OnClockReported(PeerId member, long time)
+    {
+        _agreed.OnClock(member, time);
+        if (Bucket.IsKept && MayWrite)
+            _horizon.RenewUnsent();
+    }
+
+    private long? TimeForRemovingShares() => IsCurrent && MayWrite ? _agreed.Now : null;
+
+    private bool IsDiskBehind() => _commits.IsBehind;
+
+    private DhtRecord? FindForLegacyPeers(string label) =>
+        DhtKey.TryName(Network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy.Find(key) : null;
+
+    private void SendToLegacyPeers(DhtRecord record) =>
+        _context.Networks.Tell(new NetworkProtocol.ToDht(Network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender);
+
+    private void OnWriteCall(IWrite write, IActorRef replyTo)
+    {
+        _calls++;
+        Write(write, answer =>
+        {
+            _calls--;
+            replyTo.Tell(answer);
+        });
     }
 
     private void Run(IWrite call, Action<object> end)
@@ -272,10 +309,10 @@ internal sealed class BucketStore
                 case SetReader m: _writes.SetReader(m, End); break;
                 case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;
                 case SetItem m: _shared.Set(m, End); break;
-                case Count m: _counters.Count(m, End); break;
-                case MergeCounter m: _counterBackups.Merge(m.Name, m.Entries, End); break;
-                case SetCounter m: _counterBackups.Set(m, End); break;
-                case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
+                case Count m: _counters.Writes.Count(m, End); break;
+                case MergeCounter m: _counters.Backups.Merge(m.Name, m.Entries, End); break;
+                case SetCounter m: _counters.Backups.Set(m, End); break;
+                case Clear { Kind: DocumentKind.Counter } m: _counters.Writes.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: Blocked.Set(m, End); break;
                 case EndCompatibility: Sync.EndCompatibility(End); break;
@@ -303,25 +340,24 @@ internal sealed class BucketStore
             case null: end(new Done()); break;      // it was replaced while the call waited
             case DocumentKind.Document: _writes.Rewrite(head, answer => end(answer as MeshProtocol.Refused ?? (object)new Done())); break;
             case DocumentKind.Map or DocumentKind.Set: _shared.Rewrite(head, end); break;
-            case DocumentKind.Counter when !head.Writer.SameBytes(_context.Mesh.Self): _retiredShares.TakeOver(head, end); break;
-            default: _counters.Rewrite(head, end); break;
+            case DocumentKind.Counter when !head.Writer.SameBytes(_context.Mesh.Self): _counters.Retired.TakeOver(head, end); break;
+            default: _counters.Writes.Rewrite(head, end); break;
         }
     }
 
-    private void Postpone(EntryHead head, long expires, Action then) => Write(
-        new DeferredWrite(head.Description.Label ?? "", end =>
+    // Writes a version again with a later expiry.
+    private void Postpone(EntryHead head, long expires, Action then)
+    {
+        Write(new DeferredWrite(head.Description.Label ?? "", RewriteIfHeld), _ => then());
+
+        void RewriteIfHeld(Action<object> end)
         {
             if (head.IsHeld)
                 _writes.Rewrite(head, end, expires: expires);
             else
                 end(new Done());
-        }),
-        _ => then());
-
-    // A document may arrive before the bucket's name.
-    private IEnumerable<IDocumentFeed> Feeds => _context.FeedsOf(Bucket.Home).Where(feed => Bucket.Name is { } name
-        ? feed.Bucket == name
-        : feed.Bucket.IdIn(_context.Mesh.Ports.Networks?.Find(Bucket.Home)) == Bucket.Id);
+        }
+    }
 
     // The commits continue, because they erase the rows.
     private void Leave()
@@ -332,7 +368,8 @@ internal sealed class BucketStore
 
     private Stale FindStale(int branch)
     {
-        Stale stale = new Reencryption(_context.Mesh, _table, _names, sum => Sync.CatchUp.HasCompared && _retiredShares.IsRetired(sum)).Find(branch);
+        Reencryption search = new(_context.Mesh, _table, _names, mayTakeOver: sum => Sync.CatchUp.HasCompared && _counters.Retired.IsRetired(sum));
+        Stale stale = search.Find(branch);
         if (branch == 0 && _table.Entries.Count > 0)
         {
             _nameNote.Invalidate();
@@ -349,12 +386,26 @@ internal sealed class BucketStore
             _nameNote.Refresh();
     }
 
-    private bool IsUnwanted(EntryHead head) => Blocked.Blocks(head) || _expiry.IsOutdated(head) || _horizon.IsOutdated(head)
-        || (_commits.IsBehind && !head.IsDeletion) || Dropped?.Refuses(head) == true || _retired.Refuses(head)
-        || (head.Kind == DocumentKind.Note && !AcceptsNote(head));
+    // Whether to refuse an entry from another member.
+    private bool IsUnwanted(EntryHead head)
+    {
+        if (Blocked.Blocks(head))
+            return true;
+        if (_expiry.IsOutdated(head) || _horizon.IsOutdated(head))
+            return true;
+        if (_commits.IsBehind && !head.IsDeletion)
+            return true;
+        if (Dropped?.Refuses(head) == true || _retired.Refuses(head))
+            return true;
+        return head.Kind == DocumentKind.Note && !AcceptsNote(head);
+    }
 
-    private bool AcceptsNote(EntryHead note) => Custody.IsNote(note) || _retired.Accepts(note) || _nameNote.Accepts(note)
-        || (Bucket.IsDefault && V020Members.IsNote(note) && !Sync.V020.IsOutdated(note));
+    private bool AcceptsNote(EntryHead note)
+    {
+        if (V020Members.IsNote(note))
+            return Bucket.IsDefault && !Sync.V020.IsOutdated(note);
+        return Custody.IsNote(note) || _retired.Accepts(note) || _nameNote.Accepts(note);
+    }
 
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
@@ -367,9 +418,9 @@ internal sealed class BucketStore
 
     private void DropQuietly(EntryHead head)
     {
-        _suppressEvents = true;
+        _notifier.IsSuppressed = true;
         _table.Replica.Drop(head);
-        _suppressEvents = false;
+        _notifier.IsSuppressed = false;
     }
 
     private void LookUp(Get get, DhtKey key, IActorRef replyTo) => Sync.Lookups.Begin(key, get.Name, refused =>
@@ -387,39 +438,21 @@ internal sealed class BucketStore
     // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
     private void CheckRows()
     {
-        if (!_context.Transport.Network.AwaitsKeys && DocumentUsage.CountUnreadable(_table) is > 0 and var unreadable)
+        int unreadable = _context.Transport.Network.AwaitsKeys ? 0 : DocumentUsage.CountUnreadable(_table);
+        if (unreadable > 0)
             MeshLog.DocumentsUnreadable.To(_context.Log, unreadable, Bucket);
         if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
             return;
         storage.FindDamagedAsync(Network).AsTask().PipeTo(
             _context.Self, useConfigureAwait: true, success: damaged => new ActorClock.Due(() => Repair([.. damaged])),
             failure: error => new ActorClock.Due(() => MeshLog.DocumentsUnusable.To(_context.Log, error.Message)));
-
-        void Repair(HashSet<ulong> damaged)
-        {
-            foreach (EntryHead head in _table.Entries.All.Where(
-                head => damaged.Count > 0 && damaged.Contains(DocumentSlots.NumberOf(head.SlotIn(Network)))))
-                _commits.Rewrite(head);
-        }
     }
 
-    private void NotifyDocumentChanged(EntryHead? before, EntryHead? after)
+    private void Repair(HashSet<ulong> damaged)
     {
-        if (_suppressEvents || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label, IsQueued: false } named)
+        if (damaged.Count == 0)
             return;
-        Lazy<DocumentChange> change = new(() => new(named.DisplayName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
-        foreach (IDocumentFeed feed in Feeds)
-            feed.Notify(label, change);
-    }
-
-    private void NotifyItemChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
-    {
-        EntryHead head = after.Count > 0 ? after[0] : before[0];
-        if (_suppressEvents || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
-            || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
-            return;
-        foreach (IDocumentFeed feed in Feeds)
-            feed.Notify(
-                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _table.Encryption.Hide(name) == head.Name, head.Place);
+        foreach (EntryHead head in _table.Entries.All.Where(head => damaged.Contains(DocumentSlots.NumberOf(head.SlotIn(Network)))))
+            _commits.Rewrite(head);
     }
 }

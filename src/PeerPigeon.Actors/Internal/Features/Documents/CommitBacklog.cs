@@ -22,7 +22,7 @@ internal sealed class CommitBacklog(NetworkName network)
     {
         ulong place = head.DocumentPlaceIn(network);
         if (!_groups.TryGetValue(place, out LinkedListNode<Group>? node))
-            _groups[place] = node = _order.AddLast(new Group(place));
+            node = Append(place);
         Row row = new(head, isKept, isKept && !head.IsOnDisk ? head.Size : 0);
         RemoveRow(node.Value, head);
         node.Value.Rows.Add(row);
@@ -58,8 +58,8 @@ internal sealed class CommitBacklog(NetworkName network)
             foreach (Row row in node.Value.Rows)
             {
                 taken.Add((row.Head, row.IsKept));
-                Bytes = Bytes - row.Bytes;
-                bytes = bytes - (row.IsKept ? row.Head.Size : 0);
+                Bytes -= row.Bytes;
+                bytes -= row.IsKept ? row.Head.Size : 0;
             }
         }
 
@@ -74,6 +74,13 @@ internal sealed class CommitBacklog(NetworkName network)
             if (_groups.GetValueOrDefault(head.DocumentPlaceIn(network))?.Value.IndexOf(head) is null or < 0)
                 Set(head, isKept);
         }
+    }
+
+    private LinkedListNode<Group> Append(ulong place)
+    {
+        LinkedListNode<Group> node = _order.AddLast(new Group(place));
+        _groups[place] = node;
+        return node;
     }
 
     private void Remove(LinkedListNode<Group> node)

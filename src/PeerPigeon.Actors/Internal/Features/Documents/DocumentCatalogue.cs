@@ -20,14 +20,19 @@ internal sealed class DocumentCatalogue(DocumentTable table)
         if (opened is { IsArriving: true })
             throw new MeshException(
                 MeshErrors.Busy,
-                $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts have been received; read it again soon");
-        return opened is { Value.IsAbsent: false }
-            ? WithConflicts(DocumentMapper.Of(table.Home, table.Cache.Load(head), opened), head)
-            : throw new MeshException(
+                $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts have been received; "
+                + "read it again soon");
+        if (opened is null)
+            throw new MeshException(
                 MeshErrors.NotReadable,
-                opened is null
-                    ? "the document was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use, or rewrite the document if they dropped that key"
-                    : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant this peer access");
+                "the document was encrypted with a network key that this peer does not have; restart the peer with the key file that the other "
+                + "members use, or rewrite the document if they dropped that key");
+        if (opened.Value.IsAbsent)
+            throw new MeshException(
+                MeshErrors.NotReadable,
+                $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, "
+                + "to grant this peer access");
+        return WithConflicts(DocumentMapper.Of(table.Home, table.Cache.Load(head), opened), head);
     }
 
     /// <summary>Returns the document for a visible version; null if this peer cannot read it.</summary>
@@ -40,7 +45,8 @@ internal sealed class DocumentCatalogue(DocumentTable table)
     /// <summary>Lists one page of documents without loading their values.</summary>
     public DocumentPage List(DocumentQuery query, DhtKey? after)
     {
-        DocumentInfo[] found = [.. table.Index.From(query.Prefix, after is null ? null : new(after.Label, after.Name, Place: 0))
+        ListedName? previous = after is null ? null : new ListedName(after.Label, after.Name, Place: 0);
+        DocumentInfo[] found = [.. table.Index.From(query.Prefix, previous)
             .Select(name => table.Shown(name.Place)!)
             .Where(head => query.Space is not { } space || DocumentMapper.SpaceOf(head) == space)
             .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
@@ -64,9 +70,14 @@ internal sealed class DocumentCatalogue(DocumentTable table)
     }
 
     // True, for example, when two members have re-encrypted the same document.
-    private bool HaveSameValue(EntryHead one, EntryHead other) => table.Cache.Find(one) is not null && table.Cache.Find(other) is not null
-        && (table.Open(one), table.Open(other)) is ({ Value.IsAbsent: false } left, { Value.IsAbsent: false } right)
-        && CanonicalJson.AreEqual(left.Value, right.Value);
+    private bool HaveSameValue(EntryHead one, EntryHead other)
+    {
+        if (table.Cache.Find(one) is null || table.Cache.Find(other) is null)
+            return false;
+        OpenedEntry? left = table.Open(one);
+        OpenedEntry? right = table.Open(other);
+        return left is { Value.IsAbsent: false } && right is { Value.IsAbsent: false } && CanonicalJson.AreEqual(left.Value, right.Value);
+    }
 
     private DocumentInfo InfoOf(EntryHead head)
     {

@@ -13,7 +13,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// once it is durable, and is refused if its commit fails. After a failure each write is committed separately, so that a deletion does not fail
 /// because other entries do not fit.
 /// </remarks>
-/// <param name="table">Provides the entries.</param>
 /// <param name="index">Encodes the index that is read at startup.</param>
 /// <param name="isPending">Whether no other member is known to have an entry.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
@@ -45,7 +44,11 @@ internal sealed class DocumentCommits(
     public bool IsBehind => _backlog.Bytes > Math.Min(4 * BytesPerCommit, memory.BufferBytes);
 
     /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
-    public bool IsBusy => _inFlight is not null || (_backlog.Count > 0 && !_isPaused);
+    public bool IsBusy => _inFlight is not null || IsBacklogReady;
+
+    private bool IsBacklogReady => _backlog.Count > 0 && !_isPaused;
+
+    private bool MayBegin => _inFlight is null && _completing is null && !_isStopped;
 
     /// <summary>Handles a version that was added to the table.</summary>
     public void OnAdded(EntryHead head)
@@ -59,7 +62,8 @@ internal sealed class DocumentCommits(
     /// <summary>Handles a version that was removed from the table.</summary>
     public void OnDropped(EntryHead head)
     {
-        if (_completing?.Erased.Remove(head) == true && _completing.Error is null)
+        bool wasInCommit = _completing?.Erased.Remove(head) == true;
+        if (wasInCommit && _completing!.Error is null)
             _backlog.Remove(head);
         else
             Change(head, isKept: false);
@@ -123,8 +127,10 @@ internal sealed class DocumentCommits(
 
     private void OnWritten(Committed commit)
     {
-        _recoveryBatch = commit.Backlog.Count > 0 ? Math.Min(2 * _recoveryBatch, MaxRecoveryBatch) : _recoveryBatch;
-        _isFailing &= _backlog.Count > 0 && _recoveryBatch < MaxRecoveryBatch;
+        if (commit.Backlog.Count > 0)
+            _recoveryBatch = Math.Min(2 * _recoveryBatch, MaxRecoveryBatch);
+        if (_backlog.Count == 0 || _recoveryBatch >= MaxRecoveryBatch)
+            _isFailing = false;
         foreach ((EntryHead head, _) in commit.Backlog.Where(change => change.IsKept && change.Head.IsHeld))
             table.Cache.OnDisk(head);
         while (commit.Writes.TryDequeue(out LocalWrite? write))
@@ -181,9 +187,10 @@ internal sealed class DocumentCommits(
     private void Begin()
     {
         // Synchronous completions are handled in this loop rather than by recursion.
-        while (_inFlight is null && _completing is null && !_isStopped && (_writes.Count > 0 || (_backlog.Count > 0 && !_isPaused)))
+        while (MayBegin && (_writes.Count > 0 || IsBacklogReady))
         {
-            Committed commit = _inFlight = new(this);
+            Committed commit = new(this);
+            _inFlight = commit;
             ValueTask<string?> write = storage.WriteAsync(table.Network, Collect(commit));
             if (!write.IsCompletedSuccessfully)
             {
@@ -199,34 +206,11 @@ internal sealed class DocumentCommits(
     {
         Dictionary<DocumentSlot, StoredEntry> rows = [];
         HashSet<ulong> places = [];
-        long loaded = 0;
-        // While recovering from a failure, commits alternate between the backlog and local writes.
-        _isBacklogNext = _isFailing && !_isBacklogNext && !_isPaused && _backlog.Count > 0;
-        while (_writes.First?.Value is { } write && !_isBacklogNext && !(_isFailing && commit.Writes.Count > 0))
-        {
-            _writes.RemoveFirst();
-            commit.Writes.Enqueue(write);
-            // Erased versions stay readable until the commit completes, so they must be in memory. The backlog erases the rest,
-            // unless erasing is all that the write does.
-            foreach (EntryHead head in write.Entries.Select(OccupantOf).OfType<EntryHead>()
-                .Concat(write.Replaced.Where(head => head.IsHeld && ((loaded += head.Size) <= BytesPerCommit || write.Entries.Count == 0))))
-            {
-                if (table.Cache.Find(head) is null || !commit.Erased.Add(head))
-                    continue;
-                if (head.IsOnDisk)
-                    commit.WereOnDisk.Add(head);
-                head.IsOnDisk = false;
-                places.Add(head.DocumentPlaceIn(table.Network));
-                rows.TryAdd(head.SlotIn(table.Network), new StoredEntry(head.SlotIn(table.Network), Entry: null, IsPending: false));
-            }
 
-            foreach (EntryHead head in write.Entries)
-            {
-                places.Add(head.DocumentPlaceIn(table.Network));
-                rows[head.SlotIn(table.Network)] = RowOf(head, head.Entry!, isPending: head.Kind != DocumentKind.Note);
-            }
-        }
-
+        // While recovering from a failure, commits alternate between the backlog and a single local write.
+        _isBacklogNext = _isFailing && !_isBacklogNext && IsBacklogReady;
+        if (!_isBacklogNext)
+            CollectWrites(commit, rows, places, maxWrites: _isFailing ? 1 : int.MaxValue);
         if (!_isFailing || commit.Writes.Count == 0)
         {
             int count = Math.Min(_isFailing ? _recoveryBatch : int.MaxValue, memory.EntriesPerCommit);
@@ -243,6 +227,46 @@ internal sealed class DocumentCommits(
         }
 
         return [.. rows.Values];
+    }
+
+    private void CollectWrites(Committed commit, Dictionary<DocumentSlot, StoredEntry> rows, HashSet<ulong> places, int maxWrites)
+    {
+        long replacedBytes = 0;
+        while (commit.Writes.Count < maxWrites && _writes.First?.Value is { } write)
+        {
+            _writes.RemoveFirst();
+            commit.Writes.Enqueue(write);
+            foreach (EntryHead occupant in write.Entries.Select(OccupantOf).OfType<EntryHead>())
+                Erase(occupant);
+
+            // Erased versions stay readable until the commit completes, so they must be in memory. The backlog erases those that do not fit,
+            // unless erasing is all that the write does.
+            foreach (EntryHead replaced in write.Replaced.Where(head => head.IsHeld))
+            {
+                replacedBytes += replaced.Size;
+                if (replacedBytes <= BytesPerCommit || write.Entries.Count == 0)
+                    Erase(replaced);
+            }
+
+            foreach (EntryHead head in write.Entries)
+            {
+                places.Add(head.DocumentPlaceIn(table.Network));
+                rows[head.SlotIn(table.Network)] = RowOf(head, head.Entry!, isPending: head.Kind != DocumentKind.Note);
+            }
+        }
+
+        void Erase(EntryHead head)
+        {
+            if (table.Cache.Find(head) is null || commit.Erased.Contains(head))
+                return;
+            commit.Erased.Add(head);
+            if (head.IsOnDisk)
+                commit.WereOnDisk.Add(head);
+            head.IsOnDisk = false;
+            places.Add(head.DocumentPlaceIn(table.Network));
+            DocumentSlot slot = head.SlotIn(table.Network);
+            rows.TryAdd(slot, new StoredEntry(slot, Entry: null, IsPending: false));
+        }
     }
 
     private StoredEntry RowOf(EntryHead head, ProvenEntry entry, bool isPending) =>

@@ -21,7 +21,6 @@ internal sealed class DocumentEncryption
     private readonly ReaderEncryption? _readers;
     private readonly PeerId? _self;
 
-    /// <param name="mesh">Provides the keys.</param>
     /// <param name="network">The network of the documents.</param>
     public DocumentEncryption(MeshContext mesh, NetworkName network)
     {
@@ -57,8 +56,12 @@ internal sealed class DocumentEncryption
     public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, ContextOf("index")) ?? description;
 
     /// <returns>Null if it was encrypted with another key.</returns>
-    public byte[]? OpenIndex(byte[] encrypted) =>
-        _cipher is null ? encrypted : _cipher.TryOpen(encrypted, ContextOf("index"), out byte[]? opened) ? opened : null;
+    public byte[]? OpenIndex(byte[] encrypted)
+    {
+        if (_cipher is null)
+            return encrypted;
+        return _cipher.TryOpen(encrypted, ContextOf("index"), out byte[]? opened) ? opened : null;
+    }
 
     /// <summary>Extracts an entry's listing metadata, without decrypting a private value.</summary>
     /// <inheritdoc cref="Open" path="/param" />
@@ -79,11 +82,8 @@ internal sealed class DocumentEncryption
         bool isReadable = grants is null
             ? !value.IsAbsent && !(LegacyDocument.TryRead(value, out LegacyDocument? legacy) && legacy.IsEncrypted)
             : _self is { } self && grants.Keys.ContainsKey(self);
-        return new(
-            opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1)
-        {
-            Audience = grants?.Audience,
-        };
+        long length = entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length;
+        return new(opened.Label, length, isReadable, HasOtherReaders: grants?.Keys.Count > 1) { Audience = grants?.Audience };
     }
 
     /// <summary>Returns the label as it is stored and sent; in a private network, an opaque name derived from it.</summary>
@@ -97,15 +97,16 @@ internal sealed class DocumentEncryption
 
     /// <summary>Encrypts a value for specific readers.</summary>
     /// <param name="key">The document's key, with its label hidden.</param>
-    /// <param name="value">The plaintext.</param>
     /// <param name="readers">The readers; null leaves the value readable by every member.</param>
     /// <exception cref="MeshException">This peer has no key.</exception>
-    public RawJson SealFor(DhtKey key, RawJson value, Grants? readers) =>
-        readers is null ? value
-        : _readers is null ? throw new MeshException(
+    public RawJson SealFor(DhtKey key, RawJson value, Grants? readers)
+    {
+        if (readers is null)
+            return value;
+        return _readers?.Seal(key.Stored, value, readers) ?? throw new MeshException(
             MeshErrors.NotEncrypted,
-            "this peer has no key, because it has an explicit id (PeerId, --peer-id), so it cannot store private documents; omit the id")
-        : _readers.Seal(key.Stored, value, readers);
+            "this peer has no key, because it has an explicit id (PeerId, --peer-id), so it cannot store private documents; omit the id");
+    }
 
     /// <summary>Encrypts an entry's content with the network key, if the network has one.</summary>
     /// <param name="key">The document's key, with its label hidden.</param>
@@ -159,10 +160,11 @@ internal sealed class DocumentEncryption
     {
         if (_cipher is null || IsExempt(entry.Key))
             return new(entry.Key.Label, entry.Item, entry.Value);
-        return !entry.IsDeleted && _cipher.TryOpen(entry.Value, ContextOf(entry.Key.Stored), out RawJson json)
-            && json.StringField("name") is { } name && json.StringField("item") is { } item && json.TryGetMember("value", out RawJson value)
-                ? new(name, item, JsonNormalizer.Normalize(value))
-                : null;
+        if (entry.IsDeleted || !_cipher.TryOpen(entry.Value, ContextOf(entry.Key.Stored), out RawJson json))
+            return null;
+        if (json.StringField("name") is not { } name || json.StringField("item") is not { } item)
+            return null;
+        return json.TryGetMember("value", out RawJson value) ? new(name, item, JsonNormalizer.Normalize(value)) : null;
     }
 
     /// <summary>Returns the full display name: the owner prefix and the plaintext label.</summary>

@@ -92,17 +92,24 @@ internal sealed class DocumentFeed(BucketName bucket, string prefix, Func<Memory
         {
             _changed.Reader.TryRead(out _);
             change = null;
-            if (_withdrawn.Min is { } withdrawn && _withdrawn.Remove(withdrawn))
-                change = new(withdrawn, Document: null, IsDeleted: true);
-            else if (_needsListing)
-                _needsListing = false;
-            else if (_order.TryDequeue(out string? name) && _waiting.Remove(name, out var taken))
+            if (_withdrawn.Min is { } withdrawn)
             {
-                change = taken.Change;
-                _bytes = _bytes - taken.Bytes;
+                _withdrawn.Remove(withdrawn);
+                change = new(withdrawn, Document: null, IsDeleted: true);
+                return true;
             }
-            else
+
+            if (_needsListing)
+            {
+                _needsListing = false;
+                return true;
+            }
+
+            if (!_order.TryDequeue(out string? name))
                 return false;
+            _waiting.Remove(name, out (DocumentChange Change, long Bytes) taken);
+            change = taken.Change;
+            _bytes -= taken.Bytes;
             return true;
         }
     }

@@ -3,9 +3,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <summary>The sorted index of the names of existing documents, used for listing.</summary>
 internal sealed class DocumentIndex
 {
-    private readonly SortedSet<ListedName> _names = new(Comparer<ListedName>.Create(static (left, right) =>
-        string.CompareOrdinal(left.Label, right.Label) is not 0 and var order ? order : string.CompareOrdinal(left.Name, right.Name)));
-
+    private readonly SortedSet<ListedName> _names = new(Comparer<ListedName>.Create(Compare));
     private readonly HashSet<ulong> _unreadable = [];
 
     /// <summary>Documents whose names are encrypted with a network key that this peer lacks.</summary>
@@ -36,6 +34,12 @@ internal sealed class DocumentIndex
             ? []
             : _names.GetViewBetween(first, _names.Max).Where(name => name.Name != after?.Name)
                 .TakeWhile(name => name.Label.StartsWith(prefix, StringComparison.Ordinal));
+    }
+
+    private static int Compare(ListedName left, ListedName right)
+    {
+        int byLabel = string.CompareOrdinal(left.Label, right.Label);
+        return byLabel != 0 ? byLabel : string.CompareOrdinal(left.Name, right.Name);
     }
 }
 

@@ -22,14 +22,20 @@ internal static class DocumentMapper
             Readers = [.. opened.Grants?.Keys.Keys.Select(reader => reader.Id) ?? []],
             Metadata = legacy?.Metadata,
             History = entry.Past,
-            Expires = entry.Causality is { Expires: > 0 and var expires } ? expires : null,
+            Expires = entry.Causality is { Expires: > 0 } ? entry.Causality.Expires : null,
             IsProvisional = entry.Causality?.IsProvisional == true,
         };
     }
 
     /// <summary>Returns the space of an entry, which determines who may read and write it.</summary>
-    public static DocumentSpace SpaceOf(EntryHead head) => SpaceOf(head.IsFrozen, head.IsPrivate, head.Traits.HasFlag(EntryTraits.Owned));
+    public static DocumentSpace SpaceOf(EntryHead head) => SpaceOf(head.IsFrozen, head.IsPrivate, head.IsOwned);
 
-    private static DocumentSpace SpaceOf(bool isFrozen, bool isPrivate, bool isOwned) =>
-        isFrozen ? DocumentSpace.Frozen : isPrivate ? DocumentSpace.Private : isOwned ? DocumentSpace.Public : DocumentSpace.Shared;
+    private static DocumentSpace SpaceOf(bool isFrozen, bool isPrivate, bool isOwned)
+    {
+        if (isFrozen)
+            return DocumentSpace.Frozen;
+        if (isPrivate)
+            return DocumentSpace.Private;
+        return isOwned ? DocumentSpace.Public : DocumentSpace.Shared;
+    }
 }

@@ -70,9 +70,9 @@ internal static class DocumentParts
         length = 0;
         foreach (RawJson part in parts)
             length += Base64Url.DecodeFromUtf8(TextOf(part), all.AsSpan(length));
-        return description.ToToken() is JObject json && json["sha256"] is JValue { Value: string hash }
-            && hash == Convert.ToHexStringLower(SHA256.HashData(all))
-            && RawJson.TryParse(all, Unlimited, out value, out _);
+        if (description.ToToken() is not JObject json || json["sha256"] is not JValue { Value: string hash })
+            return false;
+        return hash == Convert.ToHexStringLower(SHA256.HashData(all)) && RawJson.TryParse(all, Unlimited, out value, out _);
     }
 
     /// <summary>The text of a JSON string in UTF-8. It is copied only if it has escapes.</summary>

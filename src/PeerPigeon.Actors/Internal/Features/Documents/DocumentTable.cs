@@ -14,7 +14,6 @@ internal sealed class DocumentTable
     private readonly UnwantedParts _unwanted = new();
     private bool _isRestoring;
 
-    /// <param name="cache">Provides the values.</param>
     public DocumentTable(MeshContext mesh, Bucket bucket, Capacity capacity, EntryCache cache)
     {
         Network = bucket.KeyNetwork;
@@ -66,7 +65,7 @@ internal sealed class DocumentTable
     /// <summary>Caches the listing metadata of a version. Its parts may still be missing.</summary>
     public void Describe(EntryHead head)
     {
-        if (head is { IsDeleted: false, Kind: not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note) } && Cache.Find(head) is { } found)
+        if (head.HasContent && Cache.Find(head) is { } found)
             head.Description = Encryption.Describe(found.Entry, Join);
     }
 

@@ -18,7 +18,6 @@ internal sealed record Grants(ImmutableSortedDictionary<PeerIdentity, string> Ke
     public Grants Grant(PeerIdentity reader, string key) =>
         new(Keys.SetItem(reader, key), Changes.TryGetValue(reader, out long number) ? Changes.SetItem(reader, number | 1) : Changes);
 
-    /// <param name="reader">The reader to revoke.</param>
     /// <param name="now">The current time, used as the counter's minimum so that it exceeds changes missing from a restored backup.</param>
     public Grants Revoke(PeerIdentity reader, long now) =>
         new(Keys.Remove(reader), Changes.SetItem(reader, (Math.Max(Changes.GetValueOrDefault(reader, 1), now) | 1) + 1));

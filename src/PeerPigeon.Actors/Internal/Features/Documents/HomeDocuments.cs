@@ -13,6 +13,11 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// document, field, element or counter share, and a <i>removal</i> records the entries that were deleted. Keepers <i>compare</i> their entries
 /// and fetch what they lack. A local write becomes visible only when it is on the disk. Members that have the same entries read the same values.
 /// A peer that has compared with nobody does nothing irreversible to shared data.
+/// <para>
+/// All versions of one document or item have the same <i>place</i>, and a <i>head</i> is the metadata of one version. A version's <i>origins</i>
+/// identify the creations that it descends from, and it is deleted when removals have ended them all. Its <i>floor</i> is a clock up to which it
+/// replaces all versions. A <i>note</i> is an entry that the store keeps for itself. A keeper with which changes are exchanged is a <i>partner</i>.
+/// </para>
 /// </remarks>
 internal sealed class HomeDocuments
 {
@@ -31,7 +36,8 @@ internal sealed class HomeDocuments
     {
         _clock = new(context.Clock);
         LateWrites? lateWrites = context.Mesh.Ports.Managed is { } managed ? new(managed, context.Memory, _clock) : null;
-        _context = context = context with { Transport = new(context, network), LateWrites = lateWrites };
+        context = context with { Transport = new SyncTransport(context, network), LateWrites = lateWrites };
+        _context = context;
         Network = network;
         DocumentSettings settings = context.Mesh.Settings.Documents;
         _run = new(context.Clock, context.Random);
@@ -60,6 +66,9 @@ internal sealed class HomeDocuments
 
     /// <summary>Whether documents are being written to the disk.</summary>
     public bool IsCommitting => Buckets.All.Any(store => store.IsCommitting);
+
+    // Only a peer that keeps all buckets has to learn from other members which ones exist.
+    private bool KnowsAllBuckets => _lists is null || (_lists.HasReceived && _keepers.KnowsAllBuckets);
 
     /// <summary>Starts to replicate, after all stores have been loaded.</summary>
     public void Start()
@@ -153,7 +162,8 @@ internal sealed class HomeDocuments
         foreach (BucketStore store in Buckets.All)
         {
             entries += store.Table.Entries.Count;
-            pending += store.Bucket.State.PendingCount = store.PendingCount;
+            store.Bucket.State.PendingCount = store.PendingCount;
+            pending += store.PendingCount;
             stored += store.Table.Entries.Count > 0 ? store.Bucket.Id : 0;
             isCatchingUp |= store.Bucket is { IsKept: true, State.CatchUp: CatchUpState.Pending };
             nearlyFull ??= store.Table.Replica.Capacity.IsNearlyFull ? store : null;
@@ -165,7 +175,8 @@ internal sealed class HomeDocuments
 
         // Buckets that appear later do not make a running peer unready.
         CatchUpState state = Default.Bucket.State.CatchUp;
-        _hasCaughtUp |= !isCatchingUp && (_lists is null || state != CatchUpState.Compared || (_lists.HasReceived && _keepers.KnowsAllBuckets));
+        bool awaitsBucketLists = state == CatchUpState.Compared && !KnowsAllBuckets;
+        _hasCaughtUp |= !isCatchingUp && !awaitsBucketLists;
         _context.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
         _context.Documents.IsShortOfMemory =
             _context.Mesh.Settings.Memory.LimitsDocuments && (_context.Mesh.HasState ? _capacity.HasFewEntriesLeft : _capacity.IsNearlyFull);
@@ -205,7 +216,9 @@ internal sealed class HomeDocuments
             _keepers.Feed(store, isAnyNew: false);
         }
 
-        if (store.Access!.BothRead(from) ? claimed is null || claimed == bucket.Name : bucket.Name is null && store.Table.Entries.Count == 0)
+        bool namesMatch = claimed is null || claimed == bucket.Name;
+        bool hasNothingToReveal = bucket.Name is null && store.Table.Entries.Count == 0;
+        if (store.Access!.BothRead(from) ? namesMatch : hasNothingToReveal)
             return message.Step > DocumentStep.Entries;      // the earlier steps are those of older members
 
         // With the name, the member sees for itself that the two may not share the bucket.
@@ -228,9 +241,13 @@ internal sealed class HomeDocuments
 
     private void Authorize(ICommand command, string bucket)
     {
+        if (command is AwaitCatchUp || _context.Mesh.Ports.Managed is not { } managed)
+            return;
+
         // A removed member may still read and export its documents, because they are on its own disk anyway.
-        if (command is not AwaitCatchUp && _context.Mesh.Ports.Managed is { } managed
-            && (command is IWrite || managed.Admission.State != MeshRoster.Admission.Removed))
-            managed.Access.Require(command is IWrite ? Permission.Write : Permission.Read, bucket);
+        if (command is IWrite)
+            managed.Access.Require(Permission.Write, bucket);
+        else if (managed.Admission.State != MeshRoster.Admission.Removed)
+            managed.Access.Require(Permission.Read, bucket);
     }
 }

@@ -33,8 +33,11 @@ internal sealed class PendingEntries
 
     public void Add(EntryHead head)
     {
-        Count += Contains(head) ? 0 : 1;
-        BranchOf(head)[head] = _written[head.Place] = ++LastWrite;
+        if (!Contains(head))
+            Count++;
+        LastWrite++;
+        _written[head.Place] = LastWrite;
+        BranchOf(head)[head] = LastWrite;
     }
 
     /// <summary>The pending versions in a branch, up to a write number.</summary>
@@ -50,8 +53,12 @@ internal sealed class PendingEntries
     /// <summary>Marks versions as replicated to another member.</summary>
     public void OnShared(IEnumerable<EntryHead> heads)
     {
-        foreach (EntryHead head in heads.ToArray().Where(Remove))
-            Shared?.Invoke(head);
+        foreach (EntryHead head in heads.ToArray())
+        {
+            bool wasPending = Remove(head);
+            if (wasPending)
+                Shared?.Invoke(head);
+        }
     }
 
     /// <inheritdoc cref="DocumentReplica.Changed" />
@@ -68,7 +75,8 @@ internal sealed class PendingEntries
     private bool Remove(EntryHead head)
     {
         bool wasPending = BranchOf(head).Remove(head);
-        Count -= wasPending ? 1 : 0;
+        if (wasPending)
+            Count--;
         return wasPending;
     }
 }

@@ -54,7 +54,6 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
     /// <param name="name">The document's stored key.</param>
     /// <param name="encrypted">The result of <see cref="Seal"/>.</param>
     /// <param name="writer">The writer's id and public key.</param>
-    /// <param name="value">The decrypted value.</param>
     /// <returns>False if this peer is not a reader or the data was tampered with.</returns>
     public bool TryOpen(string name, RawJson encrypted, (PeerId Id, string Key) writer, out RawJson value)
     {
@@ -62,16 +61,12 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
         if (!TryRead(encrypted, out byte[]? salt, out JObject? readers, out byte[]? content))
             return false;
 
-        // The writer of a durable message is not among its readers, but can derive the reader's wrapping key.
-        (PeerId reader, string otherKey) = writer.Id.SameBytes(key.Id) && readers[key.Id.ToString()] is null
-            && GrantsOf(encrypted).Keys.FirstOrDefault() is { Value: not null } other
-                ? (other.Key.Id, other.Value)
-                : (key.Id, writer.Key);
-        return readers[reader.ToString()] is JObject readerPart && readerPart["secret"] is JValue { Value: string part } && Base64Url.IsValid(part)
-            && Agree(otherKey, salt, name, writer.Id, reader) is { } wrapping
-            && TryDecrypt(wrapping, Base64Url.DecodeFromChars(part), out byte[]? secret) && secret.Length == KeyBytes
-            && TryDecrypt(secret, content, out byte[]? opened)
-            && RawJson.TryParse(opened, Unlimited, out value, out _);
+        (PeerId reader, string otherKey) = ChooseReader(encrypted, readers, writer);
+        if (WrappedSecretOf(readers, reader) is not { } wrapped || Agree(otherKey, salt, name, writer.Id, reader) is not { } wrapping)
+            return false;
+        if (!TryDecrypt(wrapping, wrapped, out byte[]? secret) || secret.Length != KeyBytes)
+            return false;
+        return TryDecrypt(secret, content, out byte[]? opened) && RawJson.TryParse(opened, Unlimited, out value, out _);
     }
 
     /// <summary>Returns the readers of an encrypted value and their public keys.</summary>
@@ -105,15 +100,22 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
         salt = null;
         readers = null;
         content = null;
-        if (!encrypted.TryGetMember("readers", out RawJson list) || list.ToToken() is not JObject parts
-            || encrypted.Base64UrlField("salt") is not { } salted || !encrypted.TryGetMember("value", out RawJson value)
-            || value.Kind != RawJsonKind.String || !Base64Url.IsValid(DocumentParts.TextOf(value)))
+        if (!encrypted.TryGetMember("readers", out RawJson list) || list.ToToken() is not JObject parts)
+            return false;
+        if (encrypted.Base64UrlField("salt") is not { } salted || !encrypted.TryGetMember("value", out RawJson value))
+            return false;
+        if (value.Kind != RawJsonKind.String || !Base64Url.IsValid(DocumentParts.TextOf(value)))
             return false;
         salt = salted;
         readers = parts;
         content = Base64Url.DecodeFromUtf8(DocumentParts.TextOf(value));
         return true;
     }
+
+    private static byte[]? WrappedSecretOf(JObject readers, PeerId reader) =>
+        readers[reader.ToString()] is JObject part && part["secret"] is JValue { Value: string secret } && Base64Url.IsValid(secret)
+            ? Base64Url.DecodeFromChars(secret)
+            : null;
 
     private static byte[] Encrypt(byte[] secret, ReadOnlySpan<byte> message)
     {
@@ -141,6 +143,15 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
 
         message = opened;
         return true;
+    }
+
+    // The writer of a durable message is not among its readers, but can derive the reader's wrapping key.
+    private (PeerId Reader, string OtherKey) ChooseReader(RawJson encrypted, JObject readers, (PeerId Id, string Key) writer)
+    {
+        bool isOnlyWriter = writer.Id.SameBytes(key.Id) && readers[key.Id.ToString()] is null;
+        if (isOnlyWriter && GrantsOf(encrypted).Keys.FirstOrDefault() is { Value: not null } other)
+            return (other.Key.Id, other.Value);
+        return (key.Id, writer.Key);
     }
 
     private byte[]? Agree(string publicKey, byte[] salt, string name, PeerId from, PeerId to) => key.TryAgree(publicKey, out byte[]? shared)

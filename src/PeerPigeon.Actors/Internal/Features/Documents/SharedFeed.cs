@@ -43,7 +43,8 @@ internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string na
         lock (_gate)
         {
             _places?.Add(place);
-            _places = _places?.Count > MaxPlaces ? null : _places;
+            if (_places?.Count > MaxPlaces)
+                _places = null;
             _changed.Writer.TryWrite(true);
         }
     }

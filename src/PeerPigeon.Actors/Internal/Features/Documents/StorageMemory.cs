@@ -36,22 +36,22 @@ internal sealed class StorageMemory
     /// <remarks>Neighbours are included, because a peer whose clock is far ahead discards every member announcement as stale.</remarks>
     public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
 
-    /// <summary>Those of them that have <c>storage/3</c>.</summary>
+    /// <summary>The holders that have <c>storage/3</c>.</summary>
     public IReadOnlyDictionary<PeerIdentity, Keeper> Keepers => _keepers ??= FindKeepers();
 
-    /// <summary>Whether one of them is of version 0.2.0 or 0.3.0.</summary>
+    /// <summary>Whether a holder has version 0.2.0 or 0.3.0.</summary>
     public bool HasV030Holder { get; private set; }
 
-    /// <summary>Whether one of them does not keep the default bucket.</summary>
+    /// <summary>Whether a keeper does not keep the default bucket.</summary>
     public bool HasQueuesOnlyKeeper => Keepers.Values.Any(keeper => !keeper.KeepsDefault);
 
     /// <summary>Whether the member list has been complete since the peer was last alone or cut off.</summary>
     public bool WasComplete { get; private set; }
 
-    /// <summary>Whether it has, and this peer is not a leaf that follows only some members.</summary>
+    /// <summary>Whether the member list has been complete, and this peer is not a leaf that follows only some members.</summary>
     public bool KnowsAll => WasComplete && Directory?.Coverage is null;
 
-    /// <summary>Whether one of them is of version 0.2.0.</summary>
+    /// <summary>Whether a holder has version 0.2.0.</summary>
     public bool HasV020Holder { get; private set; }
 
     /// <summary>Whether the hub reports no other member. Legacy peers are not members.</summary>
@@ -73,8 +73,8 @@ internal sealed class StorageMemory
     {
         Members = changed.Members;
         Directory = changed;
-        WasComplete = !Members.IsEmpty
-            && (changed.Directory == DirectoryState.Complete || (WasComplete && changed.Directory == DirectoryState.Pending));
+        bool isRefreshing = WasComplete && changed.Directory == DirectoryState.Pending;
+        WasComplete = !Members.IsEmpty && (changed.Directory == DirectoryState.Complete || isRefreshing);
         return Update();
     }
 

@@ -36,12 +36,20 @@ internal sealed class BucketAccess(ManagedNetwork network, Bucket bucket, LateWr
             return false;
         }
 
-        PeerId writer = entry.Entry.Writer;
-        bool isAccepted = MayWrite(sender) || (entry.Proof.Level == ProofLevel.Verified
-            && (MayWrite(writer) || (writer.SameBytes(sender) ? lateWrites.Accepts(writer, Name) : CouldWrite(writer))));
+        bool isAccepted = MayWrite(sender) || IsWriterEntitled(entry, sender);
         if (!isAccepted)
             HasRefused = network.Access.Deny(sender, Permission.Write, Name) is not null;
         return isAccepted;
+    }
+
+    private bool IsWriterEntitled(ProvenEntry entry, PeerId sender)
+    {
+        PeerId writer = entry.Entry.Writer;
+        if (entry.Proof.Level != ProofLevel.Verified)
+            return false;
+        if (MayWrite(writer))
+            return true;
+        return writer.SameBytes(sender) ? lateWrites.Accepts(writer, Name) : CouldWrite(writer);
     }
 
     private bool CouldWrite(PeerId writer)

@@ -20,7 +20,7 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
             IsUnsettled(journal, writer) && FormerRights.CouldWrite(journal.Graph, writer, bucket, journal.SettledAt(writer))))
             return false;
         Period period = PeriodOf(writer);
-        _periods[writer] = period with { QuietSince = clock.Elapsed, FirstWrite = period.FirstWrite ?? clock.Elapsed };
+        _periods[writer] = period with { QuietSince = clock.Now, FirstWrite = period.FirstWrite ?? clock.Now };
         ReviewSoon();
         return true;
     }
@@ -36,10 +36,13 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
         FormerRights.LastChange(journal.Graph, member) > journal.SettledAt(member);
 
     // A further change of rights begins a new period.
-    private Period PeriodOf(PeerId member) => network.Read(journal => FormerRights.LastChange(journal.Graph, member)) is var revision
-        && _periods.GetValueOrDefault(member) is { } known && known.Revision == revision
-            ? known
-            : _periods[member] = new(revision, clock.Elapsed, FirstWrite: null);
+    private Period PeriodOf(PeerId member)
+    {
+        int revision = network.Read(journal => FormerRights.LastChange(journal.Graph, member));
+        if (_periods.GetValueOrDefault(member)?.Revision != revision)
+            _periods[member] = new(revision, clock.Now, FirstWrite: null);
+        return _periods[member];
+    }
 
     private void Review()
     {
@@ -50,9 +53,10 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
         foreach ((PeerIdentity absent, _) in _periods.Where(one => !isPresent.Contains(one.Key) && one.Value.FirstWrite is null).ToArray())
             _periods.Remove(absent);
         Array.ForEach(present, member => PeriodOf(member));
-        TimeSpan now = clock.Elapsed;
-        foreach (IGrouping<int, PeerId> ended in _periods.Where(one => now - one.Value.FirstWrite >= Longest
-            || (isPresent.Contains(one.Key) && now - one.Value.QuietSince >= Quiet)).GroupBy(one => one.Value.Revision, one => one.Key.Id).ToArray())
+        MonotonicTime now = clock.Now;
+        ILookup<int, PeerId> endedByRevision = _periods.Where(one => one.Value.HasEnded(now, isPresent.Contains(one.Key)))
+            .ToLookup(one => one.Value.Revision, one => one.Key.Id);
+        foreach (IGrouping<int, PeerId> ended in endedByRevision)
         {
             network.Settle(ended, ended.Key);
             foreach (PeerId member in ended)
@@ -63,5 +67,8 @@ internal sealed class LateWrites(ManagedNetwork network, StorageMemory memory, I
             ReviewSoon();
     }
 
-    private sealed record Period(int Revision, TimeSpan QuietSince, TimeSpan? FirstWrite);
+    private sealed record Period(int Revision, MonotonicTime QuietSince, MonotonicTime? FirstWrite)
+    {
+        public bool HasEnded(MonotonicTime now, bool isPresent) => now - FirstWrite >= Longest || (isPresent && now - QuietSince >= Quiet);
+    }
 }

@@ -40,11 +40,14 @@ internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
     public static string TextOf(ulong id) => id.ToString("x12", CultureInfo.InvariantCulture);
 
     /// <summary>The id of the bucket whose rows are stored under a name; null if they do not belong to a named bucket of this home network.</summary>
-    public static ulong? IdOf(NetworkName keyNetwork, NetworkName home) =>
-        PrefixOf(home) is var prefix && keyNetwork.WireName.StartsWith(prefix, StringComparison.Ordinal)
-        && ulong.TryParse(keyNetwork.WireName.AsSpan(prefix.Length), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
-            ? id
-            : null;
+    public static ulong? IdOf(NetworkName keyNetwork, NetworkName home)
+    {
+        string prefix = PrefixOf(home);
+        if (!keyNetwork.WireName.StartsWith(prefix, StringComparison.Ordinal))
+            return null;
+        ReadOnlySpan<char> text = keyNetwork.WireName.AsSpan(prefix.Length);
+        return ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) ? id : null;
+    }
 
     public override string ToString() => Name?.Value ?? $"#{IdText}";
 

@@ -88,7 +88,9 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
     private bool Filter(BucketStore store, StorageMemory memory)
     {
         ImmutableArray<MemberFact> keepers = [.. PartnersOf(store)];
-        bool isAnyNew = !keepers.SequenceEqual(memory.Members) && memory.Set(new MembersProtocol.MembersChanged(keepers, keepers.Length + 1));
+        bool isAnyNew = false;
+        if (!keepers.SequenceEqual(memory.Members))
+            isAnyNew = memory.Set(new MembersProtocol.MembersChanged(keepers, keepers.Length + 1));
         LinkEntry[] links = [.. keepers.Select(member => context.Memory.Links.Find(member.Id)).OfType<LinkEntry>()];
         if (links.Length != memory.Links.Count || !Array.TrueForAll(links, link => ReferenceEquals(link, memory.Links.Find(link.Peer))))
             isAnyNew |= memory.Set(new LinkTable(home, links.ToImmutableSortedDictionary(link => link.Peer, link => link)));
@@ -96,12 +98,19 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         return isAnyNew;
     }
 
-    private bool IsOnlyKeeper(BucketStore store) => store.Memory == context.Memory
-        ? context.Memory.Links is { Count: > 0 } links
-            && links.Entries.Values.All(link => link.Capabilities?.Contains(Capabilities.Documents) == false)
-            && Knows(new MemberSelector { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any()
-        : store.Bucket.KeepsOnlyQueues
-            || (!PartnersOf(store).Any(Serves) && Knows(new MemberSelector { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any());
+    private bool IsOnlyKeeper(BucketStore store)
+    {
+        bool seesAllMembers = store.Memory == context.Memory;
+        if (!seesAllMembers && store.Bucket.KeepsOnlyQueues)
+            return true;
+
+        // This comes first, because a leaf that does not know the keepers asks for them.
+        bool hasNoKeeperNearby = seesAllMembers ? HasOnlyNeighboursWithoutDocuments() : !PartnersOf(store).Any(Serves);
+        return hasNoKeeperNearby && Knows(new MemberSelector { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any();
+    }
+
+    private bool HasOnlyNeighboursWithoutDocuments() => context.Memory.Links is { Count: > 0 } links
+        && links.Entries.Values.All(link => link.Capabilities?.Contains(Capabilities.Documents) == false);
 
     // A leaf follows the keepers of a bucket only if none serves it, because there may be thousands.
     private bool Serves(MemberFact member) =>

@@ -26,7 +26,7 @@ internal sealed class BucketLists(StorageContext context, BucketKeepers keepers,
     public void Set(IEnumerable<ulong> ids)
     {
         _ids = [.. ids.Take(DocumentMessage.MaxNumbers)];
-        _version = _version + 1;
+        _version++;
         SendSoon();
     }
 

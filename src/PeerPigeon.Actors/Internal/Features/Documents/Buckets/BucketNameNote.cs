@@ -21,7 +21,7 @@ internal sealed class BucketNameNote
         _table = table;
         _writers = writers;
         _key = DhtKey.Plain(table.Network, Label);
-        table.Replica.Added += head => context.Bucket.Name ??= IsNote(head) ? NameIn(head) : null;
+        table.Replica.Added += OnAdded;
     }
 
     private EntryHead? Held => _table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note : null;
@@ -46,9 +46,8 @@ internal sealed class BucketNameNote
         try
         {
             long time = Math.Max(_writers.Run.Now, held?.Time + 1 ?? 0);
-            EntryHead note = _writers.Entries.Make(Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, _table.Encryption.Seal(_key, new OpenedEntry(Label, "", RawJson.FromString(name.Value))), _context.Mesh.Self, time,
-                kind: DocumentKind.Note));
+            RawJson value = _table.Encryption.Seal(_key, new OpenedEntry(Label, "", RawJson.FromString(name.Value)));
+            EntryHead note = _writers.MakeNote(_key, value, time);
             _isWriting = true;
             _writers.Entries.Write(Label, [note], deleted: [], _ => _isWriting = false);
         }
@@ -61,10 +60,19 @@ internal sealed class BucketNameNote
     /// <summary>Makes the next <see cref="Refresh"/> check the note's key again.</summary>
     public void Invalidate() => _current = null;
 
-    private BucketName? NameIn(EntryHead note) =>
-        _table.Cache.Find(note) is { } found && _table.Encryption.OpenForMembers(found.Entry) is { Value.IsAbsent: false } opened
-        && opened.Value.TryGetString(out string? text) && BucketName.Validate(text) is null && BucketName.Parse(text) is var name
-        && name.IdIn(_context.Mesh.Ports.Networks?.Find(_table.Home)) == _context.Bucket.Id
-            ? name
-            : null;
+    private void OnAdded(EntryHead head)
+    {
+        if (IsNote(head))
+            _context.Bucket.Name ??= NameIn(head);
+    }
+
+    private BucketName? NameIn(EntryHead note)
+    {
+        if (_table.Cache.Find(note) is not { } found || _table.Encryption.OpenForMembers(found.Entry) is not { Value.IsAbsent: false } opened)
+            return null;
+        if (!opened.Value.TryGetString(out string? text) || BucketName.Validate(text) is not null)
+            return null;
+        BucketName name = BucketName.Parse(text);
+        return name.IdIn(_context.Mesh.Ports.Networks?.Find(_table.Home)) == _context.Bucket.Id ? name : null;
+    }
 }

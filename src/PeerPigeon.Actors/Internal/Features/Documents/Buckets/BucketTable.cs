@@ -86,8 +86,12 @@ internal sealed class BucketTable
 
     private BucketStore? Open(ulong id, int limit)
     {
-        if (_stores.TryGetValue(id, out BucketStore? store) || !_settings.KeepsAll || (_stores.Count > limit && !TryCloseIdle(limit)))
+        if (_stores.TryGetValue(id, out BucketStore? store) || !_settings.KeepsAll)
             return store;
+        if (_stores.Count > limit)
+            CloseIdle(_stores.Count - limit);
+        if (_stores.Count > limit)
+            return null;
         store = Add(id, name: null, isKept: true);
         store.Restore([]);
         store.Bucket.UsedAt = _context.Clock.Now;
@@ -95,18 +99,17 @@ internal sealed class BucketTable
         return store;
     }
 
-    private bool TryCloseIdle(int limit)
+    private void CloseIdle(int count)
     {
         MonotonicTime idleSince = _context.Clock.Now - IdleAfter;
-        foreach (BucketStore idle in All.Skip(1).Where(store => store.IsIdle && store.Bucket.UsedAt <= idleSince)
-            .Where(store => store.Bucket.Name is not { } name || !_settings.Names.Contains(name)).Take(_stores.Count - limit).ToArray())
+        IEnumerable<BucketStore> unused = All.Skip(1).Where(store => store.IsIdle && store.Bucket.UsedAt <= idleSince);
+        IEnumerable<BucketStore> unlisted = unused.Where(store => store.Bucket.Name is not { } name || !_settings.Names.Contains(name));
+        foreach (BucketStore idle in unlisted.Take(count).ToArray())
         {
             idle.End("the bucket was closed", new MeshProtocol.Refused(MeshErrors.Internal, "the bucket was closed; try again"));
             _stores.Remove(idle.Bucket.Id);
             _context.Documents.Remove(idle.Bucket.Id);
         }
-
-        return _stores.Count <= limit;
     }
 
     private BucketStore Add(ulong id, BucketName? name, bool isKept)
@@ -124,12 +127,13 @@ internal sealed class BucketTable
         Capacity whole = _shared.Capacity;
         long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));
         Capacity capacity = new(whole.Bounds with { MaxBytes = Math.Min(quota, whole.Bounds.MaxBytes) }, context.Mesh.Self, whole);
-        return _stores[id] = new(context, _shared, capacity, isDefault ? null : Default.Blocked);
+        BucketStore store = new(context, _shared, capacity, isDefault ? null : Default.Blocked);
+        _stores[id] = store;
+        return store;
     }
 }
 
 /// <summary>The components that the stores of all buckets share.</summary>
-/// <param name="Run">Numbers the writes.</param>
 /// <param name="Capacity">The limits of the whole store.</param>
 /// <param name="Cache">The limit of cached entries.</param>
 /// <param name="PublishCounts">Updates the mesh view, which must be current before a write is answered.</param>

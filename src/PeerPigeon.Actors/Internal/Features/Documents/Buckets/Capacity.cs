@@ -59,28 +59,28 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
             return;
         int entries = head.IsDeletion ? 0 : sign;
         long bytes = sign * head.Size;
-        Entries = Entries + entries;
-        Bytes = Bytes + bytes;
+        Entries += entries;
+        Bytes += bytes;
         if (self?.SameBytes(head.Writer) != true)
         {
-            _othersEntries = _othersEntries + entries;
-            _othersBytes = _othersBytes + bytes;
+            _othersEntries += entries;
+            _othersBytes += bytes;
         }
 
         store?.Count(head, sign);
     }
 
     /// <summary>Whether the usage may grow by these amounts.</summary>
-    /// <param name="entries">The additional entries.</param>
-    /// <param name="bytes">The additional bytes.</param>
     /// <param name="isDeletion">Deletions may exceed the limit, but only by a factor of two, because any peer can fabricate them.</param>
     /// <param name="isOwn">Whether it is a local write.</param>
     public bool Allows(int entries, long bytes, bool isDeletion, bool isOwn)
     {
         long maxEntries = bounds.MaxRecords + (isOwn ? Math.Min(bounds.MaxRecords / ReserveDivisor, _othersEntries) : 0);
-        long maxBytes = bounds.MaxBytes + (isDeletion ? bounds.MaxBytes : isOwn ? Math.Min(bounds.MaxBytes / ReserveDivisor, _othersBytes) : 0);
-        return (entries <= 0 || UsedEntries + entries <= maxEntries) && (bytes <= 0 || UsedBytes + bytes <= maxBytes)
-            && store?.Allows(entries, bytes, isDeletion, isOwn) != false;
+        long ownReserve = isOwn ? Math.Min(bounds.MaxBytes / ReserveDivisor, _othersBytes) : 0;
+        long maxBytes = bounds.MaxBytes + (isDeletion ? bounds.MaxBytes : ownReserve);
+        bool entriesFit = entries <= 0 || UsedEntries + entries <= maxEntries;
+        bool bytesFit = bytes <= 0 || UsedBytes + bytes <= maxBytes;
+        return entriesFit && bytesFit && store?.Allows(entries, bytes, isDeletion, isOwn) != false;
     }
 
     /// <summary>Describes the usage of the limit that has the least room, for an error message.</summary>

@@ -39,7 +39,12 @@ internal sealed class DocumentsView
 
     public BucketState? Find(ulong bucket) => _buckets.GetValueOrDefault(bucket);
 
-    public BucketState Add(ulong bucket) => (_buckets = _buckets.SetItem(bucket, new BucketState()))[bucket];
+    public BucketState Add(ulong bucket)
+    {
+        BucketState state = new();
+        _buckets = _buckets.SetItem(bucket, state);
+        return state;
+    }
 
     public void Remove(ulong bucket) => _buckets = _buckets.Remove(bucket);
 

@@ -36,8 +36,15 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
     public void OnCompared() => Confirm(FirstRetry);
 
     /// <summary>Whether to refuse an entry. A confirmation covers the versions that have replaced those here, so those are still needed.</summary>
-    public bool Refuses(EntryHead head) =>
-        !Stays(head) && !(IsHandingOver && (head.Kind is DocumentKind.Removal or DocumentKind.Part || table.Entries.At(head.Place).Count > 0));
+    public bool Refuses(EntryHead head)
+    {
+        if (Stays(head))
+            return false;
+        if (!IsHandingOver)
+            return true;
+        bool mayReplaceStored = head.Kind is DocumentKind.Removal or DocumentKind.Part || table.Entries.At(head.Place).Count > 0;
+        return !mayReplaceStored;
+    }
 
     public void Erase()
     {
@@ -56,8 +63,7 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
 
     // Durable messages need their owners' removals, which record what has been handled.
     private bool Stays(EntryHead head) => context.Bucket.IsDefault
-        && (head is { Kind: DocumentKind.Note } or { Kind: DocumentKind.Removal, Owner: not null }
-            || QueueKey.IsReserved(head.Name.AsSpan(head.Owner is null ? 0 : PeerId.TextLength + 2)));
+        && (head is { Kind: DocumentKind.Note } or { Kind: DocumentKind.Removal, IsOwned: true } || QueueKey.IsReserved(head.StoredLabel));
 
     private bool IsOthersPrivate(EntryHead head) => head.Owner is { } owner && !owner.SameBytes(context.Mesh.Self)
         && (head.Kind == DocumentKind.Part ? table.Entries.At(head.DocumentPlaceIn(table.Network)).Any(one => one.IsPrivate) : head.IsPrivate);
@@ -82,9 +88,14 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
         ILookup<PeerId, ulong> byOwner = Entries.Where(head => _hasOnlyPrivate && IsOthersPrivate(head) && IsPresent(head.Owner!.Value))
             .ToLookup(head => head.Owner!.Value, head => head.Place);
         Queue<IGrouping<PeerId, ulong>> owners = new(byOwner);
-        sync.Confirmations.Begin(
-            answer => Continue(answer is StorageProtocol.Done), members: 1, Timeout,
-            head => !Stays(head) && (!IsOthersPrivate(head) || (_hasOnlyPrivate && !byOwner.Contains(head.Owner!.Value))));
+        sync.Confirmations.Begin(answer => Continue(answer is StorageProtocol.Done), members: 1, Timeout, NeedsAnyKeeper);
+
+        bool NeedsAnyKeeper(EntryHead head)
+        {
+            if (Stays(head))
+                return false;
+            return !IsOthersPrivate(head) || (_hasOnlyPrivate && !byOwner.Contains(head.Owner!.Value));
+        }
 
         void Continue(bool isConfirmed)
         {

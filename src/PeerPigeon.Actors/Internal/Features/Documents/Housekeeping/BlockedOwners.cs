@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The owners whose documents this peer refuses to store. Each is persisted as a local note entry that is not replicated.</summary>
-/// <remarks>The notes are in the default bucket. The instance of another bucket follows that one, its <c>home</c>.</remarks>
+/// <remarks>The notes are in the default bucket. The instances of the other buckets read them from its instance, their <c>home</c>.</remarks>
 internal sealed class BlockedOwners
 {
     public const string Label = "blocked";
@@ -65,8 +65,7 @@ internal sealed class BlockedOwners
                 MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock owners whose documents no longer exist");
         // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
-        note = _writers.Entries.Make(Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-            DhtKey.Plain(_table.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));
+        note = _writers.MakeNote(DhtKey.Plain(_table.Network, Label), RawJson.From(1), time: 0, item: block.Name);
         _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
     }
 
@@ -87,7 +86,10 @@ internal sealed class BlockedOwners
     {
         if (!IsNote(head) || !PeerId.TryParse(head.Item, out PeerId owner))
             return;
-        _ = isBlocked ? _notes.TryAdd(owner, head) : _notes.Remove(owner);
+        if (isBlocked)
+            _notes.TryAdd(owner, head);
+        else
+            _notes.Remove(owner);
         Owners = [.. _notes.Keys.Select(blocked => blocked.Id)];
         Prefixes = [.. Owners.Select(OwnerPrefix.Of).Distinct().Order()];
     }

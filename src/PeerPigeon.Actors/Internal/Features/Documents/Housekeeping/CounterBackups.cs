@@ -8,8 +8,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Exports and imports counters as their signed entries, which merge with the copies of other members instead of adding to them.</summary>
 /// <param name="mesh">Verifies signatures.</param>
-/// <param name="names">Resolves names to keys.</param>
-/// <param name="writers">Write local entries.</param>
 /// <param name="counters">Reads the value.</param>
 /// <param name="exclusive">Writes the amount that the entries do not account for.</param>
 internal sealed class CounterBackups(

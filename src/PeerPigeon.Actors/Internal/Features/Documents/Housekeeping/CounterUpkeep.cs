@@ -12,11 +12,11 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="timers">Confirm that a grace period has really passed.</param>
 /// <param name="agreedNow">The time that other members agree has passed; null while this peer may not remove the shares of others.</param>
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
-/// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
+/// <param name="catchUp">Knows whether this peer has compared, and so has the latest version of its own sums.</param>
 /// <param name="hasV020Members">Whether clearing a counter deletes the sums, including concurrent additions.</param>
 internal sealed class CounterUpkeep(
     DocumentTable table, DocumentCommits commits, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow,
-    TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
+    TimeSpan deletionsKept, CatchUp catchUp, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(30);
@@ -33,10 +33,11 @@ internal sealed class CounterUpkeep(
     /// <inheritdoc cref="DocumentReplica.Changed" />
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
-        if (after is [{ Kind: DocumentKind.Cleared } marker, ..] && counters.IsOwn(marker) && _cleared.Add(marker.Name) && !clock.IsRunning(this))
-            clock.Once(this, ReleaseDelay, ReleaseOwn);
-        if (before is not [{ Kind: DocumentKind.Counter, Description.Label: { } name } sum, ..] || !CounterRuns.AreListed(sum)
-            || !counters.IsOwn(sum))
+        if (after is [{ Kind: DocumentKind.Cleared } marker, ..] && counters.IsOwn(marker))
+            ReleaseSoon(marker.Name);
+        if (before is not [{ Kind: DocumentKind.Counter, Description.Label: { } name } sum, ..])
+            return;
+        if (!CounterRuns.AreListed(sum) || !counters.IsOwn(sum))
             return;
         CounterRuns runs = new CounterShare(table.Encryption, before, []).Added.Runs;
         if (!LostRuns(runs, sum, after).Any())
@@ -67,28 +68,41 @@ internal sealed class CounterUpkeep(
         timers.Update();
         long? now = agreedNow();
         _isDue = now is null;
-        foreach (string name in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared && hasCompared()).Select(head => head.Name)
-            .Distinct(StringComparer.Ordinal).ToArray())
+        IEnumerable<EntryHead> markers = catchUp.HasCompared ? table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared) : [];
+        foreach (string name in markers.Select(marker => marker.Name).Distinct(StringComparer.Ordinal).ToArray())
             Release(name, share => counters.IsOwn(share.Latest) || IsAbandoned(share, now));
-        foreach (DeferredWrite write in now is null ? [] : retired.Settle(now.Value, timers))
+        if (now is null)
+            return;
+        foreach (DeferredWrite write in retired.Settle(now.Value, timers))
             enqueue(write, static _ => { });
     }
 
     public void End() => _isStopped = true;
 
+    private void ReleaseSoon(string storedName)
+    {
+        bool isNew = _cleared.Add(storedName);
+        if (isNew && !clock.IsRunning(this))
+            clock.Once(this, ReleaseDelay, ReleaseOwn);
+    }
+
     // Only after a comparison is this peer sure to have the latest versions of its own sums.
     private void ReleaseOwn()
     {
-        if (!hasCompared())
+        if (!catchUp.HasCompared)
             return;
         foreach (string name in _cleared.ToArray())
             Release(name, share => counters.IsOwn(share.Latest));
         _cleared.Clear();
     }
 
-    private bool IsAbandoned(CounterShare share, long? now) => share.Latest.Causality is not null
-        && GracePeriodOf(share, deletionsKept) is var period && share.Markers.All(
-            marker => now - (marker.Clock >> Causality.LogicalBits) > period.TotalMilliseconds && timers.ElapsedOf(marker) >= period);
+    private bool IsAbandoned(CounterShare share, long? now)
+    {
+        if (share.Latest.Causality is null)
+            return false;
+        TimeSpan period = GracePeriodOf(share, deletionsKept);
+        return share.Markers.All(marker => now - marker.ClockTime > period.TotalMilliseconds && timers.ElapsedOf(marker) >= period);
+    }
 
     private void Release(string storedName, Func<CounterShare, bool> isFinal)
     {

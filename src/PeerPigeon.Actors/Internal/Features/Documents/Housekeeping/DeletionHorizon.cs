@@ -31,12 +31,13 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     /// <summary>Whether an entry records a deletion that was made before a time, and can be purged.</summary>
     /// <remarks>Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.</remarks>
     public static bool IsOlderThan(EntryHead head, long time) =>
-        head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 } && TimeOf(head) < time;
+        head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 } && head.ClockTime < time;
 
     /// <summary>Determines how current the loaded entries are, before any arrive from other members.</summary>
     public void OnLoaded()
     {
-        (Forgotten, _settled) = (ReadNote(item: ""), ReadNote(SettledItem));
+        Forgotten = ReadNote(item: "");
+        _settled = ReadNote(SettledItem);
         _newestAtStart = FindNewest();
         Purge();
     }
@@ -79,7 +80,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     /// <summary>Whether this peer has purged an entry, or would. Other members may still offer it.</summary>
     /// <remarks>An old deletion of a version that is still stored has never arrived here, for example because its writer was switched off.</remarks>
     public bool IsOutdated(EntryHead head) => IsPurgeable(head)
-        && (head.IsDeleted ? table.Entries.At(head.Place).Count == 0 : TimeOf(head) <= Forgotten && !table.Replica.WouldEnd(head));
+        && (head.IsDeleted ? table.Entries.At(head.Place).Count == 0 : head.ClockTime <= Forgotten && !table.Replica.WouldEnd(head));
 
     public void Purge()
     {
@@ -90,11 +91,11 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         EntryHead[] old =
         [
             .. table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head))
-                .Where(head => head.IsDeleted || TimeOf(head) + Tolerance <= newest),
+                .Where(head => head.IsDeleted || head.ClockTime + Tolerance <= newest),
         ];
         foreach (EntryHead head in old)
             table.Replica.Drop(head);
-        Advance(old.Where(head => !head.IsDeleted).Select(TimeOf).DefaultIfEmpty().Max());
+        Advance(old.Where(head => !head.IsDeleted).Select(head => head.ClockTime).DefaultIfEmpty().Max());
     }
 
     /// <summary>Handles another member's <see cref="Forgotten"/>, before any entry is sent to that member.</summary>
@@ -110,18 +111,16 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         EntryHead[] stale =
         [
             .. table.Entries.All.Where(IsSharedCopy)
-                .Where(head => head is { IsDeleted: false, Kind: not (DocumentKind.Removal or DocumentKind.Part) } && TimeOf(head) <= knownUpTo),
+                .Where(head => head is { IsDeleted: false, Kind: not (DocumentKind.Removal or DocumentKind.Part) } && head.ClockTime <= knownUpTo),
         ];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);
         return stale.Length;
     }
 
-    private static long TimeOf(EntryHead head) => head.Clock >> Causality.LogicalBits;
+    private long FindNewest() => table.Entries.All.Where(IsSharedCopy).Select(head => head.ClockTime).DefaultIfEmpty().Max();
 
-    private long FindNewest() => table.Entries.All.Where(IsSharedCopy).Select(TimeOf).DefaultIfEmpty().Max();
-
-    private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
+    private bool IsSharedCopy(EntryHead head) => !head.IsOwned && head.Kind != DocumentKind.Note && !pending.Contains(head);
 
     private bool IsPurgeable(EntryHead head) =>
         table.Replica.IsHalfFull && (head.IsDeleted ? agreed.Confirmed : agreed.Now) is { } now && IsOlderThan(head, now - Kept);
@@ -141,7 +140,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
             return;
         _isSettlingDue = false;
         long settled = table.Entries.All.Where(head => !head.IsDeleted && IsOlderThan(head, now - Tolerance) && IsSharedCopy(head))
-            .Select(TimeOf).DefaultIfEmpty().Max();
+            .Select(head => head.ClockTime).DefaultIfEmpty().Max();
         if (settled <= _settled || FindNewest() >= settled + Tolerance)
             return;
         _settled = settled;
@@ -154,8 +153,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     {
         try
         {
-            EntryHead note = writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, RawJson.From(1), mesh.Self, time, kind: DocumentKind.Note, item: item));
+            EntryHead note = writers.MakeNote(_key, RawJson.From(1), time, item);
             writers.Entries.Write(Label, [note], deleted: [], static _ => { });
         }
         catch (MeshException)

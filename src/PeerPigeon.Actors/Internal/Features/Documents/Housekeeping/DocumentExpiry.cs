@@ -24,7 +24,7 @@ internal sealed class DocumentExpiry
     private readonly ExpiryClock _expiryClock;
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Expires, ulong Place, ulong Id)> _valid = [], _hidden = [];
-    private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];      // the next step of each hidden version, in monotonic time
+    private readonly SortedSet<(MonotonicTime Due, ulong Place, ulong Id)> _due = [];      // the next step of each hidden version
     private readonly Dictionary<EntryHead, Progress> _progress = [];
     private bool _isStopped;
 
@@ -41,22 +41,29 @@ internal sealed class DocumentExpiry
         agreed.Known += OnTimeKnown;
     }
 
+    private MonotonicTime Now => _clock.Now.RoundDownToMillisecond();
+
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
-    public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
-        ? !isOutlived && _agreed.Confirmed >= expires + KeptMilliseconds
+    public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 } expiring
+        ? !expiring.IsOutlived && _agreed.Confirmed >= expiring.Expires + KeptMilliseconds
         : IsOutdatedQueueEntry(head);
 
     /// <summary>Drops old durable messages and receipts that lost their time to live on the way through a member of version 0.2.0.</summary>
     public void PurgeQueues()
     {
-        foreach (EntryHead old in _table.Entries.QueueBytes == 0 ? [] : _table.Entries.All.Where(IsOutdatedQueueEntry).ToArray())
+        if (_table.Entries.QueueBytes == 0)
+            return;
+        foreach (EntryHead old in _table.Entries.All.Where(IsOutdatedQueueEntry).ToArray())
             _table.Replica.Drop(old);
     }
 
     /// <summary>Makes what is hidden match the wall clock, which may have been set since the last timer.</summary>
     public void ApplyClock()
     {
-        if (!_isStopped && UpdateVisibility())
+        if (_isStopped)
+            return;
+        bool hasChanged = UpdateVisibility();
+        if (hasChanged)
             Schedule();
     }
 
@@ -64,16 +71,16 @@ internal sealed class DocumentExpiry
 
     private static (long, ulong, ulong) KeyOf(EntryHead head) => (head.Causality!.Expires, head.Place, head.Id);
 
-    private EntryHead HeadOf((long, ulong Place, ulong Id) key) => _table.Entries.At(key.Place).First(held => held.Id == key.Id);
+    private EntryHead HeadOf<TTime>((TTime, ulong Place, ulong Id) key) => _table.Entries.At(key.Place).First(held => held.Id == key.Id);
 
     private bool IsOutdatedQueueEntry(EntryHead head) => QueueKey.Of(head) is { } key && _agreed.Confirmed >= key.Id.RetainedUntil + KeptMilliseconds;
 
     private void OnAdded(EntryHead head)
     {
-        if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 and var expires })
+        if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 })
             return;
-        head.IsExpired = _writers.Run.Now >= expires;
-        _progress[head] = new(_clock.ElapsedMilliseconds);
+        head.IsExpired = _writers.Run.Now >= head.Causality.Expires;
+        _progress[head] = new(Now);
         _valid.Add(KeyOf(head));
         if (_valid.Min.Id == head.Id)
             Schedule();
@@ -92,7 +99,7 @@ internal sealed class DocumentExpiry
     {
         if (!_isStopped)
             _expiryClock.Review();
-        foreach ((long, ulong, ulong) key in _due.ToArray())
+        foreach ((MonotonicTime, ulong, ulong) key in _due.ToArray())
             SetDue(HeadOf(key), delay: 0);
         Schedule();
     }
@@ -101,7 +108,8 @@ internal sealed class DocumentExpiry
     {
         Progress progress = _progress[head];
         _due.Remove((progress.Due, head.Place, head.Id));
-        _due.Add((progress.Due = _clock.ElapsedMilliseconds + Math.Min(delay, RetryMilliseconds), head.Place, head.Id));
+        progress.Due = Now + TimeSpan.FromMilliseconds(Math.Min(delay, RetryMilliseconds));
+        _due.Add((progress.Due, head.Place, head.Id));
     }
 
     // The delay is capped, because the wall clock may be adjusted meanwhile.
@@ -109,9 +117,9 @@ internal sealed class DocumentExpiry
     {
         if (_isStopped || _progress.Count == 0)
             return;
-        long delay = Math.Min(
-            _valid.Count > 0 ? _valid.Min.Expires - _writers.Run.Now : MaxDelay,
-            _due.Count > 0 ? _due.Min.Due - _clock.ElapsedMilliseconds : MaxDelay);
+        long untilExpiry = _valid.Count > 0 ? _valid.Min.Expires - _writers.Run.Now : MaxDelay;
+        long untilStep = _due.Count > 0 ? (long)(_due.Min.Due - Now).TotalMilliseconds : MaxDelay;
+        long delay = Math.Min(untilExpiry, untilStep);
         _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(delay, 0, MaxDelay)), ExpireAll);
     }
 
@@ -120,10 +128,18 @@ internal sealed class DocumentExpiry
         _expiryClock.Review();
         long now = _writers.Run.Now;
         bool hasChanged = false;
-        for (; _hidden.Count > 0 && _hidden.Max.Expires > now; hasChanged = true)
+        while (_hidden.Count > 0 && _hidden.Max.Expires > now)
+        {
             Show(HeadOf(_hidden.Max));
-        for (; _valid.Count > 0 && _valid.Min.Expires <= now; hasChanged = true)
+            hasChanged = true;
+        }
+
+        while (_valid.Count > 0 && _valid.Min.Expires <= now)
+        {
             Hide(HeadOf(_valid.Min));
+            hasChanged = true;
+        }
+
         return hasChanged;
     }
 
@@ -148,8 +164,9 @@ internal sealed class DocumentExpiry
     {
         if (!_isStopped)
             UpdateVisibility();
-        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= _clock.ElapsedMilliseconds)
+        while (!_isStopped && _due.Count > 0 && _due.Min.Due <= Now)
         {
+            (MonotonicTime, ulong, ulong) next = _due.Min;
             _due.Remove(next);
             EntryHead head = HeadOf(next);
             if (_expiryClock.IsCorrecting(head))
@@ -163,13 +180,16 @@ internal sealed class DocumentExpiry
         Schedule();
     }
 
+    private bool MustBeDeleted(EntryHead head) => head.Causality!.IsOutlived || (!head.IsOwned && MayReturnWithoutExpiry(head));
+
     // Version 0.2.0 returns a document without its expiry, and so does a copy that was made for it.
-    private bool MustBeDeleted(EntryHead head) => head.Causality!.IsOutlived || (head.Owner is null
-        && (_writers.Removals.HasV020Members || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false })));
+    private bool MayReturnWithoutExpiry(EntryHead head) =>
+        _writers.Removals.HasV020Members || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false });
 
     private void Expire(EntryHead head)
     {
-        long expires = head.Causality!.Expires, wait = TimeUntil(expires, head);
+        long expires = head.Causality!.Expires;
+        long wait = TimeUntil(expires, head);
         SetDue(head, Math.Max(wait, 0));
         _progress[head].IsConfirmed = wait <= 0;
         // Deleting a durable message would record it as handled.
@@ -181,7 +201,8 @@ internal sealed class DocumentExpiry
     {
         // Members delete at different times, so that usually only one has to.
         long spread = MustBeDeleted(head) ? (long)((head.Id ^ _writers.Run.Replica) % KeptMilliseconds) : 0;
-        if (TimeUntil(head.Causality!.Expires + KeptMilliseconds + spread, head) is > 0 and var wait)
+        long wait = TimeUntil(head.Causality!.Expires + KeptMilliseconds + spread, head);
+        if (wait > 0)
             SetDue(head, wait);
         else if (!MustBeDeleted(head))
             _table.Replica.Drop(head);
@@ -193,9 +214,14 @@ internal sealed class DocumentExpiry
     // have held the version for the whole span from its write to the deadline, in monotonic time.
     private long TimeUntil(long time, EntryHead head)
     {
-        long now = _writers.Run.Now, byAge = time - head.Time - (_clock.ElapsedMilliseconds - _progress[head].AddedAt);
-        long? confirmed = _agreed.Confirmed ?? (_table.Replica.IsHalfFull && _agreed.IsSteadyFor(SteadyWhenShort) ? now : null);
-        return Math.Max(time - now, Math.Min(byAge, time - confirmed ?? byAge));
+        long now = _writers.Run.Now;
+        long heldFor = (long)(Now - _progress[head].AddedAt).TotalMilliseconds;
+        long byAge = time - head.Time - heldFor;
+        long? confirmed = _agreed.Confirmed;
+        if (confirmed is null && _table.Replica.IsHalfFull && _agreed.IsSteadyFor(SteadyWhenShort))
+            confirmed = now;
+        long untilProven = confirmed is null ? byAge : Math.Min(byAge, time - confirmed.Value);
+        return Math.Max(time - now, untilProven);
     }
 
     private void DeleteIfAgreed(EntryHead head)
@@ -210,8 +236,7 @@ internal sealed class DocumentExpiry
     {
         IReadOnlyList<EntryHead> versions = _table.Entries.At(head.Place);
         EntryHead[] valid = [.. VersionRules.Visible(versions).Union(versions.Where(other => other.Causality?.Expires > time))];
-        if (valid.Contains(head) || valid.Any(other => other.Causality?.Origins.Intersect(head.Causality!.Origins).Any() != false
-            || other.Clock <= head.Causality!.Floor))
+        if (valid.Contains(head) || valid.Any(other => WouldBeDeletedWith(other, head.Causality!)))
             return;
         try
         {
@@ -223,11 +248,17 @@ internal sealed class DocumentExpiry
         }
     }
 
-    private sealed class Progress(long addedAt)
+    private static bool WouldBeDeletedWith(EntryHead other, Causality deleted)
     {
-        public long AddedAt => addedAt;
+        bool mayShareOrigin = other.Causality is null || other.Causality.Origins.Intersect(deleted.Origins).Any();
+        return mayShareOrigin || other.Clock <= deleted.Floor;
+    }
 
-        public long Due { get; set; }
+    private sealed class Progress(MonotonicTime addedAt)
+    {
+        public MonotonicTime AddedAt => addedAt;
+
+        public MonotonicTime Due { get; set; }
 
         /// <summary>Whether other clocks or the running time confirm its expiry.</summary>
         public bool IsConfirmed { get; set; }

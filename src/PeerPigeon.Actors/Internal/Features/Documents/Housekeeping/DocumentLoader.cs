@@ -24,7 +24,10 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, Entr
         {
             if (row is { IsIndexed: false, Head.Parts: > 0 })
                 table.Describe(row.Head);
-            if (row.IsForged || !table.Restore(row.Head))
+            bool isKept = false;
+            if (!row.IsForged)
+                isKept = table.Restore(row.Head);
+            if (!isKept)
                 commits.OnDropped(row.Head);
             else if (!row.IsIndexed && mesh.Ports.Documents is IIndexedDocumentStorage)
                 commits.Rewrite(row.Head);

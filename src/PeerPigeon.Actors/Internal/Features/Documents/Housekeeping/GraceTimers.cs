@@ -9,9 +9,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// Wall clocks can be wrong together, for example after an error of their time server. The timers count monotonic time, and are saved in a local
 /// note. Entries of the same day share a timer, which bounds the note's size. A lost or restored note only makes the periods longer.
 /// </remarks>
-/// <param name="writers">Write the note.</param>
-/// <param name="clock">The monotonic clock.</param>
-internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
+internal sealed class GraceTimers(DocumentTable table, Writers writers, IActorClock clock)
 {
     private const string Label = "grace-timers";
 
@@ -20,7 +18,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
     private SortedDictionary<long, TimeSpan>? _elapsed;      // by day since 1970
-    private TimeSpan _updatedAt = clock.Elapsed, _savedAt = clock.Elapsed;
+    private MonotonicTime _updatedAt = clock.Now, _savedAt = clock.Now;
 
     private EntryHead? Note => table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note : null;
 
@@ -31,7 +29,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
     public void Update()
     {
         SortedDictionary<long, TimeSpan> before = _elapsed ?? Load();
-        TimeSpan now = clock.Elapsed;
+        MonotonicTime now = clock.Now;
         _elapsed = [];
         foreach (long day in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared).Select(DayOf))
             _elapsed[day] = before.TryGetValue(day, out TimeSpan elapsed) ? elapsed + (now - _updatedAt) : TimeSpan.Zero;
@@ -42,7 +40,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
             Save(_elapsed);
     }
 
-    private static long DayOf(EntryHead head) => (head.Clock >> Causality.LogicalBits) / TimeSpan.MillisecondsPerDay;
+    private static long DayOf(EntryHead head) => head.ClockTime / TimeSpan.MillisecondsPerDay;
 
     private SortedDictionary<long, TimeSpan> Load()
     {
@@ -62,8 +60,7 @@ internal sealed class GraceTimers(MeshContext mesh, DocumentTable table, Writers
         RawJson value = RawJson.From(new JArray(elapsed.Select(timer => new JArray(timer.Key, (long)timer.Value.TotalSeconds))));
         try
         {
-            EntryHead note = writers.Entries.Make(Label, new Causality(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, value, mesh.Self, time: (Note?.Time ?? 0) + 1, kind: DocumentKind.Note));
+            EntryHead note = writers.MakeNote(_key, value, time: (Note?.Time ?? 0) + 1);
             writers.Entries.Write(Label, [note], deleted: [], static _ => { });
         }
         catch (MeshException)

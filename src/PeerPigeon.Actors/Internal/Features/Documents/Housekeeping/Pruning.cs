@@ -18,8 +18,8 @@ internal sealed class Pruning(
     public (IReadOnlyList<EntryHead> Entries, ImmutableArray<IWrite> Writes) OfUnreadable(PruneOptions options)
     {
         (EntryHead Head, DeferredWrite Removal)[] found = [.. unreadable.Find(isLocal: !catchUp.HasCompared)];
-        if (catchUp.HasCompared && !options.DryRun && options.OlderThan > TimeSpan.Zero
-            && found.Select(one => one.Head).FirstOrDefault(table.Encryption.MayUseNewerKey) is { } recent)
+        bool protectsRecentEntries = catchUp.HasCompared && !options.DryRun && options.OlderThan > TimeSpan.Zero;
+        if (protectsRecentEntries && found.Select(one => one.Head).FirstOrDefault(table.Encryption.MayUseNewerKey) is { } recent)
         {
             throw new MeshException(
                 MeshErrors.Conflict,

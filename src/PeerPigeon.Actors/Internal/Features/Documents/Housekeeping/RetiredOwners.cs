@@ -44,14 +44,16 @@ internal sealed class RetiredOwners
 
     /// <summary>Whether a version is removed with its owner. Durable messages and the records of deletions stay.</summary>
     public static bool IsRemovable(EntryHead head) =>
-        head is { Kind: DocumentKind.Document or DocumentKind.Part, IsDeleted: false, IsQueued: false } && head.Traits.HasFlag(EntryTraits.Owned);
+        head is { Kind: DocumentKind.Document or DocumentKind.Part, IsDeleted: false, IsQueued: false, IsOwned: true };
 
     /// <summary>Whether to store a received note.</summary>
     public bool Accepts(EntryHead head) => RetirementNote.IsNote(head) && !IsOutdated(head);
 
     public bool Refuses(EntryHead head)
     {
-        if (_obeyed.Count == 0 || !IsRemovable(head) || head.Owner is not { } owner || Self?.SameBytes(owner) == true)
+        if (_obeyed.Count == 0 || !IsRemovable(head))
+            return false;
+        if (head.Owner is not { } owner || IsSelf(owner))
             return false;
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
@@ -65,7 +67,6 @@ internal sealed class RetiredOwners
     /// <summary>Writes the notes that retire owners, and replies with <see cref="StorageProtocol.Done"/>.</summary>
     /// <param name="owners">The owners whose documents are all removed.</param>
     /// <param name="others">The note about the private documents of other owners, if any.</param>
-    /// <param name="end">Receives the reply.</param>
     /// <exception cref="MeshException">They cannot be written.</exception>
     public void Retire(IEnumerable<PeerId> owners, RetirementNote? others, Action<object> end)
     {
@@ -108,11 +109,13 @@ internal sealed class RetiredOwners
         ? _agreed.IsSteady
         : _agreed.Confirmed - note.Time >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
+    private bool IsSelf(PeerId? peer) => peer is { } id && Self?.SameBytes(id) == true;
+
     private void OnAdded(EntryHead head)
     {
         if (_lastWrites is not null && head.Time > _lastWrites.GetValueOrDefault(head.Writer))
             _lastWrites[head.Writer] = head.Time;
-        if (head is { IsPrivate: true, IsQueued: false } && head.Time < _oldestOwnPrivate && Self is { } self && head.Owner?.SameBytes(self) == true)
+        if (head is { IsPrivate: true, IsQueued: false } && head.Time < _oldestOwnPrivate && IsSelf(head.Owner))
         {
             _oldestOwnPrivate = head.Time;
             foreach (EntryHead note in _notes.Where(note => note.Item == RetirementNote.PrivateItem))
@@ -130,7 +133,7 @@ internal sealed class RetiredOwners
         else if (Read(head) is { } note)
         {
             CheckOwn(head, note);
-            if (Self?.SameBytes(signer) == true || _context.IsOperator(signer))
+            if (IsSelf(signer) || _context.IsOperator(signer))
             {
                 _obeyed[head] = note;
                 _mustSweep = true;
@@ -157,7 +160,8 @@ internal sealed class RetiredOwners
         if (note is null || Self is not { } self || head.Time <= _ownRetiredAt)
             return;
         bool isListed = note.Owners.Contains(OwnerPrefix.Of(self));
-        if (note.Before is null ? !isListed : isListed || _oldestOwnPrivate >= note.Before)
+        bool retiresSelf = note.Before is null ? isListed : !isListed && _oldestOwnPrivate < note.Before;
+        if (!retiresSelf)
             return;
         _ownRetiredAt = head.Time;
         ReviewSoon();
@@ -197,8 +201,7 @@ internal sealed class RetiredOwners
     }
 
     private EntryHead Make(string item, RawJson value, long time) =>
-        _writers.Entries.Make(RetirementNote.Label, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-            DhtKey.Owned(_table.Network, Self!.Value, RetirementNote.Label), value, _context.Mesh.Self, time, kind: DocumentKind.Note, item: item));
+        _writers.MakeNote(DhtKey.Owned(_table.Network, Self!.Value, RetirementNote.Label), value, time, item);
 
     private void Drop(Func<EntryHead, bool> isRetired)
     {

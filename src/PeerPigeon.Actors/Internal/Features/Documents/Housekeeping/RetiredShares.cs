@@ -9,7 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// grace period, a later sum voids the claim, and one of several concurrent claims wins. Its writer then absorbs the shares of that prune:
 /// it replaces them with one sum, which its next prune claims in turn.
 /// </remarks>
-/// <param name="writers">Write local entries.</param>
 /// <param name="counters">Writes sums and markers.</param>
 /// <param name="exclusive">Writes the replacement of a share that cannot wait.</param>
 /// <param name="backups">Rewrites an imported amount.</param>
@@ -89,13 +88,22 @@ internal sealed class RetiredShares(
                 end));
         }
 
-        bool IsDue(EntryHead claim) => IsOwn(claim) && !isPending(claim) && ShareOf(claim) is { Amount: not null }
-            && PeriodsOf(claim) is >= 1 and < 2 && timers.ElapsedOf(claim) >= GracePeriodOf(claim);
+        bool IsDue(EntryHead claim)
+        {
+            bool isReplicatedOwnClaim = IsOwn(claim) && !isPending(claim);
+            if (!isReplicatedOwnClaim || ShareOf(claim) is not { Amount: not null })
+                return false;
+            return PeriodsOf(claim) is >= 1 and < 2 && timers.ElapsedOf(claim) >= GracePeriodOf(claim);
+        }
 
         // A claim lapses if its writer has left too, so that another peer can prune the share.
-        bool IsObsolete(EntryHead claim) => claim.IsHeld && (PeriodsOf(claim) >= 2 || (IsOwn(claim) && ShareOf(claim) is null));
+        bool IsObsolete(EntryHead claim)
+        {
+            bool hasLapsed = claim.IsHeld && PeriodsOf(claim) >= 2;
+            return hasLapsed || (IsOwn(claim) && ShareOf(claim) is null);
+        }
 
-        double PeriodsOf(EntryHead claim) => (now - (claim.Clock >> Causality.LogicalBits)) / GracePeriodOf(claim).TotalMilliseconds;
+        double PeriodsOf(EntryHead claim) => (now - claim.ClockTime) / GracePeriodOf(claim).TotalMilliseconds;
 
         TimeSpan GracePeriodOf(EntryHead claim) => CounterUpkeep.GracePeriodOf(ShareOf(claim), mesh.Settings.Documents.DeletionsKept);
     }

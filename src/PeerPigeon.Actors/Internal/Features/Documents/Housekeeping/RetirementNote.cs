@@ -24,29 +24,38 @@ internal sealed record RetirementNote(IReadOnlySet<ulong> Owners, long? Before =
     /// <summary>The ids in one list, which then fits into the smallest <c>storage.value-bytes</c>.</summary>
     public const int OwnersPerList = 512;
 
-    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, IsFrozen: false, Owner: not null }
-        && head.Name.AsSpan(PeerId.TextLength + 2) is Label
-        && (head.Item is PrivateItem or ReturnedItem
-            || (int.TryParse(head.Item, NumberStyles.None, CultureInfo.InvariantCulture, out int list) && list < MaxLists
-                && head.Item == ItemOf(list)));
+    public static bool IsNote(EntryHead head)
+    {
+        if (head is not { Kind: DocumentKind.Note, IsFrozen: false, IsOwned: true, StoredLabel: Label })
+            return false;
+        return head.Item is PrivateItem or ReturnedItem || IsListItem(head.Item);
+    }
 
     public static string ItemOf(int list) => list.ToString(CultureInfo.InvariantCulture);
 
     /// <returns>Null if the value is malformed.</returns>
     public static RetirementNote? Read(string item, RawJson value)
     {
-        if (value.ToToken() is not JObject json || json["owners"] is not JValue { Value: string text } || !Base64Url.IsValid(text, out int length)
-            || length % sizeof(ulong) != 0)
+        if (value.ToToken() is not JObject json || json["owners"] is not JValue { Value: string text })
+            return null;
+        if (!Base64Url.IsValid(text, out int length) || length % sizeof(ulong) != 0)
             return null;
         HashSet<ulong> owners = [.. Base64Url.DecodeFromChars(text).Chunk(sizeof(ulong)).Select(id => BinaryPrimitives.ReadUInt64BigEndian(id))];
-        return item != PrivateItem ? new(owners) : json["before"] is JValue { Value: long before } ? new(owners, before) : null;
+        if (item != PrivateItem)
+            return new(owners);
+        return json["before"] is JValue { Value: long before } ? new(owners, before) : null;
     }
 
     /// <summary>Whether it applies to a version of an owner with this id prefix. The version must have its description.</summary>
-    public bool Covers(ulong owner, EntryHead head, Func<long> lastWrite) => Before is not { } before
-        ? Owners.Contains(owner)
-        : head is { Kind: DocumentKind.Document, IsPrivate: true, Description.HasOtherReaders: false } && head.Time < before
-            && !Owners.Contains(owner) && lastWrite() < before;
+    public bool Covers(ulong owner, EntryHead head, Func<long> lastWrite)
+    {
+        bool isListed = Owners.Contains(owner);
+        if (Before is not { } before)
+            return isListed;
+        if (isListed || head is not { Kind: DocumentKind.Document, IsPrivate: true, Description.HasOtherReaders: false })
+            return false;
+        return head.Time < before && lastWrite() < before;
+    }
 
     public RawJson ToJson()
     {
@@ -58,4 +67,7 @@ internal sealed record RetirementNote(IReadOnlySet<ulong> Owners, long? Before =
             json["before"] = before;
         return RawJson.From(json);
     }
+
+    private static bool IsListItem(string item) =>
+        int.TryParse(item, NumberStyles.None, CultureInfo.InvariantCulture, out int list) && list < MaxLists && item == ItemOf(list);
 }

@@ -66,8 +66,11 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
     }
 
     // A member that keeps all buckets also has stores for those that are only announced, or were only read.
-    private bool IsListed(BucketStore store) => store.Bucket.IsDefault || store.Table.Entries.Count > 0
-        || (store.Bucket.Name is { } name && context.Mesh.Settings.Documents.Buckets.Names.Contains(name));
+    private bool IsListed(BucketStore store)
+    {
+        bool isConfigured = store.Bucket.Name is { } name && context.Mesh.Settings.Documents.Buckets.Names.Contains(name);
+        return isConfigured || store.Bucket.IsDefault || store.Table.Entries.Count > 0;
+    }
 
     private ImmutableArray<PeerId> KeepersOf(ulong bucket, bool isKept) =>
         [.. isKept ? [context.Mesh.Self] : Array.Empty<PeerId>(), .. keepers.Of(bucket).Select(member => member.Id).Order()];
@@ -86,7 +89,9 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
         if (context.View.Status.IsInFallbackMode)
             throw new MeshException(MeshErrors.NotConnected, "all members seem absent during a fallback; prune after the return, or name the owners");
         bool knowsMembers = context.Memory.IsAlone || context.Memory.Directory?.Directory == DirectoryState.Complete;
-        return context.View.Status.IsActive && knowsMembers && store.Bucket.State.CatchUp != CatchUpState.Pending ? present : throw new MeshException(
+        if (context.View.Status.IsActive && knowsMembers && store.Bucket.State.CatchUp != CatchUpState.Pending)
+            return present;
+        throw new MeshException(
             MeshErrors.NotConnected,
             "this peer cannot tell which members have departed until it is connected and has caught up; wait, or name the owners");
     }

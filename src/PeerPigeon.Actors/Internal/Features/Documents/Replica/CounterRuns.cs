@@ -25,11 +25,16 @@ internal sealed record CounterRuns(ImmutableArray<CounterRun> Runs, long Earlier
     public static bool AreListed(EntryHead head) =>
         head is { Kind: DocumentKind.Counter or DocumentKind.Cleared, Causality.Seen: [{ Replica: Causality.FloorReplica }, _, ..] };
 
-    public static CounterRuns Of(EntryHead head) => AreListed(head) && head.Causality!.Seen is var dots
-        ? new(
-            [.. dots.Skip(2).Chunk(2).Select(pair => new CounterRun(unchecked((long)pair[0].Replica), pair[0].Number, pair[^1].Replica))],
-            dots[1].Number, dots[0].Number) { Unshared = dots[1].Replica }
-        : None;
+    /// <summary>Decodes the result of <see cref="ToDots"/>.</summary>
+    public static CounterRuns Of(EntryHead head)
+    {
+        if (!AreListed(head))
+            return None;
+        ImmutableArray<Dot> dots = head.Causality!.Seen;
+        IEnumerable<CounterRun> runs = dots.Skip(2).Chunk(2)
+            .Select(pair => new CounterRun(Id: unchecked((long)pair[0].Replica), Clock: pair[0].Number, SealedAmount: pair[^1].Replica));
+        return new([.. runs], Earlier: dots[1].Number, Floor: dots[0].Number) { Unshared = dots[1].Replica };
+    }
 
     /// <summary>Merges branches of one sum.</summary>
     /// <param name="branches">Each with its total; at least one.</param>

@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The replicated state of one network's documents: it merges versions and removals, in whatever order they come.</summary>
-/// <param name="capacity">The storage limits.</param>
 internal sealed class DocumentReplica(Capacity capacity)
 {
     /// <summary>The label of the key under which removals are stored.</summary>
@@ -38,8 +37,7 @@ internal sealed class DocumentReplica(Capacity capacity)
     /// <summary>Whether an entry is one that a peer of this version can have written.</summary>
     public static bool IsWellFormed(EntryHead head, DhtKey key) => head.Kind switch
     {
-        DocumentKind.Removal => head is { Causality.Origins.IsEmpty: true, Ended: not null, IsFrozen: false } && key.Label == Removals
-            && ReplicaOf(head) is { } replica && head.Item == ItemOf(replica),
+        DocumentKind.Removal => head is { Causality.Origins.IsEmpty: true, Ended: not null, IsFrozen: false } && NamesReplica(head, key),
         DocumentKind.Cleared or DocumentKind.Note => head is { Causality: not null, IsDeleted: false },
         DocumentKind.Part => head.Causality is null,
         _ => head.Causality is null || head is { IsDeleted: false, IsFrozen: false, Causality.Origins.IsEmpty: false },
@@ -93,7 +91,6 @@ internal sealed class DocumentReplica(Capacity capacity)
     }
 
     /// <summary>Whether entries fit. They always do if they are no larger than the entries they replace.</summary>
-    /// <param name="incoming">The entries to add.</param>
     /// <param name="replaced">The entries they replace.</param>
     /// <param name="reserved">Bytes reserved elsewhere.</param>
     /// <param name="isOwn">Whether they are a local write.</param>
@@ -105,6 +102,9 @@ internal sealed class DocumentReplica(Capacity capacity)
             return bytes <= 0 || Table.QueueBytes + capacity.Whole.Former.QueueBytes + reserved + bytes <= QueueLimit(queued);
         return capacity.Allows(more, bytes <= 0 ? 0 : reserved + bytes, incoming.All(head => head.IsDeletion), isOwn);
     }
+
+    private static bool NamesReplica(EntryHead removal, DhtKey key) =>
+        key.Label == Removals && ReplicaOf(removal) is { } replica && removal.Item == ItemOf(replica);
 
     private static ulong? ReplicaOf(EntryHead removal) =>
         ulong.TryParse(removal.Item, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong replica) ? replica : null;
@@ -129,7 +129,13 @@ internal sealed class DocumentReplica(Capacity capacity)
         IReadOnlyList<EntryHead> after = Table.At(place);
         Origins.Move(before, after);
         if (before.Concat(after).FirstOrDefault(head => head.IsStripped) is { Owner: { } owner })
-            _ = after.Any(head => head.IsStripped) ? _stripped.Add((owner, place)) : _stripped.Remove((owner, place));
+        {
+            if (after.Any(head => head.IsStripped))
+                _stripped.Add((owner, place));
+            else
+                _stripped.Remove((owner, place));
+        }
+
         Changed?.Invoke(before, after);
     }
 }

@@ -13,6 +13,9 @@ internal sealed class EntryHead
     /// <summary>The minimum generation (<see cref="Life"/>) of an owned causal document. It identifies copies stripped of their causality.</summary>
     public const long CausalLife = 1 << 20;
 
+    // The owner's id, between two separators.
+    private const int OwnerPrefixLength = PeerId.TextLength + 2;
+
     private const ulong BelowLeaf = ulong.MaxValue / HashTree.Leaves;
 
     /// <summary>The name as other members see it, with its owner.</summary>
@@ -22,7 +25,7 @@ internal sealed class EntryHead
 
     public required string Item { get; init; }
 
-    /// <summary>The number of name, kind and item in the hash tree. All versions of an entry share it.</summary>
+    /// <summary>Its position in the hash tree: a hash of its name, kind and item. All versions of an entry share it.</summary>
     public required ulong Place { get; init; }
 
     public required PeerId Writer { get; init; }
@@ -77,11 +80,19 @@ internal sealed class EntryHead
 
     public bool IsFrozen => Traits.HasFlag(EntryTraits.Frozen);
 
+    public bool IsOwned => Traits.HasFlag(EntryTraits.Owned);
+
+    /// <summary>Its name without the owner prefix. In a private network, it is not the label that the application uses.</summary>
+    public ReadOnlySpan<char> StoredLabel => Name.AsSpan(IsOwned ? OwnerPrefixLength : 0);
+
+    /// <summary>Whether it holds a value of the application. Tombstones, parts, removals and notes have no <see cref="Description"/>.</summary>
+    public bool HasContent => !IsDeleted && Kind is not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note);
+
     /// <summary>Whether it records a deletion, and so is accepted by a full store.</summary>
     public bool IsDeletion => IsDeleted || Kind is DocumentKind.Removal or DocumentKind.Cleared || RetirementNote.IsNote(this);
 
     /// <summary>Whether it belongs to durable messages, which are hidden from the application's documents and have their own limit.</summary>
-    public bool IsQueued => !IsDeleted && QueueKey.IsReserved(Name.AsSpan(Traits.HasFlag(EntryTraits.Owned) ? PeerId.TextLength + 2 : 0));
+    public bool IsQueued => !IsDeleted && QueueKey.IsReserved(StoredLabel);
 
     /// <summary>Whether it is a document, field or element that can have conflicting versions.</summary>
     public bool IsRegister => Kind is DocumentKind.Document or DocumentKind.Map or DocumentKind.Set && !IsFrozen;
@@ -90,20 +101,23 @@ internal sealed class EntryHead
     public bool IsV020Kind => Kind <= DocumentKind.Part;
 
     /// <summary>Whether it is an owned document whose causality was stripped by a peer of version 0.2.0 or a malicious peer.</summary>
-    public bool IsStripped => Causality is null && Kind == DocumentKind.Document && !IsDeleted && Life >= CausalLife && Owner is not null;
+    public bool IsStripped => Causality is null && Life >= CausalLife && this is { Kind: DocumentKind.Document, IsDeleted: false, IsOwned: true };
 
-    public PeerId? Owner => Traits.HasFlag(EntryTraits.Owned) ? PeerId.Parse(Name.Substring(1, PeerId.TextLength)) : null;
+    public PeerId? Owner => IsOwned ? PeerId.Parse(Name.Substring(1, PeerId.TextLength)) : null;
 
     /// <summary>The full display name; null if it cannot be decrypted here.</summary>
-    public string? DisplayName => Description.Label is not { } label ? null
-        : Traits.HasFlag(EntryTraits.Owned) ? string.Concat(Name.AsSpan(0, PeerId.TextLength + 2), label)
-        : label;
+    public string? DisplayName => IsOwned && Description.Label is { } label
+        ? string.Concat(Name.AsSpan(0, OwnerPrefixLength), label)
+        : Description.Label;
 
     /// <summary>Identifies it in a comparison of causal entries. The number lies in the same hash tree leaf as its place.</summary>
     public ulong Number => Causality is null ? Place : InLeafOf(Place, Id);
 
     /// <summary>The hybrid logical clock. An entry without causality has its time.</summary>
     public long Clock => Causality?.Clock ?? Math.Min(Time, Causality.MaxClock >> (Causality.LogicalBits + 1)) << Causality.LogicalBits;
+
+    /// <summary>The date in its <see cref="Clock"/>, in milliseconds since 1970.</summary>
+    public long ClockTime => Clock >> Causality.LogicalBits;
 
     public string Version => Fingerprint.ToString("x16", CultureInfo.InvariantCulture);
 
@@ -114,11 +128,20 @@ internal sealed class EntryHead
         DocumentEntry entry = proven.Entry;
         return new()
         {
-            Name = entry.Key.Name, Kind = entry.Kind, Item = entry.Item, Place = PlaceOf(entry.Key, entry.Kind, entry.Item), Writer = entry.Writer,
-            Time = entry.Time, Life = entry.Life, Fingerprint = entry.Fingerprint, Id = entry.Id, Lineage = IdOf(entry.First),
-            Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]), Size = (int)DocumentSlots.SizeOf(entry), Parts = entry.Parts,
-            Traits = (entry.IsDeleted ? EntryTraits.Deleted : EntryTraits.None) | (entry.IsPrivate ? EntryTraits.Private : EntryTraits.None)
-                | (entry.Key.IsOwned ? EntryTraits.Owned : EntryTraits.None) | (entry.Key.IsFrozen ? EntryTraits.Frozen : EntryTraits.None),
+            Name = entry.Key.Name,
+            Kind = entry.Kind,
+            Item = entry.Item,
+            Place = PlaceOf(entry.Key, entry.Kind, entry.Item),
+            Writer = entry.Writer,
+            Time = entry.Time,
+            Life = entry.Life,
+            Fingerprint = entry.Fingerprint,
+            Id = entry.Id,
+            Lineage = IdOf(entry.First),
+            Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]),
+            Size = (int)DocumentSlots.SizeOf(entry),
+            Parts = entry.Parts,
+            Traits = TraitsOf(entry),
             Causality = entry.Causality is { } causality ? causality with { Signature = null } : null,
             Ended = entry.Kind == DocumentKind.Removal ? RangeSet.Read(entry.Value) : null,
             Entry = proven,
@@ -149,6 +172,12 @@ internal sealed class EntryHead
     /// <summary>For a part, the place of its document; otherwise its own place.</summary>
     public ulong DocumentPlaceIn(NetworkName network) =>
         Kind == DocumentKind.Part ? DocumentSlots.NumberOf(new DocumentSlot($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
+
+    private static EntryTraits TraitsOf(DocumentEntry entry) =>
+        (entry.IsDeleted ? EntryTraits.Deleted : EntryTraits.None)
+        | (entry.IsPrivate ? EntryTraits.Private : EntryTraits.None)
+        | (entry.Key.IsOwned ? EntryTraits.Owned : EntryTraits.None)
+        | (entry.Key.IsFrozen ? EntryTraits.Frozen : EntryTraits.None);
 }
 
 [Flags]

@@ -71,16 +71,9 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
         };
         if (encryption.OpenIndex(index[(int)input.BaseStream.Position..]) is not { } description)
             return null;
-        using BinaryReader inner = new(new MemoryStream(description), Encoding.UTF8);
-        string label = inner.ReadString();
-        head.Description = new(
-            label.Length == 0 ? null : label == head.Name ? head.Name : label, inner.Read7BitEncodedInt64(),
-            inner.ReadBoolean(), inner.ReadBoolean());
-        List<PeerId> audience = [];
-        while (inner.BaseStream.Position < description.Length)
-            audience.Add(PeerId.Parse(inner.ReadString()));
-        head.Description = head.Description with { Audience = audience.Count > 0 ? [.. audience] : null };
-        if (encryption.MayGetKeys && head.Description.Label is null && !head.IsDeletion && head.Kind != DocumentKind.Part)
+        head.Description = ReadDescription(description, head.Name);
+        bool mayHaveBecomeReadable = encryption.MayGetKeys && head.Description.Label is null;
+        if (mayHaveBecomeReadable && !head.IsDeletion && head.Kind != DocumentKind.Part)
             return null;
 
         // Version 0.3.0 did not list the readers.
@@ -119,18 +112,54 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
         }
     }
 
-    private static PeerId ReadPeer(BinaryReader input) =>
-        (PeerId.FromBytes(input.ReadBytes(PeerId.ByteLength)), input.ReadString()) is var (id, spelling) && spelling.Length == 0
-            ? id
-            : PeerId.Parse(spelling);
-
-    private static Causality? ReadCausality(BinaryReader input) => !input.ReadBoolean() ? null : new(ReadDots(input)[0], input.Read7BitEncodedInt64())
+    private static EntryDescription ReadDescription(byte[] description, string name)
     {
-        Seen = ReadDots(input), Origins = ReadDots(input), Since = input.Read7BitEncodedInt64(), IsProvisional = input.ReadBoolean(),
-        Expires = input.Read7BitEncodedInt64(),
-    };
+        using BinaryReader input = new(new MemoryStream(description), Encoding.UTF8);
+        string label = input.ReadString();
+        if (label == name)
+            label = name;      // so that both share one string
+        long number = input.Read7BitEncodedInt64();
+        bool isReadable = input.ReadBoolean();
+        bool hasOtherReaders = input.ReadBoolean();
+        List<PeerId> audience = [];
+        while (input.BaseStream.Position < description.Length)
+            audience.Add(PeerId.Parse(input.ReadString()));
+        return new(label.Length == 0 ? null : label, number, isReadable, hasOtherReaders) { Audience = audience.Count > 0 ? [.. audience] : null };
+    }
 
-    private static ImmutableArray<Dot> ReadDots(BinaryReader input) => input.Read7BitEncodedInt() is > 0 and var count
-        ? [.. Enumerable.Range(0, count).Select(_ => new Dot(unchecked((ulong)input.Read7BitEncodedInt64()), input.Read7BitEncodedInt64()))]
-        : [];
+    private static PeerId ReadPeer(BinaryReader input)
+    {
+        PeerId id = PeerId.FromBytes(input.ReadBytes(PeerId.ByteLength));
+        string spelling = input.ReadString();
+        return spelling.Length == 0 ? id : PeerId.Parse(spelling);
+    }
+
+    private static Causality? ReadCausality(BinaryReader input)
+    {
+        bool isPresent = input.ReadBoolean();
+        if (!isPresent)
+            return null;
+        Dot dot = ReadDots(input)[0];
+        long clock = input.Read7BitEncodedInt64();
+        return new(dot, clock)
+        {
+            Seen = ReadDots(input),
+            Origins = ReadDots(input),
+            Since = input.Read7BitEncodedInt64(),
+            IsProvisional = input.ReadBoolean(),
+            Expires = input.Read7BitEncodedInt64(),
+        };
+    }
+
+    private static ImmutableArray<Dot> ReadDots(BinaryReader input)
+    {
+        int count = input.Read7BitEncodedInt();
+        return count > 0 ? [.. Enumerable.Range(0, count).Select(_ => ReadDot(input))] : [];
+    }
+
+    private static Dot ReadDot(BinaryReader input)
+    {
+        ulong replica = unchecked((ulong)input.Read7BitEncodedInt64());
+        return new(replica, input.Read7BitEncodedInt64());
+    }
 }

@@ -41,7 +41,8 @@ internal sealed class EntryTable
     public IReadOnlyList<EntryHead> At(ulong place)
     {
         ReadOnlySpan<EntryHead> leaf = CollectionsMarshal.AsSpan(_leaves[DocumentSlots.LeafOf(place)]);
-        int first = ~leaf.BinarySearch(new Before(place)), end = first;
+        int first = ~leaf.BinarySearch(new Before(place));
+        int end = first;
         while (end < leaf.Length && leaf[end].Place == place)
             end++;
         return leaf[first..end].ToArray();
@@ -59,7 +60,11 @@ internal sealed class EntryTable
         if (!IsItem(head))
             return;
         if (!_items.TryGetValue((head.Name, head.Kind), out SortedSet<ulong>? places))
-            _items[(head.Name, head.Kind)] = places = [];
+        {
+            places = [];
+            _items[(head.Name, head.Kind)] = places;
+        }
+
         places.Add(head.Place);
     }
 
@@ -68,8 +73,11 @@ internal sealed class EntryTable
         List<EntryHead> leaf = _leaves[DocumentSlots.LeafOf(head.Place)]!;
         leaf.RemoveAt(leaf.BinarySearch(head, Order));
         Account(head, -1);
-        if (IsItem(head) && !At(head.Place).Any(IsItem) && _items[(head.Name, head.Kind)] is var places && places.Remove(head.Place)
-            && places.Count == 0)
+        if (!IsItem(head) || At(head.Place).Any(IsItem))
+            return;
+        SortedSet<ulong> places = _items[(head.Name, head.Kind)];
+        places.Remove(head.Place);
+        if (places.Count == 0)
             _items.Remove((head.Name, head.Kind));
     }
 

@@ -42,8 +42,10 @@ internal sealed class Origins
             foreach (Dot origin in head.Causality?.Origins ?? [])
             {
                 (PeerIdentity?, ulong) key = KeyOf(head.Owner, origin.Replica);
-                if (_replicas.TryGetValue(key, out Replica? known) && known.Live.Remove((origin.Number, head.Place))
-                    && known is { Live.Count: 0, Ended.Ranges.Count: 0 })
+                if (!_replicas.TryGetValue(key, out Replica? known))
+                    continue;
+                bool wasLive = known.Live.Remove((origin.Number, head.Place));
+                if (wasLive && known is { Live.Count: 0, Ended.Ranges.Count: 0 })
                     _replicas.Remove(key);
             }
         }
@@ -82,7 +84,11 @@ internal sealed class Origins
     private Replica ReplicaOf(PeerId? owner, ulong replica)
     {
         if (!_replicas.TryGetValue(KeyOf(owner, replica), out Replica? known))
-            _replicas[KeyOf(owner, replica)] = known = new();
+        {
+            known = new();
+            _replicas[KeyOf(owner, replica)] = known;
+        }
+
         return known;
     }
 

@@ -29,8 +29,9 @@ internal sealed class RangeSet
         RangeSet set = new();
         for (var i = 0; i < numbers.Count; i += 2)
         {
-            if (numbers[i] is not JValue { Value: long from } || numbers[i + 1] is not JValue { Value: long to } || from < 0 || to < from
-                || to > JsonNumber.MaxSafeInteger)
+            if (numbers[i] is not JValue { Value: long from } || numbers[i + 1] is not JValue { Value: long to })
+                return null;
+            if (from < 0 || to < from || to > JsonNumber.MaxSafeInteger)
                 return null;
             set.Add(new NumberRange(from, to));
         }
@@ -43,7 +44,8 @@ internal sealed class RangeSet
 
     public void Add(NumberRange range)
     {
-        int first = FirstReaching(range.From - 1), end = first;
+        int first = FirstReaching(range.From - 1);
+        int end = first;
         for (; end < _ranges.Count && _ranges[end].From <= range.To + 1; end++)
             range = new(Math.Min(range.From, _ranges[end].From), Math.Max(range.To, _ranges[end].To));
         _ranges.RemoveRange(first, end - first);
@@ -52,15 +54,22 @@ internal sealed class RangeSet
 
     public bool Contains(long number) => Covers(new NumberRange(number, number));
 
-    public bool Covers(NumberRange range) =>
-        FirstReaching(range.From) is var at && at < _ranges.Count && _ranges[at].From <= range.From && _ranges[at].To >= range.To;
+    public bool Covers(NumberRange range)
+    {
+        int at = FirstReaching(range.From);
+        return at < _ranges.Count && _ranges[at].From <= range.From && _ranges[at].To >= range.To;
+    }
 
     /// <summary>The range of this set that covers the given one, or else the given one.</summary>
     public NumberRange Widen(NumberRange range) => Covers(range) ? _ranges[FirstReaching(range.From)] : range;
 
-    public bool Overlaps(RangeSet other) => other._ranges.Count > _ranges.Count
-        ? other.Overlaps(this)
-        : other._ranges.Exists(range => FirstReaching(range.From) is var at && at < _ranges.Count && _ranges[at].From <= range.To);
+    public bool Overlaps(RangeSet other) => other._ranges.Count > _ranges.Count ? other.Overlaps(this) : other._ranges.Exists(Overlaps);
+
+    private bool Overlaps(NumberRange range)
+    {
+        int at = FirstReaching(range.From);
+        return at < _ranges.Count && _ranges[at].From <= range.To;
+    }
 
     // The index of the first range that ends at the number or after it.
     private int FirstReaching(long number)
@@ -70,7 +79,10 @@ internal sealed class RangeSet
         while (low < high)
         {
             int middle = (low + high) / 2;
-            (low, high) = _ranges[middle].To < number ? (middle + 1, high) : (low, middle);
+            if (_ranges[middle].To < number)
+                low = middle + 1;
+            else
+                high = middle;
         }
 
         return low;

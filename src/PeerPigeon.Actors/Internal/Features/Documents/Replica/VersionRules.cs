@@ -29,11 +29,13 @@ internal static class VersionRules
         if (alive is [] or [{ IsRegister: false }])
             return alive;
         if (!alive[0].IsRegister)
-            return alive.Max(ByV020Order)! is var last && CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
+        {
+            EntryHead last = V020Winner(alive)!;
+            return CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
+        }
 
         EntryHead? old = V020Winner(alive.Where(version => version.Causality is null));
-        List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !(old is not null && Deletes(old, version))
-            && !(version == alive[^1] ? alive.Exists(other => Replaces(other, version)) : Replaces(alive[^1], version)))];
+        List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !IsSuperseded(version, alive, old))];
         if (kept.Count > MaxVersions)
             kept = Limit(kept);
         if (old is not null && IsNeeded(old, kept, origins))
@@ -47,12 +49,8 @@ internal static class VersionRules
         if (versions is [{ IsDeleted: false, IsExpired: false }])
             return versions;
         EntryHead? old = versions.FirstOrDefault(version => version.Causality is null);
-        return [.. versions.Where(version => version is { IsDeleted: false, IsExpired: false } && !IsHidden(version)).OrderDescending(ByRank)];
-
-        bool IsHidden(EntryHead version) => version == old
-            ? versions.Any(other => other != old && Covers(other, old))
-            : old is { IsDeleted: false } && old.Lineage == version.Lineage && !Covers(version, old)
-                && !versions.Any(other => other != old && IsSameWrite(other, old));
+        IEnumerable<EntryHead> values = versions.Where(version => version is { IsDeleted: false, IsExpired: false });
+        return [.. values.Where(version => old is null || !IsHidden(version, old, versions)).OrderDescending(ByRank)];
     }
 
     /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if some may have been dropped.</summary>
@@ -78,6 +76,25 @@ internal static class VersionRules
         return order != 0 ? order : CompareAsV020(left, right);
     }
 
+    private static bool IsSuperseded(EntryHead version, List<EntryHead> alive, EntryHead? old)
+    {
+        if (old is not null && Deletes(old, version))
+            return true;
+
+        // All but the last one, which may be new, have been compared with each other before.
+        EntryHead last = alive[^1];
+        return version == last ? alive.Exists(other => Replaces(other, version)) : Replaces(last, version);
+    }
+
+    // The old version is hidden by a version that builds on it. It hides the earlier versions of its history, unless it is only a copy.
+    private static bool IsHidden(EntryHead version, EntryHead old, IReadOnlyList<EntryHead> versions)
+    {
+        if (version == old)
+            return versions.Any(other => other != old && Covers(other, old));
+        bool isEditedByOld = !old.IsDeleted && old.Lineage == version.Lineage && !Covers(version, old);
+        return isEditedByOld && !versions.Any(other => other != old && IsSameWrite(other, old));
+    }
+
     private static int PriorityOf(EntryHead version) => version.Causality switch { { IsDefault: true } => 0, { IsProvisional: true } => 1, _ => 2 };
 
     // The latest version stays whatever its rank, so that a floor at its clock covers all that were dropped.
@@ -94,9 +111,10 @@ internal static class VersionRules
             [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByV020Order).Select(version => (version, CounterRuns.Of(version)))];
         return [.. all.Where((_, index) => !IsIncluded(index)).Take(MaxVersions).Select(one => one.Head)];
 
+        bool IsIncluded(int index) => Enumerable.Range(0, all.Length).Any(other => other != index && Supersedes(other, index));
+
         // Of versions that include each other, the first stays.
-        bool IsIncluded(int index) => all.Where((other, at) => at != index && other.Runs.Includes(all[index].Runs)
-            && (at < index || !all[index].Runs.Includes(other.Runs))).Any();
+        bool Supersedes(int one, int other) => all[one].Runs.Includes(all[other].Runs) && (one < other || !all[other].Runs.Includes(all[one].Runs));
     }
 
     private static int CompareAsV020(EntryHead? left, EntryHead? right)
@@ -108,36 +126,57 @@ internal static class VersionRules
         return order != 0 ? order : (left.Causality is not null, left.Id).CompareTo((right.Causality is not null, right.Id));
     }
 
-    // The clock rules out cycles, which a malicious peer could build from version vectors alone.
-    // Members that re-encrypt the same version make the same dot, and one of their results is enough.
-    private static bool Replaces(EntryHead later, EntryHead earlier) => later.Causality is { } causality && (later.Clock > earlier.Clock
-        ? causality.HasSeen(earlier.Causality!.Dot) || (!causality.IsProvisional && earlier.Clock <= causality.Floor)
-        : later.Clock == earlier.Clock && causality.Dot == earlier.Causality!.Dot && CompareAsV020(later, earlier) > 0);
+    private static bool Replaces(EntryHead later, EntryHead earlier)
+    {
+        // The clock rules out cycles, which a malicious peer could build from version vectors alone.
+        if (later.Causality is not { } causality || later.Clock < earlier.Clock)
+            return false;
 
-    // A tombstone without a history stands for a floor, or version 0.2.0 has cleared a map or a set with it.
-    private static bool Deletes(EntryHead tombstone, EntryHead version) => tombstone.IsDeleted && tombstone.Life >= version.Causality!.Since
-        && (tombstone.Parent == 0
-            ? tombstone.Time > Math.Min(version.Time, version.Clock >> Causality.LogicalBits)
-            : tombstone.Lineage == version.Lineage);
+        // Members that re-encrypt the same version make the same dot, and one of their results is enough.
+        if (later.Clock == earlier.Clock)
+            return causality.Dot == earlier.Causality!.Dot && CompareAsV020(later, earlier) > 0;
 
-    // Whether a causal version builds on an old one, or is the original of that copy. A copy has a higher life than the descendants of its
-    // original, so their times decide.
-    private static bool Covers(EntryHead causal, EntryHead old) =>
-        causal.Causality!.HasSeen(new Dot(old.Lineage, old.Time))
-        || (causal.Lineage == old.Lineage
-            && (CompareAsV020(causal, old) > 0 || causal.Time > old.Time || IsSameWrite(causal, old)
-                || causal.Parent == EntryHead.IdOf(new PastVersion(old.Writer, old.Time))));
+        if (causality.HasSeen(earlier.Causality!.Dot))
+            return true;
+        return !causality.IsProvisional && earlier.Clock <= causality.Floor;
+    }
+
+    private static bool Deletes(EntryHead tombstone, EntryHead version)
+    {
+        if (!tombstone.IsDeleted || tombstone.Life < version.Causality!.Since)
+            return false;
+
+        // A tombstone without a history stands for a floor, or version 0.2.0 has cleared a map or a set with it.
+        bool hasHistory = tombstone.Parent != 0;
+        return hasHistory ? tombstone.Lineage == version.Lineage : tombstone.Time > Math.Min(version.Time, version.ClockTime);
+    }
+
+    // Whether a causal version builds on an old one, or is the original of that copy.
+    private static bool Covers(EntryHead causal, EntryHead old)
+    {
+        if (causal.Causality!.HasSeen(new Dot(old.Lineage, old.Time)))
+            return true;
+        if (causal.Lineage != old.Lineage)
+            return false;
+
+        // A copy has a higher life than the descendants of its original, so their times count too.
+        bool isLater = CompareAsV020(causal, old) > 0 || causal.Time > old.Time;
+        return isLater || IsSameWrite(causal, old) || causal.Parent == EntryHead.IdOf(new PastVersion(old.Writer, old.Time));
+    }
+
+    // A later history in a higher life was begun after a deletion, whose tombstone may be gone.
+    private static bool FollowsDeletionOf(EntryHead causal, EntryHead old) =>
+        causal.Causality is { IsProvisional: false } later && later.Since > old.Life && causal.Time > old.Time;
 
     private static bool IsNeeded(EntryHead old, List<EntryHead> causal, Origins origins)
     {
         // Without causality it is indistinguishable from a replay of a deleted document. If it is live, the original arrives with the removals.
-        if (old.IsStripped && origins.HasRemovalSince(old.Owner!.Value, old.Time)
-            && !causal.Exists(other => other.Lineage == old.Lineage))
+        bool mayBeReplay = old.IsStripped && origins.HasRemovalSince(old.Owner!.Value, old.Time);
+        if (mayBeReplay && !causal.Exists(other => other.Lineage == old.Lineage))
             return false;
-        // A later history in a higher life was begun after a deletion, whose tombstone may be gone.
-        if (!old.IsDeleted && old.Owner is null
-            && causal.Exists(other => other.Causality is { IsProvisional: false } later && later.Since > old.Life && other.Time > old.Time))
+        if (old is { IsDeleted: false, IsOwned: false } && causal.Exists(other => FollowsDeletionOf(other, old)))
             return false;
+
         // Peers of version 0.2.0 hold the highest-ranking version, so keep it: the next write must outrank it.
         return old.IsDeleted || !causal.Exists(other => Covers(other, old)) || causal.TrueForAll(other => CompareAsV020(old, other) > 0);
     }

@@ -32,15 +32,22 @@ internal sealed class CatchUpSources(
         Complete,
     }
 
-    /// <summary>Whether this peer has caught up, and not only with members that were as empty as it was.</summary>
-    /// <remarks>Entries that have just arrived prove nothing, because they may be the first of a returning member's many.</remarks>
-    public bool IsSettled => (catchUp.HasCompared || (catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1))
-        && (_isEstablished = _isEstablished
-            || (context.Clock.Now - catchUp.ProgressAt >= context.Mesh.Settings.Documents.CatchUpTimeout && HasData));
-
     private StorageMemory Memory => context.Memory;
 
     private bool HasData => table.Entries.All.Any(head => head is { Kind: not DocumentKind.Note, Causality: null or { IsProvisional: false } });
+
+    /// <summary>Whether this peer has caught up, and not only with members that were as empty as it was.</summary>
+    /// <remarks>Entries that have just arrived prove nothing, because they may be the first of a returning member's many.</remarks>
+    public bool IsSettled()
+    {
+        bool isAlone = catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1;
+        if (!catchUp.HasCompared && !isAlone)
+            return false;
+        bool isQuiet = context.Clock.Now - catchUp.ProgressAt >= context.Mesh.Settings.Documents.CatchUpTimeout;
+        if (!_isEstablished && isQuiet)
+            _isEstablished = HasData;
+        return _isEstablished;
+    }
 
     /// <summary>The documents of earlier runs have been loaded.</summary>
     public void OnLoaded() => _isEstablished = HasData;
@@ -56,7 +63,8 @@ internal sealed class CatchUpSources(
     /// <param name="isFull">Whether this peer has no room for the entries that a partial source lacks.</param>
     public void OnCompared(PeerId member, DocumentMessage answer, bool isFull)
     {
-        bool isPartial = (answer.IsPartial && !isFull) || (answer.IsQueuesOnly && !context.Bucket.KeepsOnlyQueues);
+        bool lacksDocuments = answer.IsQueuesOnly && !context.Bucket.KeepsOnlyQueues;
+        bool isPartial = lacksDocuments || (answer.IsPartial && !isFull);
         _isEstablished |= !isPartial && answer.IsSettled;
         if (catchUp.HasCompared || (isPartial && answer.IsQueuesOnly))
             return;
@@ -86,45 +94,73 @@ internal sealed class CatchUpSources(
     {
         if (catchUp.HasCompared || context.Transport.Network.Links.Count == 0)
             return;
-        bool isListed = context.Transport.Network.WasComplete, hasAny = _sources.Values.Any(source => source > Source.Unreachable);
+        bool isListed = context.Transport.Network.WasComplete;
+        bool hasAnswer = _sources.Values.Any(source => source > Source.Unreachable);
         bool hasComplete = _sources.ContainsValue(Source.Complete);
-        // Neighbours are compared with anyway.
-        if (!hasAny && !isListed && Memory.Links.Count > 0)
-            return;
 
-        // While the member list arrives, each older member would displace a candidate that has been asked already.
-        PeerId[] candidates = hasComplete || (!isListed && Memory.Links.Count > 0) ? [] : Candidates();
+        // Neighbours are compared with anyway. While the member list arrives, each older member would displace a candidate that has been asked.
+        bool reliesOnNeighbours = !isListed && Memory.Links.Count > 0;
+        if (reliesOnNeighbours && !hasAnswer)
+            return;
+        PeerId[] candidates = hasComplete || reliesOnNeighbours ? [] : Candidates();
         if (_referred?.All(custodian => _sources.GetValueOrDefault(custodian) == Source.Unreachable) == true)
             _referred = null;
-        PeerId[]? custodians = context.Bucket.KeepsOnlyQueues || context.Mesh.Ports.Key is null ? []
-            : _referred ?? (isListed ? custody.CustodiansOf(context.Mesh.Self) : null);
+        PeerId[]? custodians = FindCustodians(isListed);
         PeerId[] needed = [.. candidates.Concat(custodians ?? [])];
-        foreach (PeerId member in needed.Where(member => _sources.TryAdd(member, Source.Asked)))
-            compareWith(member);
-        if ((hasComplete || (isListed && hasAny && !AwaitsSilent(candidates)))
-            && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
-            && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable)))
-        {
-            _referred = null;
-            _isEstablished = _isEstablished || hasComplete;
-            _awaitedSince = null;
-            End();
-            _sources.Clear();
-            catchUp.OnCompared();
-        }
+        Array.ForEach(needed, AskOnce);
+
+        bool hasEnoughSources = hasComplete;
+        if (!hasComplete && isListed && hasAnswer)
+            hasEnoughSources = !AwaitsSilent(candidates);
+        if (hasEnoughSources && needed.All(member => _sources[member] != Source.Asked) && HasReachedAny(custodians))
+            Finish(hasComplete);
     }
 
     /// <summary>Stops asking silent members.</summary>
     public void End() => context.Clock.Cancel(this);
 
+    /// <returns>Null while this peer's custodians are unknown.</returns>
+    private PeerId[]? FindCustodians(bool isListed)
+    {
+        bool mayOwnDocuments = !context.Bucket.KeepsOnlyQueues && context.Mesh.Ports.Key is not null;
+        if (!mayOwnDocuments)
+            return [];
+        return _referred ?? (isListed ? custody.CustodiansOf(context.Mesh.Self) : null);
+    }
+
+    private void AskOnce(PeerId member)
+    {
+        if (_sources.ContainsKey(member))
+            return;
+        _sources[member] = Source.Asked;
+        compareWith(member);
+    }
+
+    private bool HasReachedAny(PeerId[]? custodians) =>
+        custodians is not null && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable));
+
+    private void Finish(bool hasCompleteSource)
+    {
+        _referred = null;
+        _isEstablished |= hasCompleteSource;
+        _awaitedSince = null;
+        End();
+        _sources.Clear();
+        catchUp.OnCompared();
+    }
+
     // The only member with data may be behind a line that the newcomers overload. It then seems silent, or its announcement has not even arrived.
     private bool AwaitsSilent(PeerId[] candidates)
     {
-        if (!Array.Exists(candidates, candidate => _sources[candidate] == Source.Unreachable) && !partners.IsBehind
-            && context.Transport.Network.Directory is not { HasUnlisted: true })
+        bool isAnySilent = Array.Exists(candidates, candidate => _sources[candidate] == Source.Unreachable);
+        bool mayMissMembers = context.Transport.Network.Directory is { HasUnlisted: true };
+        if (!isAnySilent && !partners.IsBehind && !mayMissMembers)
             return false;
         MonotonicTime now = context.Clock.Now;
-        _awaitedSince = _awaitedSince is not { } since ? now : partners.IsBehind ? MonotonicTime.Later(since, catchUp.ProgressAt) : since;
+        if (_awaitedSince is not { } since)
+            _awaitedSince = now;
+        else if (partners.IsBehind)
+            _awaitedSince = MonotonicTime.Later(since, catchUp.ProgressAt);
         if (now - _awaitedSince >= MaxSilence)
             return false;
         if (!context.Clock.IsRunning(this))

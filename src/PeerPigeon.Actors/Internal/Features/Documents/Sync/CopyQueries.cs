@@ -29,12 +29,7 @@ internal sealed class CopyQueries
         _host = host;
         _lastId = context.Random.Next(1 << 20);
         _epoch = context.Random.Next(1 << 30);
-        table.Replica.Changed += (before, after) =>
-        {
-            if (after.All(before.Contains) && before.Any(head => head is { IsHeld: false, IsExpired: false, Kind: not DocumentKind.Part }
-                && !table.Replica.Origins.IsDead(head)))
-                OnLost();
-        };
+        table.Replica.Changed += OnChanged;
     }
 
     /// <summary>Invalidates this peer's confirmations, because it has dropped a version that nothing replaces.</summary>
@@ -44,20 +39,23 @@ internal sealed class CopyQueries
     public bool NeedsCopy(EntryHead head) => !head.IsExpired || _agreed.OtherClocks.All(now => now < head.Causality!.Expires);
 
     /// <summary>Whether the other members' clocks are ahead by more than the time to live of a version, so that they have never shown it.</summary>
-    public bool IsExpiredOnArrival(EntryHead head) =>
-        head is { Kind: DocumentKind.Document, IsExpired: false, Causality.Expires: > 0 and var expires }
-        && _agreed.OfOthers is { } others && others >= expires && others - _context.Clock.UnixTime >= expires - head.Time;
+    public bool IsExpiredOnArrival(EntryHead head)
+    {
+        if (head is not { Kind: DocumentKind.Document, IsExpired: false, Causality.Expires: > 0 } || _agreed.OfOthers is not { } others)
+            return false;
+        long expires = head.Causality.Expires;
+        long timeToLive = expires - head.Time;
+        return others >= expires && others - _context.Clock.UnixTime >= timeToLive;
+    }
 
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
     /// <param name="isDiskNeeded">Whether a copy in memory does not count.</param>
     /// <param name="then">Gets the answer, or null after a timeout.</param>
     public void Ask(PeerId member, IEnumerable<ulong> places, bool isDiskNeeded, Action<CopyReport?> then)
     {
-        var count = 0;
-        (ulong Place, EntryHead[] Heads)[] asked = [.. places
-            .Select(place => (place, _table.Entries.At(place).Where(NeedsCopy).ToArray()))
-            .TakeWhile(one => (count += Math.Max(1, one.Item2.Length)) - one.Item2.Length <= NumbersPerRequest)];
-        int id = _lastId = (_lastId + 1) % (1 << 20);
+        (ulong Place, EntryHead[] Heads)[] asked = [.. TakeForOneRequest(places)];
+        _lastId = (_lastId + 1) % (1 << 20);
+        int id = _lastId;
         _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));
         IEnumerable<ulong> numbers = asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers);
         _host.Send(
@@ -92,6 +90,31 @@ internal sealed class CopyQueries
 
     // Unlike the number in a comparison with an older member, it tells two versions without causality apart.
     private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
+
+    private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        bool hasOnlyDropped = after.All(before.Contains);
+        if (hasOnlyDropped && before.Any(IsLost))
+            OnLost();
+    }
+
+    private bool IsLost(EntryHead head) =>
+        head is { IsHeld: false, IsExpired: false, Kind: not DocumentKind.Part } && !_table.Replica.Origins.IsDead(head);
+
+    private IEnumerable<(ulong Place, EntryHead[] Heads)> TakeForOneRequest(IEnumerable<ulong> places)
+    {
+        var count = 0;
+        foreach (ulong place in places)
+        {
+            EntryHead[] heads = [.. _table.Entries.At(place).Where(NeedsCopy)];
+            count += Math.Max(1, heads.Length);
+
+            // The versions of a place stay together, even if they exceed the limit.
+            if (count - heads.Length > NumbersPerRequest)
+                yield break;
+            yield return (place, heads);
+        }
+    }
 
     private DocumentMessage Answer(DocumentMessage request)
     {

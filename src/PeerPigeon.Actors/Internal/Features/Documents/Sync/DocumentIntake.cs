@@ -36,26 +36,39 @@ internal sealed class DocumentIntake(
     /// <summary>The free bytes of a full store; null if it has refused nothing.</summary>
     public long? Room => !refused.IsFull ? null : Capacity.FreeEntries > 0 ? Math.Max(0, Capacity.FreeBytes) : 0;
 
-    /// <summary>Whether to fetch nothing until the disk has caught up.</summary>
-    public bool IsPaused => Clock.Now - (_behindSince = isDiskBehind() ? _behindSince ?? Clock.Now : null) < MaxPause;
-
     private Capacity Capacity => table.Replica.Capacity;
 
     private IActorClock Clock => context.Clock;
+
+    /// <summary>Whether to fetch nothing until the disk has caught up. The pause begins with the first call that finds the disk behind.</summary>
+    public bool MustPause()
+    {
+        if (!isDiskBehind())
+        {
+            _behindSince = null;
+            return false;
+        }
+
+        _behindSince ??= Clock.Now;
+        return Clock.Now - _behindSince < MaxPause;
+    }
 
     /// <summary>Looks for stored documents that have lost parts.</summary>
     public void FindIncomplete() => _incomplete.UnionWith(table.Entries.All.Where(LacksParts).Select(head => head.Place));
 
     /// <summary>The places of the parts that the versions of a document lack, latest version first.</summary>
-    public IEnumerable<(ulong Place, EntryHead Document)> MissingParts(ulong place) => !_incomplete.Contains(place) ? []
-        : VersionsAt(place).Where(LacksParts).SelectMany(document => (document.Entry ?? table.Cache.Find(document)) is { Entry.Key: var key }
-            ? DocumentParts.PlacesOf(key, document.Time, document.Writer, document.Parts).Where(part => WantsPart(part, document))
-                .Select(part => (part, document))
-            : []);
+    public IEnumerable<(ulong Place, EntryHead Document)> MissingParts(ulong place) =>
+        _incomplete.Contains(place) ? VersionsAt(place).Where(LacksParts).SelectMany(MissingPartsOf) : [];
 
-    public bool WantsPart(ulong place, EntryHead document) => table.Entries.At(place).Count == 0
-        && (document.IsHeld || table.Arriving(document.Place).Contains(document)) && !refused.Contains(place, id: 0)
-        && !refused.Contains(document.Place, document.Id) && !IsRefusedByDisk(isDeletion: false);
+    public bool WantsPart(ulong place, EntryHead document)
+    {
+        if (table.Entries.At(place).Count > 0)
+            return false;
+        if (!document.IsHeld && !table.Arriving(document.Place).Contains(document))
+            return false;
+        bool wasRefused = refused.Contains(place, id: 0) || refused.Contains(document.Place, document.Id);
+        return !wasRefused && !IsRefusedByDisk(isDeletion: false);
+    }
 
     /// <summary>Whether to fetch an announced version from a member.</summary>
     public bool Wants(VersionNotice version, PeerId from)
@@ -84,10 +97,9 @@ internal sealed class DocumentIntake(
         DocumentRules rules = message.IsCausal || source == EntrySource.Partner ? Rules with { MaxAhead = TimeSpan.MaxValue } : Rules;
         foreach (RawJson json in message.Entries.Concat(message.More))
         {
-            if (DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
-                && EntryHead.Of(new ProvenEntry(entry, RecordProof.Unsigned)) is var head && DocumentReplica.IsWellFormed(head, entry.Key))
+            if (ReadWellFormed(json) is { } head)
             {
-                result.Add(head, Take(from, head, entry, rules, source));
+                result.Add(head, Take(from, head, rules, source));
                 continue;
             }
 
@@ -99,6 +111,23 @@ internal sealed class DocumentIntake(
             table.Abandon(static _ => false);
         _incomplete.RemoveWhere(place => table.Arriving(place).Count == 0 && !table.Entries.At(place).Any(LacksParts));
         return result;
+    }
+
+    // The result counts as unsigned until its signature is verified.
+    private static EntryHead? ReadWellFormed(RawJson json)
+    {
+        if (!DocumentEntry.TryRead(json, out DocumentEntry? entry, out _))
+            return null;
+        var head = EntryHead.Of(new ProvenEntry(entry, RecordProof.Unsigned));
+        return DocumentReplica.IsWellFormed(head, entry.Key) ? head : null;
+    }
+
+    private IEnumerable<(ulong Place, EntryHead Document)> MissingPartsOf(EntryHead document)
+    {
+        if (table.Cache.Find(document) is not { } found)
+            return [];
+        IEnumerable<ulong> parts = DocumentParts.PlacesOf(found.Entry.Key, document.Time, document.Writer, document.Parts);
+        return parts.Where(part => WantsPart(part, document)).Select(part => (part, document));
     }
 
     private IEnumerable<EntryHead> VersionsAt(ulong place) => table.Arriving(place).Concat(table.Entries.At(place));
@@ -114,20 +143,21 @@ internal sealed class DocumentIntake(
     }
 
     // The signature is verified last, because most entries that are refused need no check.
-    private RecordVerdict Take(PeerId from, EntryHead head, DocumentEntry entry, DocumentRules rules, EntrySource source)
+    private RecordVerdict Take(PeerId from, EntryHead head, DocumentRules rules, EntrySource source)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
         if (VersionsAt(head.Place).Any(held => held.Id == head.Id))
             return RecordVerdict.Same;
         if (IsRefusedByDisk(head.IsDeletion))
             return RecordVerdict.Full;
-        if (isUnwanted(head) || (context.Bucket.KeepsOnlyQueues && !OfferedEntries.IsForQueues(head)) || table.Replica.Replaces(head) is null)
+        if (isUnwanted(head) || !IsKeptHere(head) || table.Replica.Replaces(head) is null)
             return OnOlder(head);
-        if (!table.Wants(head) || (source != EntrySource.Partner && Custody.Covers(head) && !Accepts(head)))
+        if (!table.Wants(head) || IsDeclinedPrivate(head, source))
             return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
+        DocumentEntry entry = head.Entry!.Entry;
         head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
         RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.UtcNow);
-        if (verdict == RecordVerdict.Accept && context.Access is { } access && (head.IsQueued || !access.Accepts(from, head.Entry, HasKeyFor(head))))
+        if (verdict == RecordVerdict.Accept && !IsPermitted(from, head))
             verdict = RecordVerdict.NotOwner;
         if (verdict == RecordVerdict.Accept)
             verdict = table.Take(head, Clock.Now);
@@ -142,22 +172,34 @@ internal sealed class DocumentIntake(
         return verdict;
     }
 
-    private bool HasKeyFor(EntryHead head) =>
-        head is not { IsDeleted: false, Kind: not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note) }
-        || table.Encryption.OpenForMembers(head.Entry!.Entry) is not null;
+    private bool IsKeptHere(EntryHead head) => !context.Bucket.KeepsOnlyQueues || OfferedEntries.IsForQueues(head);
 
-    private bool Accepts(EntryHead head)
+    // A managed network has no older members, and so no durable messages among its documents.
+    private bool IsPermitted(PeerId from, EntryHead head) =>
+        context.Access is not { } access || (!head.IsQueued && access.Accepts(from, head.Entry!, HasKeyFor(head)));
+
+    private bool HasKeyFor(EntryHead head) => !head.HasContent || table.Encryption.OpenForMembers(head.Entry!.Entry) is not null;
+
+    // A partner sends only the private documents that belong here. Older members send all.
+    private bool IsDeclinedPrivate(EntryHead head, EntrySource source)
     {
+        if (source == EntrySource.Partner || !Custody.Covers(head))
+            return false;
         table.Describe(head);
-        return custody.Accepts(head, isPlaceHeld: table.Entries.At(head.Place).Count > 0);
+        return !custody.Accepts(head, isPlaceHeld: table.Entries.At(head.Place).Count > 0);
     }
 
     private RecordVerdict OnOlder(EntryHead head)
     {
         refused.AddOlder(head);
-        if (head is { Kind: DocumentKind.Document, IsPrivate: false, IsDeleted: false } && !table.Replica.Origins.IsDead(head)
-            && table.Entries.At(head.Place).FirstOrDefault(Custody.Covers) is { } hidden && custody.MarkFormerlyPublic(head.Place))
-            PublicVersionLost?.Invoke(hidden);
+        bool isLivePublic = head is { Kind: DocumentKind.Document, IsPrivate: false, IsDeleted: false } && !table.Replica.Origins.IsDead(head);
+        if (isLivePublic && table.Entries.At(head.Place).FirstOrDefault(Custody.Covers) is { } hidden)
+        {
+            bool isNewlyOffered = custody.MarkFormerlyPublic(head.Place);
+            if (isNewlyOffered)
+                PublicVersionLost?.Invoke(hidden);
+        }
+
         return RecordVerdict.Older;
     }
 

@@ -54,22 +54,32 @@ internal sealed class DocumentSync : ISyncHost
         MeshContext mesh = context.Mesh;
         IActorClock clock = context.Clock;
         WithheldVersions withheld = new(table);
-        (_clocks, _unreliable) = (new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
+        _clocks = new(mesh, context.Log, clock);
+
+        // Which entries this peer accepts.
+        _unreliable = new(context.Memory, ReviewSoon);
         _custody = new(context, table, _unreliable);
         _refused = new(table, isDiskBehind, clock);
         _queries = new(context, table, pending, agreed, this);
         _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
+
+        // The exchanges with other members.
         OfferedEntries offered = new(table, withheld, _custody);
-        _partners = new(new SyncComponents(context, table, offered, withheld, _intake, new ChangeLog(table.Entries), pending, Send), this);
+        SyncComponents components = new(context, table, offered, withheld, _intake, new ChangeLog(table.Entries), pending, Send);
+        _partners = new(components, this);
         _selection = new(context, _unreliable, _custody);
         _pendingChecks = new(pending, offered, _queries, clock);
         _surplus = new(context, table, _custody, _queries, _partners, release);
         _sources = new(context, table, catchUp, _custody, _partners, CompareWith);
+        Confirmations = new(context, table, pending, _queries, _custody, CompareWith);
+        Lookups = new(context, table, _custody, this, CompareWith);
+        _readers = new(table, withheld, writes, enqueue, OnReleased);
+
+        // Members of older versions.
         _v030 = new(context, table, withheld, pending, _custody, this);
-        (Confirmations, Lookups) = (new(context, table, pending, _queries, _custody, CompareWith), new(context, table, _custody, this, CompareWith));
         V020Copies copies = new(mesh, table, writers, withheld.IsOffered, _v030.Flood, clock);
         V020 = new(mesh, table, context.Memory, copies, clock);
-        _readers = new(table, withheld, writes, enqueue, OnReleased);
+
         table.Replica.Changed += OnChanged;
         table.Replica.Changed += copies.OnChanged;
         table.Replica.Changed += _refused.OnChanged;
@@ -157,12 +167,12 @@ internal sealed class DocumentSync : ISyncHost
     public void AwaitCopies(int members, TimeSpan within, Action<object> reply)
     {
         PeerId self = _context.Mesh.Self;
-        if (_custody.Holds(self) && Math.Min(members, Custody.MaxCopies) is var copies && copies > _custody.CopiesOf(self))
+        int copies = Math.Min(members, Custody.MaxCopies);
+        if (_custody.Holds(self) && copies > _custody.CopiesOf(self))
         {
             DhtKey key = DhtKey.Owned(_table.Network, self, Custody.CopiesLabel);
             string item = copies.ToString(CultureInfo.InvariantCulture);
-            EntryHead note = _writers.Entries.Make(Custody.CopiesLabel, new Causality(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                key, RawJson.From(1), self, Math.Max(_writers.Run.Now, 0), kind: DocumentKind.Note, item: item));
+            EntryHead note = _writers.MakeNote(key, RawJson.From(1), Math.Max(_writers.Run.Now, 0), item);
             _writers.Entries.Write(Custody.CopiesLabel, [note], deleted: [], static _ => { });
         }
 
@@ -241,13 +251,8 @@ internal sealed class DocumentSync : ISyncHost
             ClockReported?.Invoke(from, now);
         }
 
-        if (message.Forgotten is { } forgotten && _context.Access?.MayWrite(from) != false
-            && _horizon.OnReported(forgotten) is > 0 and var discarded)
-        {
-            MeshLog.DocumentsOutdated.To(_context.Log, discarded);
-            OnLost();
-        }
-
+        if (message.Forgotten is { } forgotten && _context.Access?.MayWrite(from) != false)
+            OnHorizonReported(forgotten);
         _unreliable.OnActivity(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
         if (message.Step == DocumentStep.Fetch)
             Confirmations.OnFetched();
@@ -290,7 +295,7 @@ internal sealed class DocumentSync : ISyncHost
     // The requester already has the versions that this peer is still fetching from it.
     DocumentMessage ISyncHost.Describe(DocumentMessage request, DocumentMessage answer, PeerId requester) => answer with
     {
-        IsSettled = _sources.IsSettled && !_partners.IsBehindOthersThan(requester), IsPartial = IsPartial,
+        IsSettled = _sources.IsSettled() && !_partners.IsBehindOthersThan(requester), IsPartial = IsPartial,
         IsQueuesOnly = _context.Bucket.KeepsOnlyQueues, HasPending = _pending.Count > 0,
         Peers = !request.IsSettled && _context.Transport.Network.KnowsAll ? [.. _custody.CustodiansOf(requester)] : [],
     };
@@ -324,6 +329,15 @@ internal sealed class DocumentSync : ISyncHost
         if (isLasting && _context.Transport.Network.Links.Count > 0)
             _unreliable.OnSilent(member);
         _sources.OnUnreachable(member);
+    }
+
+    private void OnHorizonReported(long forgotten)
+    {
+        int discarded = _horizon.OnReported(forgotten);
+        if (discarded == 0)
+            return;
+        MeshLog.DocumentsOutdated.To(_context.Log, discarded);
+        OnLost();
     }
 
     private void CompareWith(PeerId member)
@@ -360,7 +374,8 @@ internal sealed class DocumentSync : ISyncHost
     private void Review()
     {
         _isReviewDue = false;
-        if (_custody.Review())
+        bool wantsDeclinedDocuments = _custody.Review();
+        if (wantsDeclinedDocuments)
             _v030.Resync();
         _partners.SetInterests(_selection.Choose(IsPartial));
         _v030.Review();
@@ -391,10 +406,16 @@ internal sealed class DocumentSync : ISyncHost
     private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> versions)
     {
         bool isFlooded = _receiving is { } receiving ? receiving.Source == EntrySource.Flood : _v030.IsFlooding;
-        foreach (EntryHead added in _isLoaded ? versions.Where(head => !before.Contains(head)) : [])
-            _partners.Announce(added, _receiving?.Source == EntrySource.Partner ? _receiving?.From : null, isFlooded && added.Parts == 0);
+        PeerId? partner = _receiving?.Source == EntrySource.Partner ? _receiving?.From : null;
+        if (_isLoaded)
+        {
+            foreach (EntryHead added in versions.Where(head => !before.Contains(head)))
+                _partners.Announce(added, partner, isFlooded && added.Parts == 0);
+        }
+
         _v030.OnChanged(versions);
-        if (V020.OnChanged(versions))
+        bool isV020ReviewDue = V020.OnChanged(versions);
+        if (isV020ReviewDue)
             _context.Clock.Next(() => V020.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(Custody.Covers) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {

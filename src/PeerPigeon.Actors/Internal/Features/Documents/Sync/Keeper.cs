@@ -5,8 +5,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A member with <c>storage/3</c> that has a store for a bucket.</summary>
 /// <param name="KeepsDefault">Whether its default bucket holds more than durable messages.</param>
-/// <param name="IsServer">Whether it is a server.</param>
-/// <param name="IsLeaf">Whether it is a leaf.</param>
 internal sealed record Keeper(PeerId Id, bool KeepsDefault, bool IsServer, bool IsLeaf)
 {
     public bool HasDisk { get; init; }

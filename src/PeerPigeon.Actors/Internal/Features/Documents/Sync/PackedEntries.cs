@@ -18,8 +18,10 @@ internal sealed class PackedEntries(NetworkCipher cipher, Func<string, string> c
 
     public RawJson Pack(RawJson entry)
     {
-        if (entry.Utf8.Length < Compression.MinBytes || FieldOf(entry, Sealed) is not var (value, bytes, context)
-            || cipher.TryRepack(bytes, context, Compress) is not { } packed || packed.Length >= bytes.Length)
+        if (entry.Utf8.Length < Compression.MinBytes || FieldOf(entry, Sealed) is not { } field)
+            return entry;
+        (RawJson value, byte[] bytes, string context) = field;
+        if (cipher.TryRepack(bytes, context, Compress) is not { } packed || packed.Length >= bytes.Length)
             return entry;
 
         // The receiver restores only the canonical encoding, so any other would fail its signature check.
@@ -34,8 +36,9 @@ internal sealed class PackedEntries(NetworkCipher cipher, Func<string, string> c
         RawJson[] restored = [.. entries];
         for (var i = 0; i < restored.Length; i++)
         {
-            if (FieldOf(restored[i], Packed) is not var (value, bytes, context))
+            if (FieldOf(restored[i], Packed) is not { } field)
                 continue;
+            (RawJson value, byte[] bytes, string context) = field;
             if (cipher.TryRestore(bytes, context, packed => PackedText.TryUnpack(packed, room)) is not { } original)
                 return false;
             room = Math.Max(room - original.Length, 0);

@@ -49,16 +49,24 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     public void AddOlder(EntryHead head)
     {
         Add(head.Place, head.Id);
-        if (head.IsRegister && _outranked.Count < MaxVersions && table.Entries.At(head.Place) is [_, ..] held
-            && (head.Causality is null || held.Count >= VersionRules.MaxVersions))
+        if (!head.IsRegister || _outranked.Count >= MaxVersions)
+            return;
+        int held = table.Entries.At(head.Place).Count;
+        bool losesOnlyByRank = head.Causality is null ? held > 0 : held >= VersionRules.MaxVersions;
+        if (losesOnlyByRank)
             _outranked.Add(head.Place);
     }
 
     /// <inheritdoc cref="DocumentReplica.Changed" />
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
-        if (_outranked.Count > 0 && before.Count > 0 && (after.Count < before.Count || CountLegacy(after) < CountLegacy(before))
-            && _outranked.Remove(before[0].Place) && !clock.IsRunning(_outranked))
+        if (_outranked.Count == 0 || before.Count == 0)
+            return;
+        bool hasFewerVersions = after.Count < before.Count || CountLegacy(after) < CountLegacy(before);
+        if (!hasFewerVersions)
+            return;
+        bool hadOutranked = _outranked.Remove(before[0].Place);
+        if (hadOutranked && !clock.IsRunning(_outranked))
             clock.Once(_outranked, OutrankedDelay, () => RoomAppeared?.Invoke());
 
         static int CountLegacy(IReadOnlyList<EntryHead> versions) => versions.Count(head => head.Causality is null);
@@ -69,7 +77,9 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     {
         IReadOnlyList<EntryHead> held = table.Entries.At(version.Place);
         long bytes = version.Size - held.Sum(head => (long)head.Size + table.PartsOf(head).Sum(part => part.Size));
-        if (version.IsExempt || ((bytes <= 0 || bytes <= Capacity.FreeBytes) && (held.Count > 0 || Capacity.FreeEntries > 0)))
+        bool bytesFit = bytes <= 0 || bytes <= Capacity.FreeBytes;
+        bool entryFits = held.Count > 0 || Capacity.FreeEntries > 0;
+        if (version.IsExempt || (bytesFit && entryFits))
             return true;
         Note(() => _bytesNeeded = Math.Min(bytes, _bytesNeeded ?? long.MaxValue));
         return false;

@@ -60,7 +60,8 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     /// <summary>Whether to wait a moment before fetching this much, because a link to the member is being opened.</summary>
     public bool AwaitsLink(PeerId member, long bytes)
     {
-        if (bytes < LinkBytes || LinkTo(member) is not null || context.Mesh.Settings.Messaging.Links == 0 || context.Mesh.Ports.Key is null)
+        bool mayOpenLinks = context.Mesh.Settings.Messaging.Links != 0 && context.Mesh.Ports.Key is not null;
+        if (bytes < LinkBytes || !mayOpenLinks || LinkTo(member) is not null)
             return false;
         Path path = PathTo(member);
         if (Clock.Now - path.AskedAt > LinkRetry)
@@ -97,9 +98,12 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         }
 
         TimeSpan delay = roundTrip - path.RoundTrip;
-        double budget = delay > TargetDelay ? Math.Min(bytes, path.Budget) * (TargetDelay / delay)
-            : 2 * delay < TargetDelay ? Math.Max(path.Budget, 2.0 * Math.Min(bytes, path.Budget))
-            : path.Budget;
+        int used = Math.Min(bytes, path.Budget);
+        double budget = path.Budget;
+        if (delay > TargetDelay)
+            budget = used * (TargetDelay / delay);
+        else if (2 * delay < TargetDelay)
+            budget = Math.Max(path.Budget, 2.0 * used);
         path.Budget = (int)Math.Clamp(budget, MinBudget, MaxBudget);
     }
 
@@ -130,7 +134,9 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
                 _paths.Remove(idle);
         }
 
-        return _paths[member] = new(new LinkDemand(context.Mesh.Settings.Messaging.LinkIdle));
+        path = new(new LinkDemand(context.Mesh.Settings.Messaging.LinkIdle));
+        _paths[member] = path;
+        return path;
     }
 
     private sealed record Path(LinkDemand Demand)

@@ -36,10 +36,16 @@ internal sealed class WithheldVersions
     }
 
     /// <summary>Whether other members may have a version.</summary>
-    public bool IsOffered(EntryHead head) =>
-        (head.Kind != DocumentKind.Note || V020Members.IsNote(head) || Custody.IsNote(head) || RetirementNote.IsNote(head)
-            || BucketNameNote.IsNote(head))
-        && (_withheld.Count == 0 || !_withheld.Contains(head));
+    public bool IsOffered(EntryHead head)
+    {
+        if (head.Kind == DocumentKind.Note && !IsReplicatedNote(head))
+            return false;
+        return _withheld.Count == 0 || !_withheld.Contains(head);
+    }
+
+    private static bool IsReplicatedNote(EntryHead note) => note.IsOwned
+        ? Custody.IsNote(note) || RetirementNote.IsNote(note)
+        : V020Members.IsNote(note) || BucketNameNote.IsNote(note);
 
     private void Invalidate(EntryHead head) => Invalidated?.Invoke(DocumentSlots.LeafOf(head.Place));
 }

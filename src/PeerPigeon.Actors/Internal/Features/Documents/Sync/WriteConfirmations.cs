@@ -33,7 +33,6 @@ internal sealed class WriteConfirmations(
     private IActorClock Clock => context.Clock;
 
     /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
-    /// <param name="reply">Gets the answer.</param>
     /// <param name="members">The number of copies.</param>
     /// <param name="others">Selects entries of other members to wait for too.</param>
     public void Begin(Action<object> reply, int members, TimeSpan within, Func<EntryHead, bool>? others = null)
@@ -46,14 +45,7 @@ internal sealed class WriteConfirmations(
         }
 
         _waits.Add(wait);
-        Clock.Once(wait.Copies, within, () => End(wait, new MeshProtocol.Refused(
-            MeshErrors.NotAcknowledged,
-            wait.HasExpiredCopy
-            ? "a document has already expired by the clocks of the other members, which are ahead by more than its time to live; correct the "
-                + "clock, and write it again. The other writes are kept and continue to replicate"
-            : $"{wait.Copies.Count(copy => copy.Value.Remaining.Count == 0 && copy.Value.ConfirmedAt is not null && IsPresent(copy.Key))} of "
-            + $"{members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
-            + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
+        Clock.Once(wait.Copies, within, () => End(wait, new MeshProtocol.Refused(MeshErrors.NotAcknowledged, DescribeTimeout(wait, within))));
         AskAll(wait);
     }
 
@@ -66,10 +58,29 @@ internal sealed class WriteConfirmations(
             End(wait, refused);
     }
 
-    private IEnumerable<ulong> PlacesOf(Wait wait, long? since) => since is { } write ? pending.PlacesSince(write)
-        : pending.PlacesSince(0).Concat(table.Entries.All
-            .Where(head => (wait.Others?.Invoke(head) == true || head.Writer.SameBytes(context.Mesh.Self)) && IsKeptByOthers(head))
-            .Select(head => head.Place));
+    private string DescribeTimeout(Wait wait, TimeSpan within)
+    {
+        if (wait.HasExpiredCopy)
+        {
+            return "a document has already expired by the clocks of the other members, which are ahead by more than its time to live; correct the "
+                + "clock, and write it again. The other writes are kept and continue to replicate";
+        }
+
+        int confirmed = wait.Copies.Count(copy => copy.Value is { Remaining.Count: 0, ConfirmedAt: not null } && IsPresent(copy.Key));
+        return $"{confirmed} of {wait.Members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
+            + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate";
+    }
+
+    /// <param name="since">The last write that the member has confirmed before; null for all places, including those of earlier runs.</param>
+    private IEnumerable<ulong> PlacesOf(Wait wait, long? since)
+    {
+        if (since is { } write)
+            return pending.PlacesSince(write);
+        IEnumerable<EntryHead> awaited = table.Entries.All.Where(head => IsAwaited(wait, head) && IsKeptByOthers(head));
+        return pending.PlacesSince(0).Concat(awaited.Select(head => head.Place));
+    }
+
+    private bool IsAwaited(Wait wait, EntryHead head) => wait.Others?.Invoke(head) == true || head.Writer.SameBytes(context.Mesh.Self);
 
     // A member whose store is half full purges old deletions.
     private bool IsKeptByOthers(EntryHead head) => head.Kind != DocumentKind.Note && queries.NeedsCopy(head)
@@ -84,23 +95,37 @@ internal sealed class WriteConfirmations(
     private void AskAll(Wait wait)
     {
         PeerId[] custodians = custody.Holds(context.Mesh.Self) ? custody.CustodiansOf(context.Mesh.Self) : [];
-        // First come the members that are known to get the writes, then neighbours. Later rounds pick among all members.
         PeerId[] members = [.. Memory.Holders.Where(member => member.Value).Select(member => member.Key)
             .Where(member => !wait.WithoutDisk.Contains(member) && !IsConfirmed(wait, member))
-            .OrderBy(member => wait.Copies.GetValueOrDefault(member) is { Remaining.Count: 0 } ? 0
-                : custodians.Contains(member.ToLowerCase()) || wait.Recruits.Contains(member) ? 1
-                : Memory.Keepers.GetValueOrDefault(member) is { KeepsDefault: false } && context.Bucket.IsDefault ? 4
-                : wait.Round < RoundsOfGossip && Memory.Links.Contains(member) ? 2
-                : 3)
+            .OrderBy(member => PriorityOf(wait, member, custodians))
             .ThenBy(_ => context.Random.Next())];
         int missing = wait.Members - wait.Copies.Keys.Count(member => IsConfirmed(wait, member));
         foreach (PeerId member in members.Take(missing + Math.Max(Spare, wait.Recruits.Count + 1)))
             Ask(wait, member);
-        // Partners that are still fetching may be on their way, and more of them would only share the line.
-        if (Clock.Now - wait.ProgressAt >= RecruitAfter && (Clock.Now - _fetchedAt >= RecruitAfter || Clock.Now >= wait.HalfTime)
-            && wait.Recruits.Count < wait.Members + Spare)
+        if (IsStalled(wait) && wait.Recruits.Count < wait.Members + Spare)
             Recruit(wait, members.Where(member => !custodians.Contains(member.ToLowerCase())));
-        Clock.Once(wait, TimeSpan.FromTicks(Math.Min(MaxDelay.Ticks, FirstDelay.Ticks << Math.Min(wait.Round++, 10))), () => AskAll(wait));
+        TimeSpan delay = TimeSpan.FromTicks(Math.Min(MaxDelay.Ticks, FirstDelay.Ticks << Math.Min(wait.Round, 10)));
+        wait.Round++;
+        Clock.Once(wait, delay, () => AskAll(wait));
+    }
+
+    // First come the members that are known to get the writes, then neighbours. Later rounds pick among all members.
+    private int PriorityOf(Wait wait, PeerId member, PeerId[] custodians)
+    {
+        if (wait.Copies.GetValueOrDefault(member) is { Remaining.Count: 0 })
+            return 0;
+        if (custodians.Contains(member.ToLowerCase()) || wait.Recruits.Contains(member))
+            return 1;
+        if (Memory.Keepers.GetValueOrDefault(member) is { KeepsDefault: false } && context.Bucket.IsDefault)
+            return 4;
+        return wait.Round < RoundsOfGossip && Memory.Links.Contains(member) ? 2 : 3;
+    }
+
+    // Partners that are still fetching may be on their way, and more of them would only share the line.
+    private bool IsStalled(Wait wait)
+    {
+        bool awaitsFetches = Clock.Now - _fetchedAt < RecruitAfter && Clock.Now < wait.HalfTime;
+        return Clock.Now - wait.ProgressAt >= RecruitAfter && !awaitsFetches;
     }
 
     // The usual path has stalled, for example at a full disk, so one more member gets the writes directly.
@@ -120,7 +145,8 @@ internal sealed class WriteConfirmations(
         if (!wait.Copies.TryGetValue(member, out Copy? copy))
         {
             bool isKnown = _confirmed.TryGetValue(member, out (long Epoch, long LastWrite) known) && wait.Others is null;
-            wait.Copies[member] = copy = new([.. PlacesOf(wait, isKnown ? known.LastWrite : null)]) { Epoch = isKnown ? known.Epoch : null };
+            copy = new([.. PlacesOf(wait, isKnown ? known.LastWrite : null)]) { Epoch = isKnown ? known.Epoch : null };
+            wait.Copies[member] = copy;
         }
 
         if (copy.IsAsked)

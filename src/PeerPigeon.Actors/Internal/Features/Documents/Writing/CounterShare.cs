@@ -33,7 +33,17 @@ internal sealed class CounterShare(DocumentEncryption encryption, IReadOnlyList<
     public (CounterRuns Runs, long Total) Known => HasListedMarkers ? Merge([.. sums, .. markers]) : Added;
 
     /// <summary>Its contribution to the counter's value; null if it needs a network key that this peer lacks.</summary>
-    public long? Amount => IsCleared ? 0 : IsReadable ? Known.Total - (markers.Count == 0 ? 0 : Merge(markers).Total) : null;
+    public long? Amount
+    {
+        get
+        {
+            if (IsCleared)
+                return 0;
+            return IsReadable ? Known.Total - ClearedTotal : null;
+        }
+    }
+
+    private long ClearedTotal => markers.Count == 0 ? 0 : Merge(markers).Total;
 
     private bool HasListedMarkers => IsContinued && markers is [var marker, ..] && CounterRuns.AreListed(marker);
 
@@ -47,11 +57,14 @@ internal sealed class CounterShare(DocumentEncryption encryption, IReadOnlyList<
     }
 
     /// <summary>The share that a sum or a marker belongs to; null if there is no such sum.</summary>
-    public static CounterShare? Of(DocumentTable table, EntryHead head) =>
-        DhtKey.Plain(table.Network, head.Name) is var key
-        && table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, head.Item)) is [{ IsDeleted: false }, ..] sums
-            ? new(table.Encryption, sums, table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Cleared, head.Item)))
-            : null;
+    public static CounterShare? Of(DocumentTable table, EntryHead head)
+    {
+        DhtKey key = DhtKey.Plain(table.Network, head.Name);
+        IReadOnlyList<EntryHead> sums = table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, head.Item));
+        if (sums is not [{ IsDeleted: false }, ..])
+            return null;
+        return new(table.Encryption, sums, table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Cleared, head.Item)));
+    }
 
     public static CounterRun Seal(DocumentEncryption encryption, long id, long clock, long amount) =>
         new(id, clock, unchecked((ulong)amount) ^ PadOf(encryption, id, clock));
@@ -60,10 +73,13 @@ internal sealed class CounterShare(DocumentEncryption encryption, IReadOnlyList<
         unchecked((long)(run.SealedAmount ^ PadOf(encryption, run.Id, run.Clock))), -2 * JsonNumber.MaxSafeInteger, 2 * JsonNumber.MaxSafeInteger);
 
     // A keyed hash of a pair that is never used for two amounts.
-    private static ulong PadOf(DocumentEncryption encryption, long id, long clock) =>
-        FormattableString.Invariant($"\0run {id} {clock}") is var text && encryption.HideItem(text) is var hidden && hidden != text
-            ? BinaryPrimitives.ReadUInt64BigEndian(Base64Url.DecodeFromChars(hidden))
-            : 0;
+    private static ulong PadOf(DocumentEncryption encryption, long id, long clock)
+    {
+        string text = FormattableString.Invariant($"\0run {id} {clock}");
+        string hidden = encryption.HideItem(text);
+        bool hasNetworkKey = hidden != text;
+        return hasNetworkKey ? BinaryPrimitives.ReadUInt64BigEndian(Base64Url.DecodeFromChars(hidden)) : 0;
+    }
 
     private (CounterRuns Runs, long Total) Merge(IReadOnlyList<EntryHead> heads) =>
         CounterRuns.Merge([.. heads.Select(head => (CounterRuns.Of(head), head.Description.Number))], run => Open(encryption, run));

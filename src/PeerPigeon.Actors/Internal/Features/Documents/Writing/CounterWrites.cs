@@ -6,8 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing writes a marker with the amount seen of each.</summary>
 /// <remarks>A peer with a state directory continues its sum after a restart (<see cref="CounterRuns"/>).</remarks>
-/// <param name="names">Resolves names to keys.</param>
-/// <param name="writers">Write local entries.</param>
 /// <param name="hasV020Members">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
 /// <param name="isPending">Whether no other member is known to have a version.</param>
 internal sealed class CounterWrites(
@@ -141,9 +139,18 @@ internal sealed class CounterWrites(
         writers.Entries.Write(name, [next, .. writers.Removals.Make(name, owner: null, ended ?? [], [])], deleted: [], then);
     }
 
-    private bool CanContinue(CounterShare share) => IsOwn(share.Latest) && share.IsReadable && share.Latest.Causality!.Origins[0] is var origin
-        && (mesh.HasState ? share.IsContinued && origin.Replica == writers.Origins.Peek(owner: null).Replica : writers.Origins.IsOwn(origin))
-        && UnsharedAfterAddition(share) <= CounterRuns.MaxRuns;
+    private bool CanContinue(CounterShare share)
+    {
+        if (!IsOwn(share.Latest) || !share.IsReadable)
+            return false;
+
+        // With a state directory, the sum of an earlier run continues too.
+        Dot origin = share.Latest.Causality!.Origins[0];
+        bool isOpen = mesh.HasState
+            ? share.IsContinued && origin.Replica == writers.Origins.Peek(owner: null).Replica
+            : writers.Origins.IsOwn(origin);
+        return isOpen && UnsharedAfterAddition(share) <= CounterRuns.MaxRuns;
+    }
 
     // If this disk was restored, the sum forked at one of these runs. Merging needs all of them in the list, so a further run starts another sum.
     private ulong UnsharedAfterAddition(CounterShare share) => CounterRuns.Of(share.Latest) switch

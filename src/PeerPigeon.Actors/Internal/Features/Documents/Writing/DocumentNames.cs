@@ -22,22 +22,23 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
         DhtKey parsed = Parse(name);
         if (QueueKey.IsReserved(parsed.Label))
             return null;
-        (PeerId? Owner, bool IsFrozen)[] places = parsed.Owner is { } of ? [(of, parsed.IsFrozen)]
-            : space == DocumentSpace.Shared ? [(null, false)]
-            : owner is { } given ? [(given, false), (given, true)]
-            : _key is { Id: var own } && name.Length <= DocumentTable.MaxOwnedLabel ? [(own, false), (own, true), (null, false)]
-            : [(null, false)];
-        return places.Select(place => table.KeyOf(parsed.Label, place.Owner, place.IsFrozen))
+        return Candidates(name, parsed, owner, space).Select(one => table.KeyOf(parsed.Label, one.Owner, one.IsFrozen))
             .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentMapper.SpaceOf(held) == space));
     }
 
     /// <summary>The key of another owner's private document that a read may mean, if nothing of that name is stored here.</summary>
     /// <exception cref="MeshException">The name is invalid.</exception>
-    public DhtKey? FindElsewhere(string name, DocumentOptions options) =>
-        options.Space is null or DocumentSpace.Private && Parse(name) is { IsFrozen: false } parsed && (parsed.Owner ?? options.Owner) is { } owner
-        && !MayWrite(owner) && !QueueKey.IsReserved(parsed.Label) && Find(name, options.Owner) is null
-            ? table.KeyOf(parsed.Label, owner, isFrozen: false)
-            : null;
+    public DhtKey? FindElsewhere(string name, DocumentOptions options)
+    {
+        if (options.Space is not (null or DocumentSpace.Private))
+            return null;
+        DhtKey parsed = Parse(name);
+        if (parsed.IsFrozen || QueueKey.IsReserved(parsed.Label))
+            return null;
+        PeerId? owner = parsed.Owner ?? options.Owner;
+        bool isOfAnotherOwner = !MayWrite(owner);
+        return isOfAnotherOwner && Find(name, options.Owner) is null ? table.KeyOf(parsed.Label, owner, isFrozen: false) : null;
+    }
 
     /// <summary>Parses a name given by the application.</summary>
     /// <exception cref="MeshException">The name is invalid.</exception>
@@ -70,26 +71,31 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
         DhtKey? found = Find(name, owner: null);
         EntryHead? held = found is null ? null : Held(found);
         bool exists = held is { IsDeleted: false };
+        bool hasOwnDocument = exists && found!.IsOwned;
+        bool hasSharedDocument = exists && !found!.IsOwned;
+
         // A value meant to be private must not end up in a shared document. A caller that passes a version has evidently read that document,
         // and the version check reports a stale one.
-        if (asked is null && exists && !found!.IsOwned && _key is not null && string.IsNullOrEmpty(options.IfVersion))
+        bool mayBeMeantAsPrivate = asked is null && _key is not null && string.IsNullOrEmpty(options.IfVersion);
+        if (hasSharedDocument && mayBeMeantAsPrivate)
             throw new MeshException(
                 MeshErrors.Conflict,
-                $"there is a shared document '{name}', which every member can read; specify the space: shared to overwrite it, or private to create a separate document");
-        DocumentSpace space = asked ?? (exists ? DocumentMapper.SpaceOf(held!)
-            : parsed.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
+                $"there is a shared document '{name}', which every member can read; specify the space: shared to overwrite it, "
+                + "or private to create a separate document");
+        DocumentSpace defaultSpace = parsed.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private;
+        DocumentSpace space = asked ?? (exists ? DocumentMapper.SpaceOf(held!) : defaultSpace);
         if (parsed.Owner is not null)
         {
             RequireOwner(parsed, name);
             if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != parsed.IsFrozen)
                 throw new MeshException(
-                    MeshErrors.BadKey, $"'{name}' is not a valid name for a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
+                    MeshErrors.BadKey, $"'{name}' is not a valid name for a {TextOf(space)} document; write the name without its owner");
             return (table.KeyOf(parsed.Label, parsed.Owner, parsed.IsFrozen), parsed.Label, space);
         }
 
         if (space == DocumentSpace.Shared)
         {
-            if (exists && found!.IsOwned && Find(name, owner: null, DocumentSpace.Shared) is null)
+            if (hasOwnDocument && Find(name, owner: null, DocumentSpace.Shared) is null)
                 throw new MeshException(
                     MeshErrors.Conflict,
                     $"this peer owns a document '{name}', which would hide the shared one; delete it first, or choose another name");
@@ -101,11 +107,36 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
                 MeshErrors.NotOwner,
                 "this peer has an explicit id and no key, so it cannot own data; omit the id, or write a shared document");
         DhtKey key = table.KeyOf(name, _key.Id, space == DocumentSpace.Frozen);
-        return !exists || !found!.IsOwned || found.Equals(key) ? (key, name, space) : throw new MeshException(
-            MeshErrors.Conflict,
-            $"this peer has a {DocumentMapper.SpaceOf(held!).ToString().ToLowerInvariant()} document '{name}'; delete it first, or choose another name");
+        if (hasOwnDocument && !found!.Equals(key))
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"this peer has a {TextOf(DocumentMapper.SpaceOf(held!))} document '{name}'; delete it first, or choose another name");
+        return (key, name, space);
     }
 
-    private DhtKey ParseUnreserved(string name) => Parse(name) is var key && !QueueKey.IsReserved(key.Label) ? key : throw new MeshException(
-        MeshErrors.BadKey, $"name '{name}' begins with '{QueueKey.Prefix}', which is reserved for durable messages; choose another name");
+    private static string TextOf(DocumentSpace space) => space.ToString().ToLowerInvariant();
+
+    // The documents that a name may mean, in the order in which they are looked for.
+    private (PeerId? Owner, bool IsFrozen)[] Candidates(string name, DhtKey parsed, PeerId? owner, DocumentSpace? space)
+    {
+        (PeerId?, bool) shared = (null, false);
+        if (parsed.Owner is not null)
+            return [(parsed.Owner, parsed.IsFrozen)];
+        if (space == DocumentSpace.Shared)
+            return [shared];
+        if (owner is not null)
+            return [(owner, false), (owner, true)];
+        if (_key is not null && name.Length <= DocumentTable.MaxOwnedLabel)
+            return [(_key.Id, false), (_key.Id, true), shared];
+        return [shared];
+    }
+
+    private DhtKey ParseUnreserved(string name)
+    {
+        DhtKey key = Parse(name);
+        if (QueueKey.IsReserved(key.Label))
+            throw new MeshException(
+                MeshErrors.BadKey, $"name '{name}' begins with '{QueueKey.Prefix}', which is reserved for durable messages; choose another name");
+        return key;
+    }
 }

@@ -9,8 +9,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Executes the application's writes and deletions of documents.</summary>
 /// <remarks>Each write method passes its reply to a callback when it completes.</remarks>
-/// <param name="names">Resolves names to keys.</param>
-/// <param name="writers">Write local entries.</param>
 /// <param name="expiryClock">The time from which a time to live counts.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
 /// <param name="log">Gets a warning about writes that will be orphaned.</param>
@@ -77,9 +75,10 @@ internal sealed class DocumentWrites(
         names.RequireOwner(key, set.Name);
         Grants grants = GrantsOf(key, set.Name);
         Document document = catalogue.Read(key)!;
+        bool isAsRequested = grants.Keys.ContainsKey(set.Reader) == set.MayRead && document.Readers.Any(set.Reader.SameBytes) == set.MayRead;
+
         // A restored state directory may lack the grant that is being revoked.
-        bool isUnchanged = grants.Keys.ContainsKey(set.Reader) == set.MayRead && document.Readers.Any(set.Reader.SameBytes) == set.MayRead
-            && (set.MayRead || catchUp.HasCompared);
+        bool isUnchanged = isAsRequested && (set.MayRead || catchUp.HasCompared);
         if (isUnchanged || set.Reader.SameBytes(mesh.Self))
         {
             end(new Found(document));
@@ -189,9 +188,16 @@ internal sealed class DocumentWrites(
         MeshLog.DocumentsOrphaned.To(log, name);
     }
 
-    private bool IsOwnDeleted(string name) =>
-        _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentTable.MaxOwnedLabel
-            && ((bool[])[false, true]).Any(isFrozen => names.Held(table.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
+    private bool IsOwnDeleted(string name)
+    {
+        if (_deleted.Contains(name))
+            return true;
+        if (mesh.Ports.Key is not { } own || name.Length > DocumentTable.MaxOwnedLabel)
+            return false;
+        return HasTombstone(isFrozen: false) || HasTombstone(isFrozen: true);
+
+        bool HasTombstone(bool isFrozen) => names.Held(table.KeyOf(name, own.Id, isFrozen)) is { IsDeleted: true };
+    }
 
     /// <summary>The key from which a peer's id is derived, if it was announced or has signed an entry.</summary>
     public string? FindPublicKey(PeerId peer)
@@ -233,13 +239,14 @@ internal sealed class DocumentWrites(
         IReadOnlyList<EntryHead> Make(VersionStamp stamp)
         {
             IReadOnlyList<EntryHead> parts = request.HasParts ? MakeParts(key, label, name, whole, stamp.Time, room) : [];
+            OpenedEntry content = new(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole);
             EntryHead document = writers.Entries.Make(name, stamp.Causality, () => DocumentEntry.Create(
-                key, table.Encryption.Seal(key, new OpenedEntry(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self,
-                stamp.Time,
-                stamp.Life, grants is not null, parts: parts.Count, past: stamp.Past));
-            document.Description = new(
-                label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
-                IsReadable: true, grants?.Keys.Count > 1) { Audience = grants?.Audience };
+                key, table.Encryption.Seal(key, content), mesh.Self, stamp.Time, stamp.Life, isPrivate: grants is not null, parts: parts.Count,
+                past: stamp.Past));
+            string sharedLabel = label == document.Name ? document.Name : label;      // so that both share one string
+            int length = request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length;
+            document.Description = new(sharedLabel, length, IsReadable: true, grants?.Keys.Count > 1) { Audience = grants?.Audience };
+
             // Reply with the version that was written, even if another one has replaced it by then.
             written = new(DocumentMapper.Of(table.Home, document.Entry!, new OpenedEntry(label, "", value) { Grants = grants }));
             return [.. parts, document];
@@ -249,17 +256,21 @@ internal sealed class DocumentWrites(
     private IReadOnlyList<EntryHead> MakeParts(DhtKey key, string label, string name, RawJson whole, long time, int room)
     {
         long maxBytes = mesh.Settings.Documents.DocumentBytes;
-        return whole.Utf8.Length > maxBytes
-            ? throw new MeshException(
+        if (whole.Utf8.Length > maxBytes)
+            throw new MeshException(
                 MeshErrors.TooLarge,
-                $"document '{name}' of {whole.Utf8.Length} bytes (after encryption, if private) exceeds the limit of {maxBytes} bytes (storage.document-bytes); split it")
-            : [.. DocumentParts.Split(whole, (room - 64) / 4 * 3).Select((part, number) =>
-            {
-                string item = DocumentParts.ItemOf(time, mesh.Self, number);
-                RawJson content = table.Encryption.Seal(key, new OpenedEntry(label, item, part));
-                return writers.Entries.Make(
-                    name, causality: null, () => DocumentEntry.Create(key, content, mesh.Self, time, kind: DocumentKind.Part, item: item));
-            })];
+                $"document '{name}' of {whole.Utf8.Length} bytes (after encryption, if private) exceeds the limit of {maxBytes} bytes "
+                + "(storage.document-bytes); split it");
+        int bytesPerPart = (room - 64) / 4 * 3;      // a part is stored as base64url
+        return [.. DocumentParts.Split(whole, bytesPerPart).Select(MakePart)];
+
+        EntryHead MakePart(RawJson part, int number)
+        {
+            string item = DocumentParts.ItemOf(time, mesh.Self, number);
+            RawJson content = table.Encryption.Seal(key, new OpenedEntry(label, item, part));
+            return writers.Entries.Make(
+                name, causality: null, () => DocumentEntry.Create(key, content, mesh.Self, time, kind: DocumentKind.Part, item: item));
+        }
     }
 }
 
@@ -267,4 +278,8 @@ internal sealed class DocumentWrites(
 internal sealed record Writers(RunClock Run, OwnEntries Entries, OwnRemovals Removals, OwnVersions Versions)
 {
     public OwnOrigins Origins => Removals.Origins;
+
+    /// <summary>Creates a note: an entry that the store keeps for itself. Of two notes with the same key and item, the later time wins.</summary>
+    /// <exception cref="MeshException">Its value cannot be written.</exception>
+    public EntryHead MakeNote(DhtKey key, RawJson value, long time, string item = "") => Entries.MakeNote(Run.NextWrite(), key, value, time, item);
 }

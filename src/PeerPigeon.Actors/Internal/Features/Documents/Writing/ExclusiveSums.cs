@@ -11,7 +11,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// survives, by rules that members of earlier versions apply too.
 /// </remarks>
 /// <param name="mesh">Supplies randomness.</param>
-/// <param name="writers">Write local entries.</param>
 /// <param name="counters">Creates the sums.</param>
 internal sealed class ExclusiveSums(MeshContext mesh, DocumentTable table, Writers writers, CounterWrites counters)
 {
@@ -31,7 +30,8 @@ internal sealed class ExclusiveSums(MeshContext mesh, DocumentTable table, Write
         CounterShare[] rivals = [.. CounterShare.AllOf(table, key.Name).Where(share => IsIn(replica, share.Latest))];
         long highest = table.Replica.Origins.EndedOf(owner: null, replica).Ranges.Select(range => range.To)
             .Concat(rivals.Select(share => share.Latest.Causality!.Origins[0].Number)).DefaultIfEmpty().Max();
-        long max = JsonNumber.MaxSafeInteger >> rank.RandomBits, next = Math.Max(Math.Min(rank.Value, max), (highest >> rank.RandomBits) + 1);
+        long max = JsonNumber.MaxSafeInteger >> rank.RandomBits;
+        long next = Math.Max(Math.Min(rank.Value, max), (highest >> rank.RandomBits) + 1);
         if (next > max)
             throw new MeshException(MeshErrors.Conflict, $"counter '{name}' has a share with the maximum timestamp; use another counter");
         Dot origin = new(replica, (next << rank.RandomBits) + mesh.Ports.NewRandom().NextInt64(1L << rank.RandomBits));

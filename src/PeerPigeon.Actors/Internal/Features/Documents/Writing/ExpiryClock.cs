@@ -43,7 +43,18 @@ internal sealed class ExpiryClock
 
     private bool IsSetBack => _latestOffset - _run.Clock.WallClockOffset > Tolerance;
 
-    private long Lag => _agreed.Witnesses >= (IsSetBack ? 1 : 2) && _agreed.OfOthers - _run.Now is > Tolerance and { } lag ? lag : 0;
+    // By how many milliseconds this peer's clock is known to be behind.
+    private long Lag
+    {
+        get
+        {
+            int witnessesNeeded = IsSetBack ? 1 : 2;
+            if (_agreed.Witnesses < witnessesNeeded || _agreed.OfOthers is not { } others)
+                return 0;
+            long lag = others - _run.Now;
+            return lag > Tolerance ? lag : 0;
+        }
+    }
 
     /// <summary>Whether a version is being replaced by one with a later expiry, and must not be deleted.</summary>
     public bool IsCorrecting(EntryHead head) => _correcting.Contains(head);
@@ -71,7 +82,8 @@ internal sealed class ExpiryClock
             return;
         long offset = _run.Clock.WallClockOffset;
         _latestOffset = Math.Max(_latestOffset, offset + Math.Max(head.Time - _run.Now, 0));
-        if (head.Causality is { Expires: > 0 } version && version.Dot.Replica == _run.Replica && IsSetBack && _agreed.Witnesses == 0)
+        bool isExpiringWriteOfThisRun = head.Causality is { Expires: > 0 } version && version.Dot.Replica == _run.Replica;
+        if (isExpiringWriteOfThisRun && IsSetBack && _agreed.Witnesses == 0)
             _doubtful[head] = offset;
     }
 }

@@ -44,6 +44,10 @@ internal sealed class OwnEntries(
         return Sign(mesh, entry);
     }
 
+    /// <inheritdoc cref="Writers.MakeNote" />
+    public EntryHead MakeNote(Dot dot, DhtKey key, RawJson value, long time, string item) =>
+        Make(key.Label, new Causality(dot, Clock: 0), () => DocumentEntry.Create(key, value, mesh.Self, time, kind: DocumentKind.Note, item: item));
+
     /// <summary>Writes entries, all or none.</summary>
     /// <param name="name">The document's name, for error messages.</param>
     /// <param name="entries">Entries from <see cref="Make"/>, with parts before their document.</param>
@@ -102,8 +106,8 @@ internal sealed class OwnEntries(
     /// <param name="then">Called with null once they are gone, or with the error.</param>
     public void Erase(string name, IReadOnlyList<EntryHead> versions, Action<MeshProtocol.Refused?> then) => commits.Write([], versions, refused =>
     {
-        foreach (EntryHead head in refused is null ? versions : [])
-            table.Replica.Drop(head);
+        if (refused is null)
+            Array.ForEach([.. versions], table.Replica.Drop);
         then(refused is null ? null : new(refused.Code, $"'{name}' was not changed: {refused.Message}"));
     });
 

@@ -21,8 +21,11 @@ internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
     public (Block Shared, Block Owned) Blocks { get; set; }
 
     /// <summary>Whether this run has created a shared origin, and can be sure that no other has continued from it.</summary>
-    public bool IsOwn(Dot origin) => Peek(owner: null) is var next && origin.Replica == next.Replica && origin.Number >= Blocks.Shared.First
-        && origin.Number < next.Number;
+    public bool IsOwn(Dot origin)
+    {
+        Dot next = Peek(owner: null);
+        return origin.Replica == next.Replica && origin.Number >= Blocks.Shared.First && origin.Number < next.Number;
+    }
 
     /// <summary>The origin that the next creation will have.</summary>
     public Dot Peek(PeerId? owner)

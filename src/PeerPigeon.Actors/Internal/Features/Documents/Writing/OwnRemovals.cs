@@ -4,8 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
-/// <param name="entries">Signs and commits entries.</param>
-/// <param name="run">Numbers the writes.</param>
 /// <param name="agreed">Dates the removals.</param>
 /// <param name="hasV020Members">Whether members of version 0.2.0 may have a copy.</param>
 internal sealed class OwnRemovals(
@@ -83,15 +81,23 @@ internal sealed class OwnRemovals(
     }
 
     /// <summary>Creates the removal of all shared origins below one, in its replica.</summary>
-    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new Causality(run.NextWrite(), ClockAfter([])), () => DocumentEntry.Create(
-        DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode([new(0, origin.Number - 1)]), mesh.Self, Math.Max(run.Now, 0),
-        kind: DocumentKind.Removal, item: DocumentReplica.ItemOf(origin.Replica)));
+    public EntryHead MakeBelow(string name, Dot origin)
+    {
+        NumberRange below = new(0, origin.Number - 1);
+        return MakeShared(name, DocumentReplica.ItemOf(origin.Replica), [below], ClockAfter([]), Math.Max(run.Now, 0));
+    }
 
     /// <summary>Creates a copy of a shared removal that has the current date, and replaces it.</summary>
-    public EntryHead Renew(EntryHead removal) => entries.Make(DocumentReplica.Removals, new Causality(run.NextWrite(), ClockAfter([removal])), () =>
-        DocumentEntry.Create(
-            DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode(removal.Ended!.Ranges), mesh.Self,
-            Math.Min(removal.Time + 1, MaxTime), kind: DocumentKind.Removal, item: removal.Item));
+    public EntryHead Renew(EntryHead removal) =>
+        MakeShared(DocumentReplica.Removals, removal.Item, removal.Ended!.Ranges, ClockAfter([removal]), Math.Min(removal.Time + 1, MaxTime));
+
+    private EntryHead MakeShared(string name, string item, IEnumerable<NumberRange> ranges, long clock, long time)
+    {
+        DhtKey key = DhtKey.Plain(table.Network, DocumentReplica.Removals);
+        Causality causality = new(run.NextWrite(), clock);
+        return entries.Make(
+            name, causality, () => DocumentEntry.Create(key, RangeSet.Encode(ranges), mesh.Self, time, kind: DocumentKind.Removal, item: item));
+    }
 
     // Members purge removals by their age, so one that is dated by a dead clock would be forgotten at once. A late date only keeps it longer.
     private long ClockAfter(IEnumerable<EntryHead> versions) =>
@@ -107,9 +113,12 @@ internal sealed class OwnRemovals(
     private static bool HasV020Copies(EntryHead head) =>
         head.Causality is not { } causality || (head.IsRegister && causality.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)));
 
+    private static bool IsMarkerOf(EntryHead other, EntryHead sum) =>
+        other.Kind == DocumentKind.Cleared && other.Name == sum.Name && other.Item == sum.Item;
+
+    // A cleared marker has the origin of its sum, and is meant to end with it.
     private bool IsUsedElsewhere(Dot origin, EntryHead deleted) => table.Replica.Origins.PlacesOf(deleted.Owner, origin)
-        .Any(place => place != deleted.Place && table.Entries.At(place)[0] is var other
-            && (other.Kind != DocumentKind.Cleared || other.Name != deleted.Name || other.Item != deleted.Item));
+        .Any(place => place != deleted.Place && !IsMarkerOf(table.Entries.At(place)[0], deleted));
 
     // A tombstone deletes the versions that a removal cannot: versions of 0.2.0 by their history, or all versions up to a floor by their time.
     private EntryHead Tombstone(string name, DhtKey key, EntryHead[] place, long floor, bool mustOutrank)
@@ -128,20 +137,46 @@ internal sealed class OwnRemovals(
     // The earlier removals, newest first, that the next one includes and thereby replaces. Full ones are not replaced, so that they can age.
     private IEnumerable<EntryHead> Absorbed(ulong place, EntryHead[] held, RangeSet ended)
     {
-        int since = _sinceSummary[place] = _sinceSummary.GetValueOrDefault(place, DeletionsPerSummary) + 1;
+        int since = _sinceSummary.GetValueOrDefault(place, DeletionsPerSummary) + 1;
+        _sinceSummary[place] = since;
         if (ended.Ranges.Count <= SmallRanges)
             return held;
         if (since > DeletionsPerSummary && held.Length >= SparseRemovals)
         {
             _sinceSummary[place] = 0;
-            HashSet<NumberRange> counted = [];
-            EntryHead[] sparse =
-                [.. held.Where(head => head.Ended!.Ranges.Count(range => counted.Add(ended.Widen(range))) < RangeSet.MaxInRemoval / 2)];
-            if (sparse.Length >= SparseRemovals)
+            List<EntryHead> sparse = FindSparse(held, ended);
+            if (sparse.Count >= SparseRemovals)
                 return sparse;
         }
 
+        return TakeSmall(held);
+    }
+
+    // The removals that are less than half full, if the ranges that a later one also has do not count.
+    private static List<EntryHead> FindSparse(EntryHead[] held, RangeSet ended)
+    {
+        List<EntryHead> sparse = [];
+        HashSet<NumberRange> counted = [];
+        foreach (EntryHead removal in held)
+        {
+            int before = counted.Count;
+            counted.UnionWith(removal.Ended!.Ranges.Select(ended.Widen));
+            if (counted.Count - before < RangeSet.MaxInRemoval / 2)
+                sparse.Add(removal);
+        }
+
+        return sparse;
+    }
+
+    private static IEnumerable<EntryHead> TakeSmall(EntryHead[] held)
+    {
         var total = 0;
-        return held.TakeWhile(head => (total += head.Ended!.Ranges.Count) < SmallRanges);
+        foreach (EntryHead removal in held)
+        {
+            total += removal.Ended!.Ranges.Count;
+            if (total >= SmallRanges)
+                yield break;
+            yield return removal;
+        }
     }
 }

@@ -4,9 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Writes a new version of a document, map field or set element, and records which local versions it replaces.</summary>
-/// <param name="entries">Signs and commits entries.</param>
 /// <param name="removals">Creates removals for surplus origins.</param>
-/// <param name="run">Numbers the writes.</param>
 internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRemovals removals, RunClock run)
 {
     // The number of replicas in a version vector. The floor stands for those that drop out.
@@ -39,7 +37,8 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         {
             List<Dot> surplus = [];
             VersionStamp stamp = request.Key.IsFrozen ? StampFrozen(request) : Stamp(name, request, place, surplus);
-            _lastPartsTime = request.HasParts ? Math.Max(_lastPartsTime, stamp.Time) : _lastPartsTime;
+            if (request.HasParts)
+                _lastPartsTime = Math.Max(_lastPartsTime, stamp.Time);
             entries.Write(name, [.. make(stamp), .. removals.Make(name, request.Key.Owner, surplus, [])], deleted: [], then);
         }
         catch (MeshException)
@@ -55,30 +54,19 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
 
     private VersionStamp Stamp(string name, VersionRequest request, ulong place, List<Dot> surplus)
     {
-        IReadOnlyList<EntryHead> held = table.Entries.At(place), visible = VersionRules.Visible(held);
+        IReadOnlyList<EntryHead> held = table.Entries.At(place);
+        IReadOnlyList<EntryHead> visible = VersionRules.Visible(held);
         EntryHead[] known = [.. held, .. table.Arriving(place)];
-        // A default replaces nothing: a version that has expired here may be valid by the clocks of the others.
-        EntryHead[] replaced =
-        [
-            .. held.Where(head => head == request.Rewritten || (request.DropsUnreadable && head is { IsDeleted: false, Description.Label: null })
-                || (!head.IsDeleted && !request.IsDefault && (request.Rewritten is null || !visible.Contains(head)))),
-        ];
+        EntryHead[] replaced = [.. held.Where(head => IsReplaced(head, request, visible))];
+
         // An addition to a set gets its own origin, so that it survives a concurrent removal of earlier additions.
         bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
         EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
         // So does a write over an expiring version: the expiry is a deletion by a writer that may not have seen this write.
         bool isRenewal = request.Rewritten is null && (request.EndsOrigins || replaced.Any(head => head.Causality?.Expires > 0));
 
-        EntryHead? top = VersionRules.V020Winner(known);
-        (long time, long life) = run.Outrank(top);
-        life = Math.Max(life, top is { IsDeleted: true } || isRenewal ? top!.Life + 1 : 1);
-        life = Math.Max(life, request.Key.IsOwned ? EntryHead.CausalLife : 1);
-        time = Math.Max(time, Math.Max(life, request.HasParts && _lastPartsTime - time is >= 0 and < 60_000 ? _lastPartsTime + 1 : 0));
-
-        // A rewrite changes no value, so it must not win over a concurrent edit for being later.
-        long clock = request.Rewritten is not { } rewritten ? run.After(known, request.AsOf) : replaced.Max(head => head.Clock) + 1
-            // A rewrite has a new timestamp, which would break ties differently. Add one for each tied version that it has beaten.
-            + (request.IsProvisional ? 0 : visible.SkipWhile(head => head != rewritten).Skip(1).Count(head => head.Clock == rewritten.Clock));
+        (long time, long life) = RankForV020(request, VersionRules.V020Winner(known), isRenewal);
+        long clock = request.Rewritten is null ? run.After(known, request.AsOf) : ClockOfRewrite(request, replaced, visible);
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version with the maximum timestamp; delete it first");
         Dot[] inherited =
@@ -95,9 +83,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         bool isNew = edited is null || isRenewal || inherited.Length == 0;
         // A tombstone from a fast clock would delete this edit by its time, although the edited version has survived it.
         bool isBelowTombstone = held.Any(head => head is { IsDeleted: true, Parent: 0 } && head.Time > time);
-        Dot dot = request is { Rewritten: not null, Key.IsOwned: false } ? new(ReplicaOfRewrite(replaced), request.IsDefault ? 0 : clock)
-            : request.IsDefault ? run.NextDefault()
-            : run.NextWrite(clock, held);
+        Dot dot = NextDot(request, clock, replaced, held);
         return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new Causality(dot, clock)
         {
             Seen = SeenOf(request, replaced, held, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
@@ -106,6 +92,58 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
             IsProvisional = request.IsProvisional || request.IsDefault,
             Expires = request.Expires,
         });
+    }
+
+    private static bool IsReplaced(EntryHead head, VersionRequest request, IReadOnlyList<EntryHead> visible)
+    {
+        if (head == request.Rewritten)
+            return true;
+        if (head.IsDeleted)
+            return false;
+        if (request.DropsUnreadable && head.Description.Label is null)
+            return true;
+
+        // A default replaces nothing: a version that has expired here may be valid by the clocks of the others.
+        if (request.IsDefault)
+            return false;
+
+        // A rewrite leaves the conflicting values in place.
+        return request.Rewritten is null || !visible.Contains(head);
+    }
+
+    // The time and life that make the new version win on members of version 0.2.0.
+    private (long Time, long Life) RankForV020(VersionRequest request, EntryHead? top, bool isRenewal)
+    {
+        (long time, long life) = run.Outrank(top);
+        bool beginsLife = top is { IsDeleted: true } || isRenewal;
+        life = Math.Max(life, beginsLife ? top!.Life + 1 : 1);
+        life = Math.Max(life, request.Key.IsOwned ? EntryHead.CausalLife : 1);
+
+        // Parts are named by their time, so it must differ from that of the last write with parts.
+        bool mayReuseTime = request.HasParts && _lastPartsTime - time is >= 0 and < 60_000;
+        if (mayReuseTime)
+            time = _lastPartsTime + 1;
+        return (Math.Max(time, life), life);
+    }
+
+    // A rewrite changes no value, so it must not win over a concurrent edit for being later.
+    private static long ClockOfRewrite(VersionRequest request, EntryHead[] replaced, IReadOnlyList<EntryHead> visible)
+    {
+        long next = replaced.Max(head => head.Clock) + 1;
+        if (request.IsProvisional)
+            return next;
+
+        // A rewrite has a new timestamp, which would break ties differently. Add one for each tied version that it has beaten.
+        EntryHead rewritten = request.Rewritten!;
+        return next + visible.SkipWhile(head => head != rewritten).Skip(1).Count(head => head.Clock == rewritten.Clock);
+    }
+
+    private Dot NextDot(VersionRequest request, long clock, EntryHead[] replaced, IReadOnlyList<EntryHead> held)
+    {
+        bool isSharedRewrite = request is { Rewritten: not null, Key.IsOwned: false };
+        if (isSharedRewrite)
+            return new(ReplicaOfRewrite(replaced), request.IsDefault ? 0 : clock);
+        return request.IsDefault ? run.NextDefault() : run.NextWrite(clock, held);
     }
 
     // The same at every member that rewrites these versions. Ids are hashes, so it is as good as random.

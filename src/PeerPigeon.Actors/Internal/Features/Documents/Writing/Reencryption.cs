@@ -26,7 +26,15 @@ internal sealed class Reencryption(MeshContext mesh, DocumentTable table, Docume
     // A sum that has been cleared as a whole is not read any more.
     private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || CounterShare.Of(table, head) is { IsCleared: false };
 
-    private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
-        && (head.Kind != DocumentKind.Counter
-            || (mesh.Ports.Key is { } own && (head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase) || mayTakeOver(head))));
+    private bool MayRewrite(EntryHead head)
+    {
+        if (!head.Description.IsReadable || !names.MayWrite(head.Owner))
+            return false;
+        if (head.Kind != DocumentKind.Counter)
+            return true;
+        if (mesh.Ports.Key is not { } own)
+            return false;
+        bool isOwnSum = head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase);
+        return isOwnSum || mayTakeOver(head);
+    }
 }

@@ -5,15 +5,13 @@ using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads and writes replicated maps and sets. Each item is a separate entry, so changes to different items never conflict.</summary>
-/// <param name="names">Resolves names to keys.</param>
-/// <param name="writers">Write local entries.</param>
 internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers)
 {
     /// <summary>The error for items that are encrypted with a key that this peer lacks.</summary>
     public static MeshException Unreadable(string name) => new(
         MeshErrors.NotReadable,
-        $"'{name}' has only items that were encrypted with a network key that this peer does not have; restart the peer with that key in its key file, "
-        + "overwrite the items, or clear the collection");
+        $"'{name}' has only items that were encrypted with a network key that this peer does not have; restart the peer with that key in its "
+        + "key file, overwrite the items, or clear the collection");
 
     /// <summary>Returns the current items that this peer can read.</summary>
     /// <exception cref="MeshException">The name is invalid, or the collection has only unreadable items or does not fit into memory.</exception>
@@ -56,9 +54,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
         IReadOnlyList<EntryHead> visible = table.Replica.Visible(place);
         Changed changed = new(Existed: visible.Count > 0);
-        // Identical additions that were queued at the same time share one write.
-        if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && visible is [{ Causality: { Origins: [.., var origin], Dot: var dot } }]
-            && dot.Replica == writers.Run.Replica && writers.Origins.IsOwn(origin) && dot.Number > set.After)
+        if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && WasAddedSince(set.After, visible))
             end(changed);
         else if (!set.Value.IsAbsent)
             Write(request, new OpenedEntry(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
@@ -84,6 +80,14 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
             end(new Changed(Existed: false));
         else
             writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(Existed: true)));
+    }
+
+    // Identical additions that were queued at the same time share one write.
+    private bool WasAddedSince(long write, IReadOnlyList<EntryHead> visible)
+    {
+        if (visible is not [{ Causality: { Origins: [.., Dot origin], Dot: Dot dot } }])
+            return false;
+        return dot.Replica == writers.Run.Replica && writers.Origins.IsOwn(origin) && dot.Number > write;
     }
 
     private Item? Read(EntryHead head) => table.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : null;

@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds and removes the versions that are encrypted with a network key which this peer lacks. Their names are unknown too.</summary>
 /// <param name="names">Knows who may write.</param>
-/// <param name="writers">Write local entries.</param>
 /// <param name="documents">Rewrites documents.</param>
 /// <param name="items">Rewrites fields and elements.</param>
 internal sealed class UnreadableEntries(DocumentTable table, DocumentNames names, Writers writers, DocumentWrites documents, SharedWrites items)

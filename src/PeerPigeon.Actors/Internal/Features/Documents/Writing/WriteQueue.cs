@@ -14,7 +14,11 @@ internal sealed class WriteQueue(Action<IWrite, Action<object>> run)
     public void Add(string name, IWrite call, Action<object> reply)
     {
         if (!_names.TryGetValue(name, out NameQueue? queue))
-            _names[name] = queue = new();
+        {
+            queue = new();
+            _names[name] = queue;
+        }
+
         queue.Waiting.Enqueue((call, reply));
         Drain(name, queue);
     }

@@ -25,7 +25,8 @@ internal sealed class ChangeLog(EntryTable table)
     {
         if (_changes.Count >= 2 * Capacity)
             Compact();
-        _changes.Add(new Change(++End, head.Place, head.Id, source, isFlooded));
+        End++;
+        _changes.Add(new Change(End, head.Place, head.Id, source, isFlooded));
         return _changes[^1];
     }
 

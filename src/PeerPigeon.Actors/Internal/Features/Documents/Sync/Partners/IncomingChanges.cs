@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches the new versions.</summary>
 /// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line does not carry an answer twice.</remarks>
-/// <param name="sync">The bucket's components.</param>
 /// <param name="host">Is notified of the progress.</param>
 internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPartnerHost host)
 {
@@ -86,7 +85,9 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         _position = position;
         _mustAck = true;
         _wanted.SetAnnounced(changes.Versions);
-        if (!changes.Entries.IsEmpty && host.Take(partner, changes) is { Taken: 0, Known: > 0 })
+        IntakeResult? result = changes.Entries.IsEmpty ? null : host.Take(partner, changes);
+        bool wereAllKnown = result is { Taken: 0, Known: > 0 };
+        if (wereAllKnown)
         {
             partner.IsLazy = true;
             _wantsEager = false;
@@ -120,7 +121,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
             if (result.Invalid > 0)
                 sync.Intake.OnInvalid(answered, partner.Id);
             // This partner was the first with a small change, so it should send the next one without asking.
-            if (partner.IsLazy && result.Taken > 0 && _wanted.HasAnnounced && bytes <= OutgoingChanges.EagerBytes)
+            bool wasFirst = result.Taken > 0 && _wanted.HasAnnounced;
+            if (partner.IsLazy && wasFirst && bytes <= OutgoingChanges.EagerBytes)
             {
                 partner.IsLazy = false;
                 _wantsEager = true;
@@ -144,7 +146,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     {
         if (_isEnded)
             return;
-        if (sync.Intake.IsPaused && !_mustOpen)
+        if (sync.Intake.MustPause() && !_mustOpen)
         {
             Poll();
             return;
@@ -152,7 +154,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
         _wanted.Prune();
         bool isIdle = _comparison is null or { IsDone: true } && _wanted is { Backlog: 0, HasAnnounced: false };
-        if (!_wanted.HasAnnounced && (_mustAck || (isIdle && !_wasIdle && MayHavePending)))
+        bool mustReportIdle = isIdle && !_wasIdle && MayHavePending;
+        if (!_wanted.HasAnnounced && (_mustAck || mustReportIdle))
             Acknowledge(isIdle);
         _wasIdle = isIdle;
         if (_comparison is { IsDone: true } && _wanted.Backlog == 0)
@@ -215,9 +218,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         else if (_comparison is { IsDone: false, IsNew: false } && _wanted.Backlog < MaxBacklog)
         {
             int limit = Math.Min(budget / VersionNotice.TextBytes, MaxBacklog);
-            Send(
-                new DocumentMessage(DocumentStep.Compare, [], _comparison.Next(sync.Offered, Filter, limit), []) { Limit = limit, Room = sync.Intake.Room },
-                TimeoutFor(2 * budget));
+            ImmutableArray<ulong> ranges = _comparison.Next(sync.Offered, Filter, limit);
+            Send(new DocumentMessage(DocumentStep.Compare, [], ranges, []) { Limit = limit, Room = sync.Intake.Room }, TimeoutFor(2 * budget));
         }
         else
         {
@@ -231,7 +233,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private void Send(DocumentMessage request, TimeSpan timeout)
     {
-        _request = (request with { Session = Session, Request = _lastRequest = (_lastRequest + 1) % 10_000 }, sync.Clock.Now);
+        _lastRequest = (_lastRequest + 1) % 10_000;
+        _request = (request with { Session = Session, Request = _lastRequest }, sync.Clock.Now);
         sync.Send(partner.Id, _request.Value.Message);
         _receivedBytes = Transport.BytesFrom(partner.Id);
         sync.Clock.Once(this, timeout, OnTimeout);
@@ -256,13 +259,14 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         }
 
         EndRequest();
-        host.OnSilent(partner, ++_failures);
+        _failures++;
+        host.OnSilent(partner, _failures);
         Probe(isLost: true);
     }
 
     private void EndRequest()
     {
-        if (_request is not var (request, _))
+        if (_request?.Message is not { } request)
             return;
         _request = null;
         sync.Clock.Cancel(this);

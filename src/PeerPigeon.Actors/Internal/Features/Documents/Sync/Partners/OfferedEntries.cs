@@ -24,11 +24,18 @@ internal sealed class OfferedEntries
     }
 
     /// <summary>Whether every member holds it, for durable messages. The removals of messages look like those of other owned documents.</summary>
-    public static bool IsForQueues(EntryHead head) => head.Traits.HasFlag(EntryTraits.Owned)
-        && (head.Kind == DocumentKind.Removal || QueueKey.IsReserved(head.Name.AsSpan(PeerId.TextLength + 2)));
+    public static bool IsForQueues(EntryHead head) => head.IsOwned && (head.Kind == DocumentKind.Removal || QueueKey.IsReserved(head.StoredLabel));
 
-    public bool Offers(EntryHead head, PartnerFilter filter) => IsListed(head) && (!filter.IsQueuesOnly || IsForQueues(head))
-        && (!Custody.Covers(head) || _custody.IsEntitled(filter.Member, head)) && !OwnerPrefix.IsListed(head, filter.Without);
+    public bool Offers(EntryHead head, PartnerFilter filter)
+    {
+        if (!IsListed(head))
+            return false;
+        if (filter.IsQueuesOnly && !IsForQueues(head))
+            return false;
+        if (Custody.Covers(head) && !_custody.IsEntitled(filter.Member, head))
+            return false;
+        return !OwnerPrefix.IsListed(head, filter.Without);
+    }
 
     /// <summary>The offered versions in a range.</summary>
     public IEnumerable<EntryHead> In(PlaceRange range, PartnerFilter filter) =>
@@ -48,10 +55,7 @@ internal sealed class OfferedEntries
         var total = 0;
         foreach (int leaf in LeavesOf(range))
         {
-            LeafSummary known = SummaryOf(leaf);
-            (ulong hash, int count) = filter.IsQueuesOnly ? known.Queues : Add(known.Queues, known.Common);
-            if (known.HasPrivate)
-                (hash, count) = Add((hash, count), Summarize(_table.Entries.InLeaf(leaf).Where(Custody.Covers).Where(head => Offers(head, filter))));
+            (ulong hash, int count) = SummarizeLeaf(leaf, filter);
             total += count;
             if (count > 0)
                 hashes.Add(hash);
@@ -82,14 +86,27 @@ internal sealed class OfferedEntries
     private List<int> LeavesOf(PlaceRange range) =>
         _table.Entries.OccupiedLeaves(DocumentSlots.LeafOf(range.First), DocumentSlots.LeafOf(range.Last));
 
+    // Only the private documents differ between partners, so the hashes of the others are cached.
+    private (ulong Hash, int Count) SummarizeLeaf(int leaf, PartnerFilter filter)
+    {
+        LeafSummary known = SummaryOf(leaf);
+        (ulong Hash, int Count) cached = filter.IsQueuesOnly ? known.Queues : Add(known.Queues, known.Common);
+        if (!known.HasPrivate)
+            return cached;
+        return Add(cached, Summarize(_table.Entries.InLeaf(leaf).Where(Custody.Covers).Where(head => Offers(head, filter))));
+    }
+
     private LeafSummary SummaryOf(int leaf)
     {
         if (_leaves.TryGetValue(leaf, out LeafSummary? known))
             return known;
         EntryHead[] heads = [.. _table.Entries.InLeaf(leaf).Where(IsListed)];
-        return _leaves[leaf] = new(
-            Summarize(heads.Where(IsForQueues)), Summarize(heads.Where(head => !IsForQueues(head) && !Custody.Covers(head))),
-            Array.Exists(heads, Custody.Covers));
+        known = new(
+            Queues: Summarize(heads.Where(IsForQueues)),
+            Common: Summarize(heads.Where(head => !IsForQueues(head) && !Custody.Covers(head))),
+            HasPrivate: Array.Exists(heads, Custody.Covers));
+        _leaves[leaf] = known;
+        return known;
     }
 
     private sealed record LeafSummary((ulong Hash, int Count) Queues, (ulong Hash, int Count) Common, bool HasPrivate);

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <summary>Announces the change log to one partner, one batch at a time.</summary>
 /// <remarks>The partner acknowledges a batch when it has fetched the versions that it wants, so it sets the pace.</remarks>
 /// <param name="session">Chosen by the partner, for one comparison and the changes after its start.</param>
-/// <param name="sync">The bucket's components.</param>
 /// <param name="onSilent">Called with the number of times that a batch went unacknowledged.</param>
 internal sealed class OutgoingChanges(Partner partner, int session, SyncComponents sync, Action<int> onSilent)
 {
@@ -79,7 +78,9 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
 
     public void OnAck(long position)
     {
-        if (_sent is not { } sent || IsReset || position > sent.Position || position < _acknowledged)
+        if (_sent is not { } sent || IsReset)
+            return;
+        if (position > sent.Position || position < _acknowledged)
             return;
         _acknowledged = position;
         _failures = 0;
@@ -98,11 +99,16 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
         sync.Clock.Cancel(this);
     }
 
-    private TimeSpan DelayOf(ChangeLog.Change change, EntryHead head) =>
-        partner.MutualInterest != PartnerInterest.All && !IsPrivate(head) ? IdleDelay
-        : change.IsFlooded ? sync.Context.Mesh.Settings.Documents.CompareAfter
-        : partner.IsLazy && IsSmall(head) ? LazyDelay * (partner.Id < sync.Context.Mesh.Self ? 1 : 2)
-        : TimeSpan.Zero;
+    private TimeSpan DelayOf(ChangeLog.Change change, EntryHead head)
+    {
+        if (partner.MutualInterest != PartnerInterest.All && !IsPrivate(head))
+            return IdleDelay;
+        if (change.IsFlooded)
+            return sync.Context.Mesh.Settings.Documents.CompareAfter;
+        if (partner.IsLazy && IsSmall(head))
+            return LazyDelay * (partner.Id < sync.Context.Mesh.Self ? 1 : 2);
+        return TimeSpan.Zero;
+    }
 
     private static bool IsPrivate(EntryHead head) => Custody.Covers(head) || Custody.IsNote(head);
 
@@ -127,14 +133,16 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
             return;
         _dueAt = null;
         IsReset |= _acknowledged < sync.Log.Start;
-        (ChangeLog.Change Change, EntryHead Head)[] batch = IsReset ? [] : [.. sync.Log.Since(_acknowledged).Where(IsNews).Take(MaxBatch)];
+        (ChangeLog.Change Change, EntryHead Head)[] batch =
+            IsReset ? [] : [.. sync.Log.Since(_acknowledged).Where(IsNewToPartner).Take(MaxBatch)];
         bool isAll = batch.Length < MaxBatch;
         (long Position, long LastWrite) sent = isAll ? (sync.Log.End, sync.Pending.LastWrite) : (batch[^1].Change.Position, 0);
         if (isAll)
             _known.Clear();
         else
             _dueAt = sync.Clock.Now;
-        if (batch.Length == 0 && !IsReset && !_hasNewStatus && _failures == 0)
+        bool mustSendEvenIfEmpty = IsReset || _hasNewStatus || _failures > 0;
+        if (batch.Length == 0 && !mustSendEvenIfEmpty)
         {
             _acknowledged = sent.Position;
             return;
@@ -142,8 +150,7 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
 
         _sent = sent;
         _hasNewStatus = false;
-        bool isEager = _failures == 0 && !partner.IsLazy && batch.Sum(item => item.Head.Size) <= EagerBytes
-            && Array.TrueForAll(batch, item => IsSmall(item.Head) && DelayOf(item.Change, item.Head) == TimeSpan.Zero);
+        bool isEager = _failures == 0 && !partner.IsLazy && IsSmallAndUrgent(batch);
         ImmutableArray<RawJson> entries =
             isEager ? [.. batch.Select(item => sync.Table.Cache.Find(item.Head)?.Entry.Encode()).OfType<RawJson>()] : [];
         sync.Send(partner.Id, new DocumentMessage(DocumentStep.Changes, [], [], entries)
@@ -154,13 +161,17 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
         sync.Clock.Once(this, SyncComponents.Backoff(AckTimeout, _failures), OnTimeout);
     }
 
-    private bool IsNews((ChangeLog.Change Change, EntryHead Head) item) =>
+    private bool IsSmallAndUrgent((ChangeLog.Change Change, EntryHead Head)[] batch) => batch.Sum(item => item.Head.Size) <= EagerBytes
+        && Array.TrueForAll(batch, item => IsSmall(item.Head) && DelayOf(item.Change, item.Head) == TimeSpan.Zero);
+
+    private bool IsNewToPartner((ChangeLog.Change Change, EntryHead Head) item) =>
         item.Change.Source != partner.Id && !_known.Contains(item.Head.Id) && sync.Offered.Offers(item.Head, Filter);
 
     private void OnTimeout()
     {
         _sent = null;
-        onSilent(++_failures);
+        _failures++;
+        onSilent(_failures);
         Flush();
     }
 }

@@ -19,6 +19,8 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
 
     private Keeper Self => Keeper.Of(context.Mesh) with { KeepsDefault = !context.Bucket.KeepsOnlyQueues };
 
+    private bool KnowsOnlyPartialKeepers => Memory.Keepers.Count > 0 && Memory.Keepers.Values.All(unreliable.IsPartial);
+
     public Dictionary<PeerIdentity, PartnerInterest> Choose(bool isSelfPartial)
     {
         Dictionary<PeerIdentity, PartnerInterest> interests = [];
@@ -27,11 +29,12 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
         Keeper[] linked = [.. Memory.Links.Entries.Keys.Select(peer => Memory.Keepers.GetValueOrDefault(peer)).OfType<Keeper>()];
         bool doAllKeep = Memory == context.Transport.Network
             && Memory.Keepers.Values.Append(Self).All(keeper => keeper.KeepsDefault || keeper.IsLeaf);
-        // Until the member list is complete, the neighbours and the sources for catching up do.
+        // Until the member list is complete, the neighbours and the sources for catching up are enough.
         if (context.Transport.Network.WasComplete)
             _parent = (doAllKeep && !Self.IsLeaf ? ChooseDetour(isSelfPartial) : ChooseParent(linked, isSelfPartial))?.Id;
+
         // A leaf knows few members, and has to ask for more.
-        if (Self.IsLeaf && !isSelfPartial && Memory.Keepers.Count > 0 && Memory.Keepers.Values.All(unreliable.IsPartial))
+        if (Self.IsLeaf && !isSelfPartial && KnowsOnlyPartialKeepers)
             context.Transport.Tell(new MembersProtocol.Need(new MemberSelector { Bucket = context.Bucket.Id }));
         IEnumerable<PeerId> prompt = linked.Select(keeper => keeper.Id).Concat(custody.Recruits).Concat(_parent is { } parent ? [parent] : []);
         foreach (PeerId member in prompt.Where(member => Memory.Keepers.ContainsKey(member)))
@@ -44,8 +47,11 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
         (int, ulong) own = RankOf(Self);
         bool isCut = Memory.Links.Entries.Values.Any(link => link.Role != LinkRole.Leaf
             && (Memory.Keepers.GetValueOrDefault(link.Peer) is { } keeper ? unreliable.Contains(keeper) : Memory.Holders.ContainsKey(link.Peer)));
-        return !isCut ? null : Memory.Keepers.Values
-            .Where(keeper => !unreliable.Contains(keeper) && (unreliable.Count < MaxTried || keeper.Id == _parent) && IsFullKeeper(keeper))
+        if (!isCut)
+            return null;
+        return Memory.Keepers.Values
+            .Where(keeper => !unreliable.Contains(keeper) && IsFullKeeper(keeper))
+            .Where(keeper => unreliable.Count < MaxTried || keeper.Id == _parent)
             .Where(keeper => isSelfPartial || RankOf(keeper).CompareTo(own) < 0).MinBy(RankOf);
     }
 
@@ -59,7 +65,9 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
         bool IsBetter(Keeper keeper) => RankOf(keeper).CompareTo(RankOf(self)) < 0;
 
         // No keeper chooses a partial keeper as its parent, so a partial keeper needs a parent regardless of its rank.
-        bool IsGood(Keeper keeper) => !unreliable.Contains(keeper) && (IsBetter(keeper) || (isSelfPartial && IsFullKeeper(keeper)));
+        bool MayBeParent(Keeper keeper) => IsBetter(keeper) || (isSelfPartial && IsFullKeeper(keeper));
+
+        bool IsGood(Keeper keeper) => !unreliable.Contains(keeper) && MayBeParent(keeper);
 
         Keeper? Best(IEnumerable<Keeper> keepers) => keepers.MinBy(keeper => (RankOf(keeper).Class, keeper.WeightFor(self.Number)));
     }

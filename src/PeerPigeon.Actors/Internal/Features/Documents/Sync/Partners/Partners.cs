@@ -51,7 +51,8 @@ internal sealed class Partners : IPartnerHost
             bool hasRestarted = incarnation is not null && partner.Incarnation > incarnation;
             if (partner.Interest > before)
                 partner.Outgoing?.Hurry();
-            if (!Settle(partner) && (partner.Interest != before || hasRestarted))
+            bool hasStartedOrStopped = Settle(partner);
+            if (!hasStartedOrStopped && (partner.Interest != before || hasRestarted))
                 partner.Incoming?.Probe(isLost: hasRestarted);
         }
     }
@@ -88,7 +89,8 @@ internal sealed class Partners : IPartnerHost
     {
         Partner partner = Add(member);
         partner.IsComparingOnce = true;
-        if (!Settle(partner) && partner.Incoming is { IsComparing: false } incoming)
+        bool hasStarted = Settle(partner);
+        if (!hasStarted && partner.Incoming is { IsComparing: false } incoming)
             incoming.Compare();
     }
 
@@ -104,7 +106,8 @@ internal sealed class Partners : IPartnerHost
     {
         foreach (Partner partner in _partners.Values.ToArray())
         {
-            if (!Settle(partner))
+            bool hasStartedOrStopped = Settle(partner);
+            if (!hasStartedOrStopped)
                 partner.Incoming?.Probe(isLost: false);
         }
     }
@@ -143,8 +146,10 @@ internal sealed class Partners : IPartnerHost
 
         if (isOpening && partner is not null && partner.Outgoing?.Session != session)
             StartSession(partner, session, message);
-        if (partner?.Outgoing is { } outgoing && outgoing.Session == session && (!outgoing.IsReset || message.Step == DocumentStep.Close))
-            OnRequest(partner, outgoing, message);
+        OutgoingChanges? outgoing = partner?.Outgoing;
+        bool isInSession = outgoing?.Session == session && (!outgoing.IsReset || message.Step == DocumentStep.Close);
+        if (isInSession)
+            OnRequest(partner!, outgoing!, message);
         else if (message.Step != DocumentStep.Close && (partner is not null || !isOpening))
             _sync.Send(from, new DocumentMessage(DocumentStep.Changes, [], [], []) { Session = session });
     }
@@ -236,7 +241,9 @@ internal sealed class Partners : IPartnerHost
         partner.TheirEpoch = epoch;
         if (partner.MutualInterest > before)
             partner.Outgoing?.Hurry();
-        if (!Settle(partner) && known is not null && known != epoch)
+        bool hasStartedOrStopped = Settle(partner);
+        bool hasLostSession = known is not null && known != epoch;
+        if (!hasStartedOrStopped && hasLostSession)
             partner.Incoming?.Compare();
     }
 
@@ -291,7 +298,9 @@ internal sealed class Partners : IPartnerHost
             return partner;
         _abandoned.Young.Remove(member);
         _abandoned.Old.Remove(member);
-        return _partners[member] = new(member, _sync.Context.Random.Next(1 << 30)) { HeardAt = _sync.Clock.Now };
+        partner = new(member, epoch: _sync.Context.Random.Next(1 << 30)) { HeardAt = _sync.Clock.Now };
+        _partners[member] = partner;
+        return partner;
     }
 
     /// <summary>Starts or stops following a partner, as the interests require.</summary>
@@ -302,7 +311,8 @@ internal sealed class Partners : IPartnerHost
         bool isChanged = isFollowed != (partner.Incoming is not null);
         if (isChanged && isFollowed)
         {
-            (partner.Incoming = new(partner, _sync, this)).Compare();
+            partner.Incoming = new(partner, _sync, this);
+            partner.Incoming.Compare();
         }
         else if (isChanged)
         {

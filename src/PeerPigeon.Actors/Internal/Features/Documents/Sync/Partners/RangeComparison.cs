@@ -23,7 +23,8 @@ internal sealed class RangeComparison
     /// <summary>Answers for as many ranges as the requester's limit allows.</summary>
     public static DocumentMessage Answer(DocumentMessage request, OfferedEntries offered, PartnerFilter filter)
     {
-        int limit = Math.Clamp(request.Limit ?? 0, SmallRange, VersionNotice.MaxCount), answered = 0;
+        int limit = Math.Clamp(request.Limit ?? 0, SmallRange, VersionNotice.MaxCount);
+        int answered = 0;
         List<VersionNotice> versions = [];
         List<int> split = [];
         for (ulong? last = null; (2 * answered) + 1 < request.Numbers.Length; answered++)
@@ -36,7 +37,9 @@ internal sealed class RangeComparison
             (ulong hash, int count) = offered.Summarize(range, filter);
             if (hash == theirs || count == 0)
                 continue;
-            VersionNotice[]? listed = theirs == 0 || count <= SmallRange || !range.CanSplit ? List(range, theirs == 0 ? request.Room : null) : null;
+            bool hasRequesterNone = theirs == 0;
+            bool isWorthListing = hasRequesterNone || count <= SmallRange || !range.CanSplit;
+            VersionNotice[]? listed = isWorthListing ? List(range, hasRequesterNone ? request.Room : null) : null;
             if (range.CanSplit && (listed is null || listed.Length > limit))
                 split.Add(answered);
             else if (versions.Count > 0 && versions.Count + listed!.Length > limit)

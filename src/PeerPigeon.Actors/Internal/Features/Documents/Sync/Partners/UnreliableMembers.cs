@@ -18,9 +18,16 @@ internal sealed class UnreliableMembers(StorageMemory memory, Action onChanged)
     public void OnActivity(PeerId member, bool? isPartial)
     {
         if (isPartial == true)
+        {
             Set(member, isSilent: false);
-        else if (_members.TryGetValue(member, out (bool IsSilent, long?) known) && (known.IsSilent || isPartial == false) && _members.Remove(member))
-            onChanged();
+            return;
+        }
+
+        bool hasRecovered = _members.TryGetValue(member, out (bool IsSilent, long?) known) && (known.IsSilent || isPartial == false);
+        if (!hasRecovered)
+            return;
+        _members.Remove(member);
+        onChanged();
     }
 
     public void OnSilent(PeerId member) => Set(member, isSilent: true);

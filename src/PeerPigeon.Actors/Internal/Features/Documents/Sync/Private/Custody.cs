@@ -64,7 +64,7 @@ internal sealed class Custody
 
     /// <summary>Whether it is a private document. Durable messages are private too, but every member holds them.</summary>
     public static bool Covers(EntryHead head) =>
-        head is { IsPrivate: true, Kind: DocumentKind.Document, IsDeleted: false, IsQueued: false } && head.Traits.HasFlag(EntryTraits.Owned);
+        head is { IsPrivate: true, Kind: DocumentKind.Document, IsDeleted: false, IsQueued: false, IsOwned: true };
 
     public static bool IsNote(EntryHead head) => CopiesOf(head) is not null;
 
@@ -76,9 +76,15 @@ internal sealed class Custody
 
     public bool Holds(PeerId owner) => _holdings.ContainsKey(owner);
 
-    public bool IsEntitled(PeerId member, EntryHead head) => head.Owner!.Value is var owner
-        && (CustodiansOf(owner).Contains(member.ToLowerCase()) || Concerns(member, head) || _formerlyPublic.Contains(head.Place)
-            || (_recruits.Count > 0 && owner.SameBytes(Self) && _recruits.Contains(member.ToLowerCase())));
+    public bool IsEntitled(PeerId member, EntryHead head)
+    {
+        PeerId owner = head.Owner!.Value;
+        if (CustodiansOf(owner).Contains(member.ToLowerCase()))
+            return true;
+        if (Concerns(member, head) || _formerlyPublic.Contains(head.Place))
+            return true;
+        return _recruits.Count > 0 && owner.SameBytes(Self) && _recruits.Contains(member.ToLowerCase());
+    }
 
     public bool IsSurplus(EntryHead head) => !IsEntitled(Self, head);
 
@@ -87,7 +93,10 @@ internal sealed class Custody
     /// <param name="isPlaceHeld">Whether it may replace a version that is held here.</param>
     public bool Accepts(EntryHead head, bool isPlaceHeld)
     {
-        if (isPlaceHeld || !IsSurplus(head) || (_context.Transport.Network.WasComplete && CustodiansOf(head.Owner!.Value).Length == 0))
+        if (isPlaceHeld || !IsSurplus(head))
+            return true;
+        bool hasNoCustodians = _context.Transport.Network.WasComplete && CustodiansOf(head.Owner!.Value).Length == 0;
+        if (hasNoCustodians)
             return true;
         if (_declined.Count < MaxDeclined)
             _declined.Add(head.Owner!.Value);
@@ -135,16 +144,26 @@ internal sealed class Custody
                 Entitled?.Invoke(member);
         }
 
-        return _context.Transport.Network.WasComplete
-            && _declined.RemoveWhere(owner => CustodiansOf(owner.Id) is var custodians && (custodians.Length == 0 || custodians.Contains(Self))) > 0;
+        if (!_context.Transport.Network.WasComplete)
+            return false;
+        int accepted = _declined.RemoveWhere(owner => IsSelfOrNobodyCustodianOf(owner.Id));
+        return accepted > 0;
     }
 
-    private static int? CopiesOf(EntryHead head) =>
-        head is { Kind: DocumentKind.Note, IsFrozen: false, Owner: not null } && head.Name.AsSpan(PeerId.TextLength + 2) is CopiesLabel
-        && int.TryParse(head.Item, NumberStyles.None, CultureInfo.InvariantCulture, out int copies) && copies is > DefaultCopies and <= MaxCopies
-        && head.Item[0] != '0'
-            ? copies
-            : null;
+    /// <summary>Whether this peer is a custodian of an owner, or the owner has none.</summary>
+    public bool IsSelfOrNobodyCustodianOf(PeerId owner)
+    {
+        PeerId[] custodians = CustodiansOf(owner);
+        return custodians.Length == 0 || custodians.Contains(Self);
+    }
+
+    private static int? CopiesOf(EntryHead head)
+    {
+        if (head is not { Kind: DocumentKind.Note, IsFrozen: false, IsOwned: true, StoredLabel: CopiesLabel })
+            return null;
+        bool isCanonical = int.TryParse(head.Item, NumberStyles.None, CultureInfo.InvariantCulture, out int copies) && head.Item[0] != '0';
+        return isCanonical && copies is > DefaultCopies and <= MaxCopies ? copies : null;
+    }
 
     private bool IsResponsible(Holding holding) => holding.Owner == Self || holding.Custodians.Contains(Self);
 
@@ -157,9 +176,21 @@ internal sealed class Custody
         int copies = CopiesOf(owner);
         Keeper self = Keeper.Of(_context.Mesh) with { KeepsDefault = !_context.Bucket.KeepsOnlyQueues };
         IEnumerable<Keeper> ranked = _context.Memory.Keepers.Values.Append(self)
-            .Where(keeper => !keeper.IsLeaf && (keeper.KeepsDefault || !_context.Bucket.IsDefault) && !keeper.Id.SameBytes(owner))
+            .Where(keeper => !keeper.IsLeaf && !keeper.Id.SameBytes(owner))
+            .Where(keeper => keeper.KeepsDefault || !_context.Bucket.IsDefault)
             .OrderBy(keeper => (!keeper.HasDisk, !keeper.IsServer, keeper.WeightFor(key))).Take(copies + MaxSubstitutes);
-        return [.. ranked.TakeWhile(keeper => _unreliable.Contains(keeper) ? copies > 0 : copies-- > 0).Select(keeper => keeper.Id.ToLowerCase())];
+        List<PeerId> custodians = [];
+        var reliable = 0;
+        foreach (Keeper keeper in ranked)
+        {
+            custodians.Add(keeper.Id.ToLowerCase());
+            if (!_unreliable.Contains(keeper))
+                reliable++;
+            if (reliable == copies)
+                break;
+        }
+
+        return [.. custodians];
     }
 
     private void OnAdded(EntryHead head)
@@ -174,7 +205,11 @@ internal sealed class Custody
             return;
         PeerId owner = head.Owner!.Value.ToLowerCase();
         if (!_holdings.TryGetValue(owner, out Holding? holding))
-            _holdings[owner] = holding = new(owner) { Custodians = Choose(owner) };
+        {
+            holding = new(owner) { Custodians = Choose(owner) };
+            _holdings[owner] = holding;
+        }
+
         int readers = holding.Readers.Count;
         holding.Heads.Add(head);
         holding.Readers.UnionWith((head.Description.Audience ?? []).Select(reader => (PeerIdentity)reader));
@@ -201,8 +236,11 @@ internal sealed class Custody
         else if (before.FirstOrDefault(Covers) is { } gone)
         {
             _formerlyPublic.Remove(gone.Place);
-            if (_holdings.GetValueOrDefault(gone.Owner!.Value) is { Heads.Count: 0 } && _holdings.Remove(gone.Owner!.Value))
-                Changed?.Invoke();
+            PeerId owner = gone.Owner!.Value;
+            if (_holdings.GetValueOrDefault(owner) is not { Heads.Count: 0 })
+                return;
+            _holdings.Remove(owner);
+            Changed?.Invoke();
         }
 
         static bool SharesOrigin(EntryHead one, EntryHead other) =>
@@ -220,7 +258,7 @@ internal sealed class Custody
 
         public HashSet<PeerIdentity> Readers { get; } = [];
 
-        /// <summary>How often it was their turn to be handed over.</summary>
+        /// <summary>How often this peer has tried to hand these documents over.</summary>
         public int Handovers { get; set; }
     }
 }

@@ -19,7 +19,8 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
         PeerId[] holders = [.. custody.CustodiansOf(owner).Prepend(owner)];
         if (!context.Transport.Network.WasComplete)
             holders = [.. holders, .. context.Memory.Links.Entries.Keys.Take(2)];      // they name the custodians
-        Lookup lookup = new(_lastId = (_lastId + 1) % (1 << 20), EntryHead.PlaceOf(key), owner, name, context.Clock.Now, then);
+        _lastId = (_lastId + 1) % (1 << 20);
+        Lookup lookup = new(_lastId, EntryHead.PlaceOf(key), owner, name, context.Clock.Now, then);
         lookup.Waiting.UnionWith(holders.Where(holder => context.Memory.Keepers.ContainsKey(holder)).Select(holder => (PeerIdentity)holder));
         // Without a link, an absent document may be missing like any other.
         if (lookup.Waiting.Count == 0 || holders.Any(context.Mesh.Self.SameBytes) || context.Transport.Network.Links.Count == 0)
@@ -36,7 +37,7 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
     {
         if (message is { Step: DocumentStep.Find, Numbers: [var place], Peers: [var owner] })
             host.Send(from, Answer(from, place, owner) with { Request = message.Request });
-        else if (message.Step == DocumentStep.Found && _lookups.GetValueOrDefault(message.Request ?? -1) is { } lookup && lookup.Waiting.Remove(from))
+        else if (message.Step == DocumentStep.Found && _lookups.GetValueOrDefault(message.Request ?? -1) is { } lookup)
             OnFound(lookup, from, message);
     }
 
@@ -58,13 +59,18 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
 
     private void OnFound(Lookup lookup, PeerId from, DocumentMessage answer)
     {
+        bool wasAsked = lookup.Waiting.Remove(from);
+        if (!wasAsked)
+            return;
         lookup.Answered.Add(from);
         if (answer.Numbers.IsEmpty)
         {
             foreach (PeerId custodian in answer.Peers.Where(peer => !lookup.Answered.Contains(peer) && !peer.SameBytes(context.Mesh.Self)))
             {
-                if (lookup.Waiting.Count + lookup.Answered.Count < MaxAsked && lookup.Waiting.Add(custodian))
-                    Ask(lookup, custodian);
+                if (lookup.Waiting.Count + lookup.Answered.Count >= MaxAsked || lookup.Waiting.Contains(custodian))
+                    continue;
+                lookup.Waiting.Add(custodian);
+                Ask(lookup, custodian);
             }
 
             if (lookup is { Waiting.Count: 0, IsArriving: false })
