@@ -1,7 +1,6 @@
 using System.Text;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Calls;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;

@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 

@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 

@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;

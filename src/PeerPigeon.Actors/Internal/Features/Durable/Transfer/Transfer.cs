@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
