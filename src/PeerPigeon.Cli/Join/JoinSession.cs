@@ -118,7 +118,7 @@ internal sealed class JoinSession
         if (_mesh is not PeerPigeonMesh mesh)
             return;
         using CancellationTokenSource giveUp = new(RequestTimeout, _env.Time);
-        Task finished = Task.WhenAll(mesh.DrainAsync(giveUp.Token), messaging.WhenAnsweredAsync().WaitAsync(giveUp.Token));
+        Task finished = Task.WhenAll(mesh.DrainAsync(TimeProvider.System, giveUp.Token), messaging.WhenAnsweredAsync().WaitAsync(giveUp.Token));
         // No answer can come after quit or the end of the input.
         await Task.WhenAny(finished, input ?? finished);
         script?.AbandonRequests();

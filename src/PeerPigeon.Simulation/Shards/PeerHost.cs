@@ -1,9 +1,6 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors;
 using PeerPigeon.Core;
-using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 
@@ -14,11 +11,13 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
 {
-    private readonly MeshSystem _meshes = new(system);
     private readonly FaultInjector _faults = new(system);
     private readonly CallLog _calls = new();
 
-    public DeterministicRuntime Runtime => _meshes.Runtime;
+    /// <summary>Starts and crashes the meshes of the peers here.</summary>
+    public VirtualHosts Meshes { get; } = new(system);
+
+    public DeterministicRuntime Runtime => Meshes.Runtime;
 
     /// <summary>A factory of random number generators for a peer, whose actors may call it at any time.</summary>
     public virtual Func<Random> NewRandom(SeededRandom world) => world.Fork;
@@ -51,15 +50,6 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     public int Unanswered(DateTimeOffset since) => _calls.OpenSince(since);
 
     public ActorSelection Select(ActorPath path) => system.ActorSelection(path);
-
-    /// <inheritdoc cref="MeshSystem.Start" />
-    public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
-        MeshOptions options, MeshSettings settings, PeerId self, Uri hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
-        Action<PeerPigeonMesh> watch)
-    {
-        (PeerPigeonMesh mesh, MeshCounters counters) = _meshes.Start(options, settings, self, hub, ports, formerIds, isUnlisted, watch);
-        return (mesh, counters, mesh.Actor.Result);
-    }
 
     /// <summary>Checks signatures for the peers here.</summary>
     public ISignatureVerifier Verifier => verifier;

@@ -19,7 +19,8 @@ public sealed class SimulatedPeer : Participant
     private readonly Dictionary<string, int> _received = new(StringComparer.Ordinal);
     private readonly IPeerKey _key;
     private readonly MeshOptions _options;
-    private ILinkTransport _transport = null!;
+    private SimulatedPeerEnvironment _environment = null!;
+    private MeshHost _meshHost = null!;
     private IActorRef _actor = ActorRefs.Nobody;
     private TaskCompletionSource _crashed = new();
     private bool _runs;
@@ -32,6 +33,7 @@ public sealed class SimulatedPeer : Participant
         AllowsFallback = options.AllowGlobalFallback;
         Host = world.HostOf(index);
         Disk = new(this);
+        State = new VirtualStateDirectory(key, Disk);
     }
 
     /// <summary>Raised when its process has started again, with a new <see cref="Mesh"/>.</summary>
@@ -104,7 +106,10 @@ public sealed class SimulatedPeer : Participant
 
     internal MeshOptions Options => _options;
 
-    internal VirtualRosterStore Roster { get; } = new();
+    /// <summary>Its state directory. Without a <see cref="MeshOptions.StatePath"/>, it uses only the <see cref="Disk"/> of that.</summary>
+    internal VirtualStateDirectory State { get; }
+
+    internal VirtualRosterStore Roster => State.Roster;
 
     /// <summary>Whether its software sends and accepts what its managed network's policy forbids, from its next start on.</summary>
     internal bool IgnoresRules { get; set; }
@@ -123,9 +128,6 @@ public sealed class SimulatedPeer : Participant
 
     /// <summary>If set, its storage actor draws the same random numbers in every run.</summary>
     internal ulong? StorageSeed { get; set; }
-
-    /// <summary>Its encryption keys, which survive a restart if <see cref="MeshOptions.StatePath"/> is set.</summary>
-    internal MessageCipher? SavedCipher { get; set; }
 
     /// <summary>Completes when the current run crashes, which also ends the application code that called the mesh.</summary>
     internal Task Crashed => _crashed.Task;
@@ -174,16 +176,14 @@ public sealed class SimulatedPeer : Participant
         Host.Begin(() => Mesh.DisconnectAsync());
     }
 
-    /// <summary>Stops the peer as a host does: its handlers finish, and then it leaves.</summary>
+    /// <summary>Stops the mesh as a host does. Call <see cref="Crash"/> afterwards to end the process.</summary>
     internal Task StopAsync()
     {
         var stopped = new TaskCompletionSource();
+        IsUp = false;
         Host.Begin(async () =>
         {
-            await Mesh.DrainHandlersAsync(CancellationToken.None);
-            await Mesh.FlushFinallyAsync(CancellationToken.None);
-            IsUp = false;
-            await Mesh.DisconnectAsync();
+            await _meshHost.StopAsync(VirtualHosts.ShutdownTimeout);
             stopped.SetResult();
         });
         return stopped.Task;
@@ -196,13 +196,13 @@ public sealed class SimulatedPeer : Participant
         if (!_runs)
             return;
         _runs = false;
-        Disk.Crash();
+        State.Crash();
         _crashed.SetResult();
         if (IsAway)
             LastAway = World.Now;
         if (!noticed && Announced is { } network)
             StaleSession = (network, World.Now + SessionExpiry);
-        World.Links.Crash(_transport);
+        _environment.CutLinks();
         if (noticed)
             Hub.Signaling.Crash(Id);
         else
@@ -216,7 +216,7 @@ public sealed class SimulatedPeer : Participant
         Incarnation = World.NextIncarnation();
         // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
         World.Settle();
-        _actor.Tell(PoisonPill.Instance);
+        Host.Meshes.Abort(_meshHost);
         World.Settle();
     }
 
@@ -259,16 +259,24 @@ public sealed class SimulatedPeer : Participant
         _runs = true;
         _crashed = new();
         Incarnation = World.NextIncarnation();
-        AllowsFallback = _options.AllowGlobalFallback;
         ForbiddenAt = null;
         Phase = FallbackPhase.Home;
         Memory = HasDisk ? null : new();
-        _transport = World.Links.CreateTransport(Id);
-        (Mesh, Counters, _actor) = World.StartMesh(this, _key, _options, new TappedTransport(World, this, _transport));
+        _environment = new SimulatedPeerEnvironment(this);
+        _meshHost = VirtualHosts.Create(_environment, _options);
+        Mesh = _meshHost.Mesh;
+        Counters = _meshHost.Counters;
+        if (IgnoresRules && Mesh.View.Managed is { } managed)
+            managed.Access = new RogueAccess(managed);
+        Watch(Mesh);
+        _ = Host.Meshes.Start(_meshHost);
+        _actor = Mesh.Actor.Result;
+        Status = Mesh.GetStatus();
+        AllowsFallback = Status.AllowGlobalFallback;
         Restarted?.Invoke();
     }
 
-    internal void Watch(PeerPigeonMesh mesh)
+    private void Watch(PeerPigeonMesh mesh)
     {
         SimulationTrace trace = World.Trace;
         Status = mesh.GetStatus();

@@ -1,11 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
-using Akka.Actor.Internal;
 using Akka.Configuration;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
@@ -19,7 +17,7 @@ namespace PeerPigeon.Simulation;
 /// A deterministic simulation of hubs and peers in one actor system, on one thread and in virtual time. Large runs put the peers in parallel shards.
 /// The simulated links carry bytes, not objects.
 /// </summary>
-/// <remarks>Actors, hub and codec are the production ones. Only sockets, clock, randomness and keys are replaced.</remarks>
+/// <remarks>Actors, hub, codec, and a peer's start and stop are the production ones. Sockets, clock, disk, randomness and keys are replaced.</remarks>
 public sealed partial class SimulatedWorld : IDisposable
 {
     private static readonly Config Quiet = HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }");
@@ -242,34 +240,8 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <summary>Where a peer runs.</summary>
     internal PeerHost HostOf(int peer) => _shards?[peer] ?? _host;
 
-    internal (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) StartMesh(
-        SimulatedPeer peer, IPeerKey key, MeshOptions options, ILinkTransport transport)
-    {
-        Func<Random> newRandom = peer.Host.NewRandom(_random);
-        (ManagedNetwork? managed, options) = peer.Roster.Open(options, key, peer.Host.Verifier, newRandom);
-        if (peer.IgnoresRules)
-            managed?.Access = new RogueAccess(managed);
-        MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
-        SeededRandom? repeated = peer.StorageSeed is { } seed ? new(seed) : null;
-        var ports = new MeshPorts
-        {
-            Signaling = peer.Host.Adapt(new TappedSignaling(this, peer)),
-            Links = [peer.Host.Adapt(transport)],
-            Key = key,
-            Cipher = peer.SavedCipher ?? new([], save: null, peer.Host.NewRandom(_random)()),
-            Verifier = peer.Host.Verifier,
-            Managed = managed,
-            Documents = peer.Memory ?? peer.Disk.Open(),
-            StandIn = peer.StandIn,
-            WallClock = () => peer.Host.Runtime.Now + peer.ClockSkew,
-            NewRandom = () => repeated is not null && InternalCurrentActorCellKeeper.Current?.Self.Path.Name == "storage"
-                ? repeated.Fork()
-                : newRandom(),
-        };
-        if (options.StatePath is not null)
-            peer.SavedCipher = ports.Cipher;
-        return peer.Host.Start(options, settings, key.Id, peer.Hub.Address, ports, peer.FormerIds, options.Unlisted ?? false, peer.Watch);
-    }
+    /// <summary>A factory of random number generators for one run of a peer.</summary>
+    internal Func<Random> NewRandomFor(SimulatedPeer peer) => peer.Host.NewRandom(_random);
 
     private static Config Deterministic(SeededRandom random) => Quiet.WithFallback(DeterministicRuntime.Config((ulong)random.NextInt64()));
 

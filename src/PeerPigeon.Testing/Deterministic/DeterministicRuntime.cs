@@ -163,8 +163,8 @@ public sealed class DeterministicRuntime
             _ready.Add(continuation, long.MaxValue);
     }
 
-    /// <summary>Starts a simulated process, to which the actors that are created at or below a path from now on belong.</summary>
-    internal RuntimeTaskScheduler StartProcess(ActorPath root) => _processes[root] = new(this);
+    /// <summary>Makes the actors that are created at or below a path from now on part of a simulated process.</summary>
+    internal void AssignProcess(ActorPath root, RuntimeTaskScheduler process) => _processes[root] = process;
 
     internal RuntimeTaskScheduler? ProcessOf(IActorRef? actor)
     {

@@ -1,21 +1,27 @@
 using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The simulated links and hub connections of one run of a host.</summary>
-internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, MemoryLan lan) : IHostNetwork, ISignalingConnector
+/// <summary>The environment of one run of a host: its machine's clock, and simulated links and hub connections.</summary>
+internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, MemoryLan lan) : MachineEnvironment, ISignalingConnector
 {
     private readonly Lock _gate = new();
     private readonly List<(PeerId Peer, ILinkTransport Links)> _meshes = [];
     private bool _isCut;
 
-    public DateTimeOffset GetUtcNow() => machine.Time.GetUtcNow();
+    public override Func<DateTimeOffset> WallClock => machine.Time.GetUtcNow;
 
-    public MeshConnectors Connect(PeerId self, bool usesLan)
+    public override long MemoryBytes => MemoryBudget.AmpleBytes;
+
+    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
     {
+        PeerId self = mesh.PeerId;
         lock (_gate)
         {
             if (_isCut)
@@ -23,7 +29,8 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
             world.Partitions.Place(self, machine);
             ILinkTransport links = world.Links.CreateTransport(self);
             _meshes.Add((self, links));
-            return new(this, [links], usesLan ? lan.PortOf(self) : null, () => ReleaseAsync(self, links));
+            ILanPort? lanPort = settings.Lan is null ? null : lan.PortOf(self);
+            return Task.FromResult(new MeshConnectors(this, [links], lanPort, () => ReleaseAsync(self, links)));
         }
     }
 

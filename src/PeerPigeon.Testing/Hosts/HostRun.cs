@@ -42,7 +42,7 @@ internal sealed class HostRun(string machine, HostConnections connections, bool 
     {
         Func<IServiceProvider, object> create = services.LastOrDefault(service => service.ServiceType == typeof(IHost))?.ImplementationFactory
             ?? throw new ArgumentException("these services do not belong to a host; pass those of a host builder", nameof(services));
-        services.AddSingleton<IHostNetwork>(connections).AddSingleton<IHost>(provider =>
+        services.AddSingleton<MachineEnvironment>(connections).AddSingleton<IHost>(provider =>
         {
             CrashableHost host = new(this, (IHost)create(provider));
             _hosts.Enqueue(host);

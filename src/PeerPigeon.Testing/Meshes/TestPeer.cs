@@ -1,4 +1,3 @@
-using Akka.Actor;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
@@ -12,45 +11,35 @@ public sealed class TestPeer
     // Links and hub connections have a resolution of one millisecond.
     private static readonly TimeSpan DisconnectDelay = TimeSpan.FromMilliseconds(2);
 
-    // The default of a .NET host.
-    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(30);
-
     private readonly TestWorld _world;
     private readonly MeshOptions _options;
-    private readonly IPeerKey? _key;
-    private ILinkTransport _links = null!;
-    private PeerPigeonMesh _mesh = null!;
-    private RuntimeTaskScheduler _process = null!;
-    private MeshPubSub? _pubSub;
+
+    // Each start replaces these.
+    private TestPeerEnvironment _environment = null!;
+    private MeshHost _host = null!;
+
     private bool _hasMaterializer;
 
-    internal TestPeer(
-        TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub, VirtualRosterStore roster,
-        string? room = null, TestState? state = null)
+    /// <summary>Creates a peer that is not running yet.</summary>
+    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey key, TestHub hub)
     {
         _world = world;
         _options = options;
-        _key = key;
-        Room = room;
-        (Hub, Lan, UsesHub) = (hub, lan, usesHub);
-        if (options.StatePath is not null)
-            State = state ??
-                new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action))) { Roster = roster };
-        Id = key?.Id ?? PeerId.Parse(options.PeerId!);
-        StartProcess();
+        Key = key;
+        Hub = hub;
     }
 
     /// <summary>The peer's id, which stays the same across restarts.</summary>
-    public PeerId Id { get; }
+    public PeerId Id => Mesh.PeerId;
 
     /// <summary>The hub that it connects to, unless <c>ConnectAsync</c> names another one.</summary>
     public TestHub Hub { get; }
 
     /// <summary>The mesh API that a service would get by dependency injection. A restart replaces it with a new instance.</summary>
-    public IPeerPigeonMesh Mesh => _mesh;
+    public IPeerPigeonMesh Mesh => _host.Mesh;
 
     /// <summary>The mediator and the stream stages of <see cref="Mesh"/>. A restart replaces them too.</summary>
-    public MeshPubSub PubSub => StartPubSub();
+    public MeshPubSub PubSub => GetPubSub();
 
     /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
@@ -78,19 +67,25 @@ public sealed class TestPeer
     public int DiskRows => RequiredState.Disk.Rows;
 
     /// <summary>The name of its room; null for a peer that was added to the world directly.</summary>
-    internal string? Room { get; }
+    internal string? Room { get; init; }
 
-    /// <summary>Its identity key; null if it has an explicit id.</summary>
-    internal IPeerKey? Key => _key;
+    /// <summary>The identity key of all its runs, unless its options give an id.</summary>
+    internal IPeerKey Key { get; }
+
+    /// <summary>The life cycle of its current or latest run.</summary>
+    internal MeshHost Host => _host;
+
+    /// <summary>Completes when that run has started.</summary>
+    internal Task Started { get; private set; } = Task.CompletedTask;
 
     /// <summary>The name of the peer's LAN.</summary>
-    internal string Lan { get; }
+    internal string Lan { get; init; } = "lan";
 
     /// <summary>Whether the peer is given the address of <see cref="Hub"/>.</summary>
-    internal bool UsesHub { get; }
+    internal bool UsesHub { get; init; } = true;
 
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
-    internal TestState? State { get; }
+    internal VirtualStateDirectory? State { get; init; }
 
     /// <summary>The number of undisposed results of <see cref="TestWorld.Disconnect"/>.</summary>
     internal int Outages { get; set; }
@@ -98,7 +93,7 @@ public sealed class TestPeer
     /// <summary>The earlier version that the peer imitates, from its next start.</summary>
     internal StandIn? StandIn { get; set; }
 
-    private TestState RequiredState =>
+    private VirtualStateDirectory RequiredState =>
         State ?? throw new InvalidOperationException($"the peer {Id} has no disk; set MeshOptions.StatePath to any text to give it one");
 
     /// <summary>Starts background work, such as a subscription loop, as a part of this peer's process, so that a crash stops it.</summary>
@@ -108,7 +103,7 @@ public sealed class TestPeer
     {
         ArgumentNullException.ThrowIfNull(work);
         return IsRunning
-            ? _world.Begin(() => _process.Enter(work, static work => work()))
+            ? _world.Begin(() => _environment.Process.Enter(work, static work => work()))
             : throw new InvalidOperationException($"the peer {Id} is not running; call Start first");
     }
 
@@ -127,14 +122,14 @@ public sealed class TestPeer
     {
         if (!IsRunning)
             return;
-        _world.Run(LeaveNetworkAsync);
+        _world.Run(() => _host.StopAsync(VirtualHosts.ShutdownTimeout));
         Crash();
     }
 
     /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options.</summary>
     /// <remarks>
-    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records and encryption keys on a
-    /// simulated disk of its own. No file is written.
+    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records, encryption keys, and its saved
+    /// network and fallback choice on a simulated disk of its own. No file is written.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The peer belongs to a room.</exception>
     public void Start()
@@ -145,7 +140,7 @@ public sealed class TestPeer
             StartProcess();
     }
 
-    /// <summary>Takes a backup of the documents, durable messages and roster on the simulated disk.</summary>
+    /// <summary>Takes a backup of the documents, durable messages, roster and saved choices on the simulated disk.</summary>
     /// <remarks>A restore leaves the records unchanged, and gives the peer a new encryption key, as an old backup would.</remarks>
     /// <returns>An action that crashes the peer if it is running, and restores the backup. Call <see cref="Start"/> afterwards.</returns>
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
@@ -160,58 +155,51 @@ public sealed class TestPeer
     }
 
     /// <inheritdoc />
-    public override string ToString() => PeerDescription.Of(_mesh, IsRunning);
+    public override string ToString() => PeerDescription.Of(Mesh, IsRunning);
 
     /// <summary>Crashes running peers in one instant, as the meshes of one process.</summary>
     internal static void CrashTogether(TestWorld world, TestPeer[] peers, bool isNoticed)
     {
         // Throws before anything has changed if called from an actor or an event handler.
         world.Runtime.RunUntilIdle(maxSteps: 0);
-        Array.ForEach(peers, peer => peer._process.HasEnded = true);
+        Array.ForEach(peers, peer => peer._environment.Process.HasEnded = true);
         world.Advance(TimeSpan.Zero);
         Array.ForEach(peers, peer => peer.CutOff(isNoticed));
 
         // Disconnect the peers before stopping their actors, so that messages sent during shutdown are not delivered.
         world.Advance(DisconnectDelay);
-        Array.ForEach(peers, peer => peer._mesh.Actor.Result.Tell(PoisonPill.Instance));
-        world.Runtime.RunUntilIdle();
+        world.Hosts.Abort([.. peers.Select(peer => peer._host)]);
+    }
+
+    /// <summary>Starts a new run of the peer. A room connects after its set-up callback instead.</summary>
+    internal void StartProcess()
+    {
+        TestPeerEnvironment environment = new(_world, this);
+        MeshHost host = VirtualHosts.Create(environment, _options, Room);
+        Started = _world.Hosts.Start(host);
+        _environment = environment;
+        _host = host;
+        Time = new ProcessTime(_world.Time, environment.Process, () => ClockOffset);
+        IsRunning = true;
+        if (_options.AutoConnect && Room is null)
+            _ = _world.Begin(host.AutoConnectAsync);
     }
 
     /// <summary>Takes the place of <see cref="Leave"/> for a room, which closes while the world is being driven.</summary>
     internal async Task CloseAsync()
     {
-        IActorRef actor = await _mesh.Actor;
-        if (IsRunning)
-        {
-            await PubSub.Mediator.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan);
-            await LeaveNetworkAsync();
-            await _links.DisposeAsync();
-            IsRunning = false;
-            actor.Tell(PoisonPill.Instance);
-        }
-
-        await actor.WatchAsync();
-    }
-
-    private async Task LeaveNetworkAsync()
-    {
-        using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
-        await _mesh.DrainHandlersAsync(timeout.Token);
-        await _mesh.FlushFinallyAsync(timeout.Token);
-        await _mesh.DisconnectAsync();
+        await _host.StopAsync(VirtualHosts.ShutdownTimeout);
+        IsRunning = false;
     }
 
     private void CutOff(bool isNoticed)
     {
         IsRunning = false;
-        State?.Disk.Crash();
-        _world.Links.Crash(_links);
-        _world.Segment(Lan).Crash(Id, isNoticed);
-        foreach (TestHub hub in _world.Hubs)
-            hub.OnCrashed(Id, isNoticed);
+        State?.Crash();
+        _environment.CutConnections(isNoticed);
     }
 
-    private MeshPubSub StartPubSub()
+    private MeshPubSub GetPubSub()
     {
         if (!_hasMaterializer)
         {
@@ -219,17 +207,6 @@ public sealed class TestPeer
             _hasMaterializer = !_world.Runtime.Thread.IsDriving;
         }
 
-        return _pubSub ??= new(_world.System, _mesh, actorName: null, Room);
-    }
-
-    private void StartProcess()
-    {
-        _links = _world.Links.CreateTransport(Id);
-        (_mesh, _process) = _world.Begin(this, _options, _key, _links);
-        _mesh.StorageFault = () => State?.IsFull == true ? "the disk is full" : null;
-        Time = new ProcessTime(_world.Time, _process, () => ClockOffset);
-        (IsRunning, _pubSub) = (true, null);
-        if (_options.AutoConnect && Room is null)
-            _ = _world.Begin(() => _mesh.ConnectAsync());
+        return _host.PubSub!;
     }
 }

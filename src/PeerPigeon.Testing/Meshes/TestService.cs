@@ -6,8 +6,8 @@ namespace PeerPigeon.TestKit;
 
 /// <summary>A simulated process that opens rooms. Pass its <see cref="Registry"/> to the code under test.</summary>
 /// <remarks>
-/// Await <c>OpenAsync</c> and <c>DisposeAsync</c> in an actor or inside <see cref="TestWorld.Run(Func{Task}, TimeSpan?)"/>. A room without a
-/// <see cref="MeshOptions.SignalingUrl"/> uses the first hub. Each <see cref="MeshOptions.StatePath"/> is a simulated directory of this service.
+/// Await <c>OpenAsync</c> and <c>DisposeAsync</c> in an actor or inside <see cref="TestWorld.Run(Func{Task}, TimeSpan?)"/>. A room whose options
+/// name no hub uses the first one. Each <see cref="MeshOptions.StatePath"/> is a simulated directory of this service.
 /// </remarks>
 public sealed class TestService : IRoomEnvironment
 {
@@ -46,33 +46,29 @@ public sealed class TestService : IRoomEnvironment
 
     async Task<IRoomMesh> IRoomEnvironment.StartAsync(string name, MeshOptions options)
     {
-        RoomOptions.ChooseNetwork(options);
-        options.Validate();
         TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
         if (earlier is not null && _peers.Contains(earlier))
             throw new IOException($"state directory '{options.StatePath}' is in use by the room '{earlier.Room}'; give each a directory of its own");
-        if (_world.Peers.Any(other => other.IsRunning && other.Id.ToString() == options.PeerId))
-            throw new InvalidOperationException($"a mesh of peer {options.PeerId} is already running in this world; give each its own id");
 
-        TestPeer peer = _world.AddRoom(name, options, earlier);
+        TestPeer peer = _world.AddRoom(name, options, earlier?.State);
         _peers.Add(peer);
         if (options.StatePath is not null)
             _directories[options.StatePath] = peer;
 
-        SimulatedRoom room = new(this, peer, options.AutoConnect);
-        await room.Mesh.Actor;
+        SimulatedRoom room = new(this, peer);
+        await peer.Started;
         return room;
     }
 
-    private sealed class SimulatedRoom(TestService service, TestPeer peer, bool connects) : IRoomMesh
+    private sealed class SimulatedRoom(TestService service, TestPeer peer) : IRoomMesh
     {
-        public PeerPigeonMesh Mesh => (PeerPigeonMesh)peer.Mesh;
+        public PeerPigeonMesh Mesh => peer.Host.Mesh;
 
         public MeshPubSub PubSub { get; } = peer.PubSub;
 
         public ActorSystem System => service._world.System;
 
-        public Task AutoConnectAsync() => connects ? Mesh.ConnectAsync() : Task.CompletedTask;
+        public Task AutoConnectAsync() => peer.Host.AutoConnectAsync();
 
         public async Task CloseAsync()
         {

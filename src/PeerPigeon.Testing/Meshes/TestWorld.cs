@@ -1,16 +1,13 @@
-using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Streams;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
-using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
@@ -35,8 +32,6 @@ public sealed class TestWorld : IDisposable
 
     private readonly SeededRandom _random;
     private readonly SeededKeys _keys;
-    private readonly MeshSystem _meshes;
-    private readonly Config _config;
     private readonly HubSettings _hubSettings;
     private readonly bool _ownsSystem;
     private readonly List<TestHub> _hubs = [];
@@ -66,10 +61,9 @@ public sealed class TestWorld : IDisposable
             ?? throw new ArgumentException($"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), or use DeterministicTestKit.Sys", nameof(system));
         _random = new(seed);
         _keys = new(_random.Fork());
-        _config = system.Settings.Config.WithFallback(MeshSettings.Reference).WithFallback(HubConfig.Reference);
-        _hubSettings = HubSettings.From(_config);
+        _hubSettings = HubSettings.From(system.Settings.Config.WithFallback(HubConfig.Reference));
         Links = new(Runtime.TimeProvider, _random.NextUInt64());
-        _meshes = new(system);
+        Hosts = new VirtualHosts(system);
         Hub = AddHub("hub");
         SystemMeshes.Of(system).Registry = new TestService(this, services: null).Registry;
     }
@@ -122,8 +116,7 @@ public sealed class TestWorld : IDisposable
     public TestPeer AddPeer(string network) => AddPeer(mesh => mesh.NetworkName = network);
 
     /// <summary>Starts a peer, which connects as soon as time passes, unless <see cref="MeshOptions.AutoConnect"/> is off.</summary>
-    /// <param name="configure">Sets the peer's options, as for <c>WithPeerPigeon</c>. Without a <see cref="MeshOptions.SignalingUrl"/> the peer uses
-    /// the first hub.</param>
+    /// <param name="configure">Sets the peer's options, as for <c>WithPeerPigeon</c>. If they name no hub, the peer uses the first one.</param>
     /// <exception cref="ValidationException">An option is invalid or not supported in a test.</exception>
     public TestPeer AddPeer(Action<MeshOptions> configure) => AddPeerInLan("lan", configure);
 
@@ -154,6 +147,11 @@ public sealed class TestWorld : IDisposable
 
     internal ISignatureVerifier Verifier => _keys;
 
+    /// <summary>Starts and crashes the meshes of all peers.</summary>
+    internal VirtualHosts Hosts { get; }
+
+    internal Random NewRandom() => _random.Fork();
+
     private TestPeer Add(string lan, Action<MeshOptions> configure, bool usesHub, IPeerKey? recoveryKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(lan);
@@ -162,28 +160,40 @@ public sealed class TestWorld : IDisposable
         configure(options);
         options.Validate();
         TestHub hub = HubOf(options);
-        (IPeerKey? key, VirtualRosterStore roster) = (options.PeerId is null ? _keys.Create() : null, new());
+        IPeerKey key = _keys.Create();
+        VirtualStateDirectory? state = CreateState(options, key);
         if (recoveryKey is not null)
         {
             options.SignalingUrl = hub.Address;
             ManagedSetup.ValidateFounder(options);
-            ManagedSetup.Create(options, roster, (key!, recoveryKey, _keys), _random.Fork(), Time.GetUtcNow());
+            ManagedSetup.Create(options, state!.Roster, (key, recoveryKey, _keys), NewRandom(), Time.GetUtcNow());
         }
 
-        var peer = new TestPeer(this, options, key, hub, lan, usesHub, roster);
-        _peers.Add(peer);
-        return peer;
+        return Start(new TestPeer(this, options, key, hub) { State = state, Lan = lan, UsesHub = usesHub });
     }
 
     /// <summary>Starts the peer of a room, without connecting it.</summary>
     /// <param name="name">The name of the room.</param>
-    /// <param name="earlier">The last peer that has used its state directory, if any.</param>
-    internal TestPeer AddRoom(string name, MeshOptions options, TestPeer? earlier)
+    /// <param name="state">The state directory that an earlier room has left at its path, if any.</param>
+    internal TestPeer AddRoom(string name, MeshOptions options, VirtualStateDirectory? state)
     {
-        IPeerKey? key = options.PeerId is null ? earlier?.Key ?? _keys.Create() : null;
-        var peer = new TestPeer(this, options, key, HubOf(options), "lan", usesHub: true, new VirtualRosterStore(), name, earlier?.State);
+        IPeerKey key = state?.Key ?? _keys.Create();
+        return Start(new TestPeer(this, options, key, HubOf(options)) { State = state ?? CreateState(options, key), Room = name });
+    }
+
+    private TestPeer Start(TestPeer peer)
+    {
+        peer.StartProcess();
         _peers.Add(peer);
         return peer;
+    }
+
+    private VirtualStateDirectory? CreateState(MeshOptions options, IPeerKey key)
+    {
+        if (options.StatePath is null)
+            return null;
+        VirtualDisk disk = new(Time.GetUtcNow, (delay, action) => System.Scheduler.Advanced.ScheduleOnce(delay, action));
+        return new VirtualStateDirectory(key, disk);
     }
 
     internal void RemoveRoom(TestPeer peer) => _peers.Remove(peer);
@@ -196,8 +206,18 @@ public sealed class TestWorld : IDisposable
             Runtime.RunUntilIdle();
     }
 
-    private TestHub HubOf(MeshOptions options) => options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
-            ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
+    internal TestHub? FindHub(Uri address) => _hubs.Find(hub => hub.Address == address);
+
+    /// <summary>The addresses of all hubs, for error messages.</summary>
+    internal string ListHubs() => string.Join(", ", _hubs.Select(hub => hub.Address));
+
+    // SignalingUrls may list hubs that the test does not have. They behave like hubs that are down.
+    private TestHub HubOf(MeshOptions options)
+    {
+        if (options.SignalingUrl is { } url && FindHub(url) is null)
+            throw new ValidationException($"SignalingUrl: this test has no hub at {url}; use one of {ListHubs()}");
+        return options.Hubs.Select(FindHub).FirstOrDefault(hub => hub is not null) ?? Hub;
+    }
 
     /// <summary>Cuts the links between the given peers and all others. Hub connections are not affected.</summary>
     /// <param name="some">The peers on one side of the partition.</param>
@@ -252,37 +272,13 @@ public sealed class TestWorld : IDisposable
             Runtime.Terminate();
     }
 
-    internal (PeerPigeonMesh Mesh, RuntimeTaskScheduler Process) Begin(
-        TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
-    {
-        RuntimeTaskScheduler process = _meshes.StartProcess(peer.Id);
-        (ManagedNetwork? managed, options) =
-            key is null || peer.State is null ? (null, options) : peer.State.Roster.Open(options, key, _keys, _random.Fork);
-        ManagedSetup.CheckRequirement(options, isManaged: managed is not null);
-        MeshSettings settings = MeshSettings.Parse(_config, options);
-        var ports = new MeshPorts
-        {
-            Signaling = new TestHubConnector(this, peer),
-            Links = [links],
-            Key = key,
-            Cipher = key is null ? null : new([], save: null, _random.Fork()) { Monotonic = () => Runtime.Scheduler.HighResMonotonicClock },
-            Verifier = _keys,
-            Managed = managed,
-            NewRandom = _random.Fork,
-            StandIn = peer.StandIn,
-            Lan = settings.Lan is null ? null : Segment(peer.Lan).PortOf(peer.Id),
-            WallClock = () => Time.GetUtcNow() + peer.ClockOffset,
-        };
-        (PeerPigeonMesh mesh, _) = _meshes.Start(
-            options, settings, peer.Id, !peer.UsesHub ? null : managed?.Hubs.All.FirstOrDefault() ?? peer.Hub.Address,
-            peer.State?.Attach(ports) ?? ports, formerIds: [],
-            options.IsUnlisted(options.AllowGlobalFallback), handlers: new ProcessHandlers(process), room: peer.Room);
-        mesh.View.Messaging.Scheduler = process;
-        return (mesh, process);
-    }
-
     /// <summary>The LAN of this name.</summary>
-    internal MemoryLan Segment(string name) => _segments.TryGetValue(name, out MemoryLan? lan) ? lan : _segments[name] = new(Links);
+    internal MemoryLan Segment(string name)
+    {
+        if (!_segments.ContainsKey(name))
+            _segments.Add(name, new MemoryLan(Links));
+        return _segments[name];
+    }
 
     private sealed class Outage(TestPeer peer, IDisposable partition) : IDisposable
     {
@@ -296,23 +292,5 @@ public sealed class TestWorld : IDisposable
             peer.Outages--;
             partition.Dispose();
         }
-    }
-
-    /// <summary>Connects a peer to the test hub that has the requested address.</summary>
-    private sealed class TestHubConnector(TestWorld world, TestPeer peer) : ISignalingConnector
-    {
-        public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Find(hub) is { } found
-            ? found.Connections.ConnectAsync(hub, self, stop)
-            : Task.FromException<ISignalingConnection>(Missing(hub));
-
-        public Task<ImmutableArray<NetworkListing>> ListNetworksAsync(Uri hub, CancellationToken stop) => Find(hub) is { } found
-            ? found.Connections.ListNetworksAsync(hub, stop)
-            : Task.FromException<ImmutableArray<NetworkListing>>(Missing(hub));
-
-        private TestHub? Find(Uri address) => peer.Outages > 0 ? null : world._hubs.Find(hub => hub.Address == address);
-
-        private SignalingException Missing(Uri hub) => peer.Outages > 0
-            ? new($"{WebSocketSignalingConnector.Describe(hub)} is unreachable, because the test has disconnected this peer")
-            : new($"nothing listens at {WebSocketSignalingConnector.Describe(hub)}; the hubs of this test are {string.Join(", ", world._hubs.Select(known => known.Address))}");
     }
 }

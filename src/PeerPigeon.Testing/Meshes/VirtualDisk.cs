@@ -10,7 +10,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];
     private Dictionary<(NetworkName Network, long Number), QueueRow> _queue = [];
     private MemoryQueueArchive _archive = new();
-    private int _run;
+    private Session? _session;
 
     /// <summary>How long reading and writing take; zero: no time.</summary>
     public TimeSpan Latency { get; set; }
@@ -60,12 +60,17 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     }
 
     /// <summary>Opens the disk for a new run of the peer.</summary>
-    public IDocumentStorage Open() => new Session(this, schedule, ++_run);
+    public IDocumentStorage Open()
+    {
+        _session = new Session(this, schedule);
+        return _session;
+    }
 
     /// <summary>Records a crash: the current run's reads and writes never complete.</summary>
     public void Crash()
     {
-        _run++;
+        _session?.OnCrashed();
+        _session = null;
         FailedAt = now();
     }
 
@@ -127,9 +132,14 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
         return "no space left on the disk";
     }
 
-    private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule, int run) : IIndexedDocumentStorage, IQueueStorage
+    private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule) : IIndexedDocumentStorage, IQueueStorage
     {
+        private int _operations;
+        private TaskCompletionSource? _closed;
+
         public IQueueArchive Archive => disk._archive;
+
+        private bool IsCurrent => disk._session == this;
 
         public ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([.. disk._queue.Keys.Select(row => row.Network).Distinct().Order()]);
 
@@ -162,22 +172,40 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
         public ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)
         {
-            if (disk._run == run)
+            if (IsCurrent)
                 disk.OnWriting(network, changes);
             return Do(() => disk.Write(network, changes));
         }
 
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        /// <summary>Waits for the reads and writes in progress, as closing a database does.</summary>
+        public ValueTask DisposeAsync()
+        {
+            if (_operations == 0 || !IsCurrent)
+                return ValueTask.CompletedTask;
+            _closed ??= new TaskCompletionSource();
+            return new ValueTask(_closed.Task);
+        }
+
+        public void OnCrashed() => _closed?.TrySetResult();
 
         private ValueTask<T> Do<T>(Func<T> action)
         {
             TaskCompletionSource<T> done = new();
+            _operations++;
             InTime(() =>
             {
                 T result = action();
-                InTime(() => done.SetResult(result));
+                InTime(() => Acknowledge(result));
             });
             return new(done.Task);
+
+            void Acknowledge(T result)
+            {
+                _operations--;
+                done.SetResult(result);
+                if (_operations == 0)
+                    _closed?.TrySetResult();
+            }
         }
 
         private void InTime(Action action)
@@ -190,7 +218,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
         private void RunUnlessCrashed(Action action)
         {
-            if (disk._run == run)
+            if (IsCurrent)
                 action();
         }
     }

@@ -1,8 +1,5 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
@@ -35,14 +32,6 @@ internal sealed class VirtualRosterStore : IRosterStore
         (string? profile, ImmutableList<ReadOnlyMemory<byte>> log) = (Profile, Log);
         return () => (Profile, Log) = (profile, log);
     }
-
-    /// <inheritdoc cref="ManagedSetup.Open" />
-    /// <remarks>It draws no random numbers for a peer that is in no managed network.</remarks>
-    public (ManagedNetwork? Network, MeshOptions Options) Open(
-        MeshOptions options, IPeerKey key, ISignatureVerifier verifier, Func<Random> newRandom) =>
-        Profile is null && string.IsNullOrWhiteSpace(options.Invitation)
-            ? (null, options)
-            : ManagedSetup.Open(options, this, key, verifier, newRandom());
 
     private static IOException Full() => new("the disk is full");
 }

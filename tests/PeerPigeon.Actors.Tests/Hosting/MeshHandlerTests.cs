@@ -291,7 +291,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         await Of(_office).AskAsync<string>(Office, "ping", 0, Patient);
         await ExpectAsync("began");
 
-        Task drained = ((PeerPigeonMesh)Of(_office)).DrainHandlersAsync(CancellationToken.None);
+        Task drained = ((PeerPigeonMesh)Of(_office)).DrainAsync(TimeProvider.System, CancellationToken.None);
         // Outlasts the stall timeout, which a real host measures in real time.
         await Task.Delay(CallLimits.StallTimeout + TimeSpan.FromSeconds(0.5));
         _release.SetResult();

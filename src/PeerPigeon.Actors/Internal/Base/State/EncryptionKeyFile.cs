@@ -50,7 +50,7 @@ internal static class EncryptionKeyFile
         }) { Monotonic = monotonic };
     }
 
-    private static byte[] Encode(IReadOnlyList<EncryptionKey> keys) => Encoding.UTF8.GetBytes(new JObject
+    public static byte[] Encode(IReadOnlyList<EncryptionKey> keys) => Encoding.UTF8.GetBytes(new JObject
     {
         ["version"] = Version,
         ["keys"] = new JArray(keys.TakeLast(MaxKeys).Select(key => new JObject
@@ -60,7 +60,8 @@ internal static class EncryptionKeyFile
         })),
     }.ToString(Formatting.None));
 
-    private static EncryptionKey[] Decode(byte[] utf8)
+    /// <exception cref="FormatException">The content is invalid.</exception>
+    public static EncryptionKey[] Decode(byte[] utf8)
     {
         if (!RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson json, out Rejection rejection))
             throw new FormatException(rejection.Detail);

@@ -65,6 +65,9 @@ public sealed record PeerPreferences
         Hubs = hub is null ? Hubs : Newest(hub, Hubs.Where(old => old != hub), MostHubs),
     };
 
+    /// <summary>The peer's own ids besides the one in use: the saved ones, and that of its key.</summary>
+    internal ImmutableSortedSet<PeerId> FormerIds(PeerId self, PeerId ofKey) => [.. Ids.Append(ofKey).Where(id => !id.SameBytes(self))];
+
     /// <summary>The content of the file.</summary>
     public ReadOnlyMemory<byte> Encode()
     {

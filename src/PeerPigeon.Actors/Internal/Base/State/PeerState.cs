@@ -17,7 +17,7 @@ namespace PeerPigeon.Actors;
 /// system releases it when the process ends, however it ends.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerState : IDisposable
+public sealed class PeerState : IDisposable, IPreferenceStore
 {
     internal const string KeyFileName = "peer.json", PreferencesFileName = "preferences.json", LockFileName = "lock";
 
@@ -42,8 +42,12 @@ public sealed class PeerState : IDisposable
     /// <summary>A warning if a file was damaged or missing when the directory was opened; otherwise null.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>Whether the preferences are damaged or missing, and no run has saved new ones. The last network is then unknown.</summary>
+    /// <inheritdoc cref="IPreferenceStore.HasLostPreferences" />
     internal bool HasLostPreferences { get; private set; }
+
+    bool IPreferenceStore.HasLostPreferences => HasLostPreferences;
+
+    TaskScheduler IPreferenceStore.Scheduler => TaskScheduler.Default;
 
     /// <inheritdoc cref="HasCreatedRecords" />
     internal bool HadRecords { get; private set; }
@@ -88,8 +92,7 @@ public sealed class PeerState : IDisposable
     }
 
     /// <summary>Ids that are this peer's own besides the one in use: earlier ones, and the key's.</summary>
-    public ImmutableSortedSet<PeerId> FormerIds(PeerId self) =>
-        [.. Preferences.Ids.Append(Key.Id).Where(id => !id.SameBytes(self))];
+    public ImmutableSortedSet<PeerId> FormerIds(PeerId self) => Preferences.FormerIds(self, Key.Id);
 
     /// <summary>Writes the preferences durably.</summary>
     /// <remarks>Blocks on the disk. If it fails, the file has the earlier content.</remarks>
@@ -107,9 +110,7 @@ public sealed class PeerState : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>Disables fallback by overwriting the file in place, which a full disk usually allows.</summary>
-    /// <remarks>A crash can tear this write, but damaged preferences disable fallback too.</remarks>
-    internal void DisableFallbackInPlace()
+    void IPreferenceStore.DisableFallbackInPlace()
     {
         PeerPreferences strict = Preferences.WithFallback(allow: false);
         using (FileStream file = new(_preferencesFile, FileMode.Open, FileAccess.Write))

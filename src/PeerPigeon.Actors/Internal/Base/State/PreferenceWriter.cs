@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// </summary>
 internal sealed class PreferenceWriter
 {
-    private readonly PeerState _state;
+    private readonly IPreferenceStore _state;
     private readonly Func<DateTimeOffset> _clock;
     private readonly ImmutableArray<Uri> _hubs;
     private readonly HubUrlTokens _tokens;
@@ -23,13 +23,14 @@ internal sealed class PreferenceWriter
     /// <param name="clock">Provides the time at which a network was used.</param>
     /// <param name="hubs">All hubs of the mesh, the preferred one first.</param>
     /// <param name="tokens">Has the tokens that the status leaves out of their URLs, and that the next start needs.</param>
-    public PreferenceWriter(PeerState state, Func<DateTimeOffset> clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
+    public PreferenceWriter(IPreferenceStore state, Func<DateTimeOffset> clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
     {
         _tokens = tokens ?? new();
         _hubs = hubs;
         _state = state;
         _clock = clock;
-        _preferences = _tried = state.Preferences;
+        _preferences = state.Preferences;
+        _tried = state.Preferences;
     }
 
     /// <summary>The directory cannot be written. What was not written is tried again at the next change, and at the end.</summary>
@@ -91,7 +92,7 @@ internal sealed class PreferenceWriter
             if (_isWriting)
                 return;
             _isWriting = true;
-            _writing = Task.Factory.StartNew(Write, CancellationToken.None, TaskCreationOptions.DenyChildAttach, TaskScheduler.Default);
+            _writing = Task.Factory.StartNew(Write, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _state.Scheduler);
         }
     }
 

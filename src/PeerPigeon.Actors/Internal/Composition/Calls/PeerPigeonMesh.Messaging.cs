@@ -14,9 +14,6 @@ public sealed partial class PeerPigeonMesh
     internal Task<IEnumerable<(PeerId Id, string? Name)>> FindProvidersAsync(string service, CancellationToken cancellationToken) =>
         _messaging.FindProvidersAsync(service, cancellationToken);
 
-    /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
-    internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
-
     /// <inheritdoc cref="Internal.Composition.Calls.MessagingCalls.FlushFinallyAsync" />
     internal Task FlushFinallyAsync(CancellationToken giveUp) => _messaging.FlushFinallyAsync(giveUp);
 

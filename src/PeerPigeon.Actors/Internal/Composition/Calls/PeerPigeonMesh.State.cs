@@ -38,7 +38,7 @@ public sealed partial class PeerPigeonMesh
     public Task<MeshMembers.Pong> PingAsync(To member, CancellationToken cancellationToken = default) =>
         _remote.PingAsync(MeshRoster.Single(member), cancellationToken);
 
-    private async Task<StateStores?> FindStoresAsync(CancellationToken cancellationToken)
+    private async Task<IStateStores?> FindStoresAsync(CancellationToken cancellationToken)
     {
         await _calls.WhenStarted().WaitAsync(cancellationToken);
         return _view.Ending.Ended.IsCancellationRequested ? throw MeshShutdown.HasEnded() : _view.Stores;

@@ -188,9 +188,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     public void Fail(Exception reason) => _calls.Fail(reason);
 
     /// <summary>The first step of a shutdown: withdraws the request handlers, and waits for the running ones.</summary>
-    internal async Task DrainAsync(CancellationToken giveUp)
+    internal async Task DrainAsync(TimeProvider timers, CancellationToken giveUp)
     {
-        _view.Ending.Begin(() => _view.IsAlone, TimeProvider.System);
+        _view.Ending.Begin(() => _view.IsAlone, timers);
         await _messaging.DrainAsync(giveUp);
         _view.Ending.OnDrained();
     }

@@ -1,5 +1,5 @@
 using System.ComponentModel.DataAnnotations;
-using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -37,18 +37,9 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         return new EffectiveMeshOptions(network, allowsFallback, hub);
     }
 
-    /// <summary>Warns if the application has probably not meant the network that the mesh starts in.</summary>
-    public static void WarnOfImplicitNetwork(MeshOptions options, NetworkName network, ILoggingAdapter log)
-    {
-        if (options.IsGlobalByRoomName)
-            MeshLog.RoomInGlobal.To(log);
-        else if (options is { WasNetworkNameNull: true, GivenNetworkName: null })
-            MeshLog.NetworkNameNull.To(log, network);
-    }
-
     /// <summary>Keeps a peer that has lost its saved network from making the public network "global" its home.</summary>
     /// <exception cref="InvalidDataException">The preferences are lost, and the options name no network.</exception>
-    public static void RequireKnownNetwork(MeshOptions options, PeerState? state)
+    public static void RequireKnownNetwork(MeshOptions options, IPreferenceStore? state)
     {
         if (state is { HasLostPreferences: true } && options.GivenNetworkName is null)
         {
@@ -61,12 +52,13 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
     /// <summary>The options with the saved hub ahead of the failover hubs, if <see cref="MeshOptions.AddsToSavedHubs"/> asks for that.</summary>
     public static MeshOptions WithSavedHub(MeshOptions options, PeerPreferences saved)
     {
-        if (options is not { AddsToSavedHubs: true, SignalingUrl: null, SignalingUrls.Count: > 0 } || saved.Hubs is not [var hub, ..])
-            return options;
-        MeshOptions effective = options.Copy();
-        effective.SignalingUrl = hub;
-        return effective;
+        bool addsFailoverHubs = options is { AddsToSavedHubs: true, SignalingUrl: null, SignalingUrls.Count: > 0 };
+        return addsFailoverHubs && saved.Hubs is [var hub, ..] ? WithPreferredHub(options, hub) : options;
     }
+
+    /// <summary>The options with the <see cref="MeshEnvironment.DefaultHub"/>, if they name no hub.</summary>
+    public static MeshOptions WithDefaultHub(MeshOptions options, Uri? hub) =>
+        hub is not null && options.Hubs.IsEmpty ? WithPreferredHub(options, hub) : options;
 
     /// <summary>The key of the private network.</summary>
     /// <exception cref="ValidationException">The options are not valid for a private network.</exception>
@@ -79,5 +71,12 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         if (options.PeerId is not null)
             throw new ValidationException("NetworkKey: members of a private network must prove their ids, and an explicit id has no key; omit PeerId");
         return key;
+    }
+
+    private static MeshOptions WithPreferredHub(MeshOptions options, Uri hub)
+    {
+        MeshOptions effective = options.Copy();
+        effective.SignalingUrl = hub;
+        return effective;
     }
 }

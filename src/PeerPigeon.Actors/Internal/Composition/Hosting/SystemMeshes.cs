@@ -31,7 +31,7 @@ internal sealed class SystemMeshes(ExtendedActorSystem system) : IExtension
         try
         {
             (IActorRef supervisor, ShutdownSequence shutdown) = Attach(services?.GetService<ShutdownSequence>());
-            await host.StartAsync(system, supervisor, shutdown, services?.GetService<IHostNetwork>());
+            await host.StartAsync(system, supervisor, shutdown, services?.GetService<MachineEnvironment>());
         }
         catch
         {

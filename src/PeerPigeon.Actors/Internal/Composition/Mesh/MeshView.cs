@@ -146,8 +146,8 @@ public sealed class MeshView
     /// <summary>Null in a simulation.</summary>
     internal ForwardedPorts? Ports { get; set; }
 
-    /// <summary>Null without a state directory, and in a simulation.</summary>
-    internal StateStores? Stores { get; set; }
+    /// <summary>Null without a state directory.</summary>
+    internal IStateStores? Stores { get; set; }
 
     /// <summary>Returns why the last write to the disk has failed; null if it has succeeded.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;

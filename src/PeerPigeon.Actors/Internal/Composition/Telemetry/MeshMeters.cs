@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// The instruments are observable: they read the counters on collection, so they add no cost to counting. <see cref="MeshHistograms"/> are the
 /// exception, and cost nothing without a listener. Meshes with the same home network share a series; beyond <see cref="MaxNetworks"/> networks the
-/// rest share <see cref="OtherNetworks"/>. Simulated meshes are not reported.
+/// rest share <see cref="OtherNetworks"/>. The peers of <c>pigeon sim</c> are not reported.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshMeters

@@ -1,9 +1,7 @@
 using Akka.Actor;
-using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
@@ -77,16 +75,9 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
 
         public async Task CloseAsync()
         {
-            using var timeout = new CancellationTokenSource(shutdownTimeout, TimeProvider.System);
             try
             {
-                await host.DrainAsync().WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await host.CloseAsync(timeout.Token);
-                ILoggingAdapter log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), name);
-                if (timeout.IsCancellationRequested)
-                    MeshLog.RoomCloseTimedOut.To(log, shutdownTimeout);
-                else
-                    MeshLog.RoomClosed.To(log);
+                await host.StopAsync(shutdownTimeout);
             }
             finally
             {

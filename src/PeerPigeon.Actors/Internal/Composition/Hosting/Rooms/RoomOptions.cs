@@ -45,11 +45,11 @@ internal static class RoomOptions
             target.Tags[key] = value;
     }
 
-    /// <summary>Uses the room's name, unless the options, an invitation or a roster in the state directory choose the network.</summary>
+    /// <summary>For a room outside a managed network: uses its name, unless the options choose the network.</summary>
     /// <exception cref="ValidationException">The room's name is needed, and no network can have it.</exception>
     public static void ChooseNetwork(MeshOptions options)
     {
-        if (options is not { RoomNetworkName: { } name, GivenNetworkName: null } || options.IsManaged)
+        if (options is not { RoomNetworkName: { } name, GivenNetworkName: null })
             return;
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw CannotNameNetwork(name, error);

@@ -1,17 +1,7 @@
 using System.Collections.Immutable;
-using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
-
-/// <summary>A service that replaces the sockets of a host's meshes, so that a test can run the host on a simulated network.</summary>
-internal interface IHostNetwork
-{
-    /// <summary>The wall clock of the simulated machine.</summary>
-    DateTimeOffset GetUtcNow();
-
-    MeshConnectors Connect(PeerId self, bool usesLan);
-}
 
 /// <summary>The ways in which one mesh reaches hubs and other peers.</summary>
 /// <param name="Signaling">Opens hub connections.</param>

@@ -6,8 +6,8 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors.Internal.Base.State;
 
-/// <summary>The state directory of a running peer as a whole: reports its losses, and backs it up.</summary>
-internal sealed class StateStores(
+/// <summary>Backs up the state directory of a running peer, and reports the damage that it finds as losses.</summary>
+internal sealed class StateBackup(
     string directory, PeerState state, RosterFiles roster, ManagedNetwork? managed, SqliteRecordStorage records, SqliteDocumentStorage documents,
     IMeshClock clock)
 {
@@ -17,19 +17,7 @@ internal sealed class StateStores(
     /// <inheritdoc cref="MeshStatus.StorageLosses" />
     public ImmutableArray<string> Losses => documents.Losses.Losses.AddRange(records.Losses.Losses);
 
-    public ImmutableArray<string> ClearLosses()
-    {
-        try
-        {
-            return [.. documents.Losses.Clear(), .. records.Losses.Clear()];
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new MeshException(MeshErrors.StoreFull, $"the losses cannot be cleared ({error.Message}); check the permissions of '{directory}'");
-        }
-    }
-
-    public async Task<MeshBackup> BackUpAsync(PeerId self, Stream destination, CancellationToken stop)
+    public async Task<MeshBackup> WriteAsync(PeerId self, Stream destination, CancellationToken stop)
     {
         DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(clock.UnixTime);
         await using DatabaseSnapshot ofDocuments = await TakeAsync(documents.TakeSnapshotAsync());
@@ -79,11 +67,13 @@ internal sealed class StateStores(
             return _key;
         }
 
-        if (name == RosterFiles.ProfileName && managed is not null
-            && (content is null || !RawJson.TryParse(content, ProtocolLimits.Default, out _, out _)))
+        bool isProfile = name == RosterFiles.ProfileName && managed is not null;
+        if (isProfile && !IsJson(content))
             documents.Losses.Add($"'{path}' is damaged or missing, also in this backup; take it from an earlier one before this peer restarts");
         return content;
     }
+
+    private static bool IsJson(byte[]? content) => content is not null && RawJson.TryParse(content, ProtocolLimits.Default, out _, out _);
 
     // Only a record that is still being appended may be left out. Damage found at the start counts until a member has supplied the rest.
     private async Task<byte[]?> ReadRosterAsync(ManagedNetwork network, CancellationToken stop)

@@ -1,0 +1,101 @@
+using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Storage;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+
+/// <summary>A state directory in the file system.</summary>
+internal sealed class DiskStateDirectory : IStateDirectory
+{
+    private readonly string _path;
+    private readonly bool _mayBeTakenOver;
+    private readonly PeerState _state;
+    private readonly RosterFiles _roster;
+
+    /// <param name="mayBeTakenOver">Whether it is one of the <see cref="UnstartedStateDirectories"/> until its mesh starts.</param>
+    public DiskStateDirectory(string path, bool mayBeTakenOver)
+    {
+        _path = path;
+        _mayBeTakenOver = mayBeTakenOver;
+        _roster = new RosterFiles(path);
+        _state = mayBeTakenOver ? UnstartedStateDirectories.Open(path) : PeerState.Open(path);
+    }
+
+    public IPeerKey Key => _state.Key;
+
+    public IPreferenceStore Preferences => _state;
+
+    public IRosterStore Roster => _roster;
+
+    public void OnStarting(ILoggingAdapter log)
+    {
+        if (_mayBeTakenOver)
+            UnstartedStateDirectories.Start(_path, _state);
+        if (_state.Warning is not null)
+            MeshLog.StateDamaged.To(log, _state.Warning);
+        if (_roster.Warning is not null)
+            MeshLog.StateDamaged.To(log, _roster.Warning);
+        StateLocation.WarnIfExposed(_path, log);
+    }
+
+    public async Task<IStateStores> OpenStoresAsync(MeshView view, MeshSettings settings, IMeshClock clock, ILoggingAdapter log)
+    {
+        SqliteRecordStorage records = await OpenRecordsAsync(settings, clock, log);
+        SqliteDocumentStorage? documents = null;
+        try
+        {
+            documents = OpenDocuments(settings, view.Heap, log);
+            StateBackup backup = new(_path, _state, _roster, view.Managed, records, documents, clock);
+            DiskStores stores = new(_path, records, documents, backup, usesLan: settings.Lan is not null, log);
+            foreach (string loss in stores.Losses)
+                MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
+            return stores;
+        }
+        catch
+        {
+            await records.DisposeAsync();
+            if (documents is not null)
+                await documents.DisposeAsync();
+            throw;
+        }
+    }
+
+    public MessageCipher OpenCipher(Func<TimeSpan> monotonic, ILoggingAdapter log)
+    {
+        MessageCipher cipher = EncryptionKeyFile.Open(
+            _path, monotonic, error => MeshLog.PreferencesNotWritten.To(log, _path, error.Message), out string? damage);
+        if (damage is not null)
+            MeshLog.StateDamaged.To(log, damage);
+        return cipher;
+    }
+
+    public void Dispose() => _state.Dispose();
+
+    private async Task<SqliteRecordStorage> OpenRecordsAsync(MeshSettings settings, IMeshClock clock, ILoggingAdapter log)
+    {
+        SqliteRecordOptions options = new()
+        {
+            Sync = settings.Dht.Sync,
+            MaxFileBytes = settings.Dht.FileBytes,
+            ClockMayBeAhead = true,
+            MayOpenLater = true,
+            HasExisted = _state.HadRecords,
+        };
+        SqliteRecordStorage records = await SqliteRecordStorage.OpenAsync(Path.Combine(_path, SqliteRecordStorage.FileName), options, clock.UtcNow);
+        if (records.Fault is { } inUse)
+            MeshLog.RecordsInUse.To(log, inUse);
+        return records;
+    }
+
+    private SqliteDocumentStorage OpenDocuments(MeshSettings settings, HeapGuard? heap, ILoggingAdapter log)
+    {
+        SqliteRecordOptions options = new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes };
+        SqliteDocumentStorage documents = SqliteDocumentStorage.Of(
+            Path.Combine(_path, SqliteDocumentStorage.FileName), options, warning => MeshLog.RecordsDamaged.To(log, warning));
+        documents.RefuseIndex = heap is null ? null : heap.RefuseIndex;
+        return documents;
+    }
+}

@@ -1,0 +1,47 @@
+using Akka.Actor;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
+
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+
+/// <summary>The steps by which a mesh whose handlers have drained leaves its network without losing what it has accepted.</summary>
+/// <param name="mediator">Null if the mesh has none yet.</param>
+internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimeProvider timers)
+{
+    private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(2), DisconnectTimeout = TimeSpan.FromSeconds(6);
+
+    private readonly MeshView _view = mesh.View;
+
+    private CancellationToken Ended => _view.Ending.Ended;
+
+    /// <param name="timeout">Ends the sending.</param>
+    public async Task RunAsync(CancellationToken timeout)
+    {
+        await timers.WaitAtMostAsync(FinishCallsAsync(), LastCallsTimeout, Ended);
+        await CommitQueueAsync();
+        await mesh.FlushFinallyAsync(timeout);
+        await timers.WaitAtMostAsync(mesh.DisconnectAsync(CancellationToken.None), DisconnectTimeout, Ended);
+        await CommitQueueAsync();
+        await CommitDocumentsAsync();
+    }
+
+    // An actor cannot await the calls that it makes in PostStop. They are in the mediator's mailbox, or on their way to the mesh.
+    private async Task FinishCallsAsync()
+    {
+        await timers.AskAtMostAsync(mediator, new Identify(null), LastCallsTimeout, Ended);
+        await mesh.WhenIdleAsync();
+    }
+
+    // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
+    private Task CommitQueueAsync()
+    {
+        if (_view.Queue.Usage is null)
+            return Task.CompletedTask;
+        MeshProtocol.UseQueues commit = new(new DurableProtocol.CommitQueue());
+        return timers.AskAtMostAsync(_view.Queue.Durable, commit, LastCallsTimeout, Ended);
+    }
+
+    // Other members may already count this peer's copies of their documents.
+    private Task CommitDocumentsAsync() =>
+        timers.AskAtMostAsync(_view.Documents.Actor, new StorageProtocol.CommitDocuments(), LastCallsTimeout, Ended);
+}

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>The environment of one run of a <see cref="TestPeer"/>: a process that can crash, and the links, hubs and LANs of its world.</summary>
+internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
+    : VirtualEnvironment(world.Runtime, peer.Key, world.Verifier, peer.State), ISignalingConnector
+{
+    private ILinkTransport? _links;      // null before the start, and after a stop or a crash
+
+    /// <summary>Runs the actors and the application code of this run.</summary>
+    public RuntimeTaskScheduler Process { get; } = new(world.Runtime);
+
+    public override TaskScheduler Scheduler => Process;
+
+    public override Uri? DefaultHub => peer.UsesHub ? peer.Hub.Address : null;
+
+    protected override TimeSpan ClockOffset => peer.ClockOffset;
+
+    public override IHandlers CreateHandlers() => new ProcessHandlers(Process);
+
+    public override Random NewRandom() => world.NewRandom();
+
+    public override MeshPorts Adapt(MeshPorts ports) => ports with { StandIn = peer.StandIn };
+
+    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
+    {
+        // No other running mesh has this id, or the start would have failed by now.
+        world.Runtime.AssignProcess(world.Hosts.PathOf(mesh.PeerId), Process);
+        _links = world.Links.CreateTransport(mesh.PeerId);
+        ILanPort? lan = settings.Lan is null ? null : world.Segment(peer.Lan).PortOf(mesh.PeerId);
+        return Task.FromResult(new MeshConnectors(this, [_links], lan, ReleaseLinksAsync));
+    }
+
+    /// <summary>Ends all connections without a goodbye.</summary>
+    /// <param name="isNoticed">Whether hubs see their connections close.</param>
+    public void CutConnections(bool isNoticed)
+    {
+        if (_links is not null)
+            world.Links.Crash(_links);
+        _links = null;
+        world.Segment(peer.Lan).Crash(peer.Id, isNoticed);
+        foreach (TestHub hub in world.Hubs)
+            hub.OnCrashed(peer.Id, isNoticed);
+    }
+
+    Task<ISignalingConnection> ISignalingConnector.ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Reach(hub) is { } found
+        ? found.Connections.ConnectAsync(hub, self, stop)
+        : Task.FromException<ISignalingConnection>(Unreachable(hub));
+
+    Task<ImmutableArray<NetworkListing>> ISignalingConnector.ListNetworksAsync(Uri hub, CancellationToken stop) => Reach(hub) is { } found
+        ? found.Connections.ListNetworksAsync(hub, stop)
+        : Task.FromException<ImmutableArray<NetworkListing>>(Unreachable(hub));
+
+    private ValueTask ReleaseLinksAsync()
+    {
+        ILinkTransport? links = _links;
+        _links = null;
+        return links?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
+
+    private TestHub? Reach(Uri hub) => peer.Outages > 0 ? null : world.FindHub(hub);
+
+    private SignalingException Unreachable(Uri hub) => peer.Outages > 0
+        ? new($"{WebSocketSignalingConnector.Describe(hub)} is unreachable, because the test has disconnected this peer")
+        : new($"nothing listens at {WebSocketSignalingConnector.Describe(hub)}; the hubs of this test are {world.ListHubs()}");
+}
