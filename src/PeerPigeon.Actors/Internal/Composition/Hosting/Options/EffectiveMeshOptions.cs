@@ -69,7 +69,11 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         if (options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal)
             throw new ValidationException("NetworkKey: the network 'global' is public; give the private network a name of its own in NetworkName");
         if (options.PeerId is not null)
-            throw new ValidationException("NetworkKey: members of a private network must prove their ids, and an explicit id has no key; omit PeerId");
+        {
+            throw new ValidationException(
+                "NetworkKey: members of a private network must prove their ids, and an explicit id has no key; omit PeerId");
+        }
+
         return key;
     }
 
