@@ -101,7 +101,8 @@ public abstract class Participant
 
     internal void LinkClosed(TappedLink link)
     {
-        if (!_links.Remove(link))
+        bool wasOpen = _links.Remove(link);
+        if (!wasOpen)
             return;
         LastChange = World.Now;
         if (link.Network == Home && World.Now - link.OpenedAt >= TimeSpan.FromSeconds(1))
@@ -121,7 +122,8 @@ public abstract class Participant
     {
         if (Announced is null)
             return;
-        LastChange = SessionEndedAt = World.Now;
+        LastChange = World.Now;
+        SessionEndedAt = World.Now;
         AnnouncedSince = null;
         Announced = null;
         World.Observers.SessionChanged(this);

@@ -261,7 +261,7 @@ public sealed class SimulatedPeer : Participant
         Incarnation = World.NextIncarnation();
         ForbiddenAt = null;
         Phase = FallbackPhase.Home;
-        Memory = HasDisk ? null : new();
+        Memory = HasDisk ? null : new MemoryDocumentStorage();
         _environment = new SimulatedPeerEnvironment(this);
         _meshHost = VirtualHosts.Create(_environment, _options);
         Mesh = _meshHost.Mesh;
@@ -315,14 +315,19 @@ public sealed class SimulatedPeer : Participant
         };
     }
 
-    private static bool IsSameButForNumbers(MeshStatus one, MeshStatus other) =>
-        one.NetworkName == other.NetworkName && one.OriginalNetworkName == other.OriginalNetworkName && one.IsInFallbackMode == other.IsInFallbackMode
-        && one.Fallback.State == other.Fallback.State && one.Fallback.Since == other.Fallback.Since
-        && one.IsActive == other.IsActive && one.Connected == other.Connected && one.AllowGlobalFallback == other.AllowGlobalFallback;
+    private static bool IsSameButForNumbers(MeshStatus one, MeshStatus other)
+    {
+        bool isSameNetwork = one.NetworkName == other.NetworkName && one.OriginalNetworkName == other.OriginalNetworkName;
+        bool isSamePhase = one.Fallback.State == other.Fallback.State && one.Fallback.Since == other.Fallback.Since;
+        bool isSameFallback = isSamePhase && one.IsInFallbackMode == other.IsInFallbackMode && one.AllowGlobalFallback == other.AllowGlobalFallback;
+        bool isSameConnection = one.IsActive == other.IsActive && one.Connected == other.Connected;
+        return isSameNetwork && isSameFallback && isSameConnection;
+    }
 
     private void OnStatusChanged(MeshStatusChanged e, int? estimate)
     {
-        (Status, Estimate) = (e.Status, estimate ?? Estimate);
+        Status = e.Status;
+        Estimate = estimate ?? Estimate;
         if (e.Status.Fallback.State is FallbackPhase.Fallback or FallbackPhase.Returning || e.Status.IsInFallbackMode || IsAway)
             LastAway = World.Now;
 

@@ -60,22 +60,27 @@ public sealed partial class SimulatedWorld
 
     internal bool Loses(LinkFrame frame)
     {
-        if (Loss <= 0 || frame.IsBinary || !Wire.IsLossy(frame.Payload.Span) || _losses.NextDouble() >= Loss)
+        bool mayBeLost = Loss > 0 && !frame.IsBinary && Wire.IsLossy(frame.Payload.Span);
+        if (!mayBeLost)
             return false;
-        FramesLost++;
-        return true;
+        bool isLost = _losses.NextDouble() < Loss;
+        if (isLost)
+            FramesLost++;
+        return isLost;
     }
 
     private static (PeerId, PeerId) Pair(Participant one, Participant other) => one.Id < other.Id ? (one.Id, other.Id) : (other.Id, one.Id);
 
     private sealed class Cut(SimulatedWorld world, HashSet<PeerId> side, HashSet<PeerId> other, IDisposable rule) : IDisposable
     {
-        public bool Separates(PeerId one, PeerId two) => (side.Contains(one) && other.Contains(two)) || (side.Contains(two) && other.Contains(one));
+        public bool Separates(PeerId one, PeerId two) => Crosses(one, two) || Crosses(two, one);
 
         public void Dispose()
         {
             world._cuts.Remove(this);
             rule.Dispose();
         }
+
+        private bool Crosses(PeerId from, PeerId to) => side.Contains(from) && other.Contains(to);
     }
 }

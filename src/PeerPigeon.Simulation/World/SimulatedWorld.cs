@@ -17,7 +17,7 @@ namespace PeerPigeon.Simulation;
 /// A deterministic simulation of hubs and peers in one actor system, on one thread and in virtual time. Large runs put the peers in parallel shards.
 /// The simulated links carry bytes, not objects.
 /// </summary>
-/// <remarks>Actors, hub, codec, and a peer's start and stop are the production ones. Sockets, clock, disk, randomness and keys are replaced.</remarks>
+/// <remarks>Hubs and peers run the production code. Only sockets, clock, disk, randomness and keys are replaced.</remarks>
 public sealed partial class SimulatedWorld : IDisposable
 {
     private static readonly Config Quiet = HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }");
@@ -108,7 +108,7 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <summary>Adds another native hub.</summary>
     /// <param name="name">Its host.</param>
     public SimulatedHub AddHub(string name) =>
-        Add(new ShippedHub(this, new(_system, _hubSettings, _random.Fork, _keys, name), Address(name), _random.NextUInt64()));
+        Add(new ShippedHub(this, new HubProcess(_system, _hubSettings, _random.Fork, _keys, name), Address(name), _random.NextUInt64()));
 
     /// <summary>Adds a hub that behaves as 1.1.3's server.</summary>
     /// <param name="name">Its host.</param>

@@ -14,7 +14,8 @@ internal sealed class ThrottledReader(SimulatedWorld world, long bytesPerSecond)
     /// <summary>Queues a frame, or the end of a link, behind everything that arrived on that link before.</summary>
     public void Add(TappedLink link, int bytes, Action read)
     {
-        if (_unread.TryAdd(link, []))
+        bool wasIdle = _unread.TryAdd(link, []);
+        if (wasIdle)
             _turns.Enqueue(link);
         _unread[link].Enqueue((bytes, read));
         Schedule();

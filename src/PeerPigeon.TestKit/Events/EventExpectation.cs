@@ -12,8 +12,12 @@ public sealed class EventExpectation
     private readonly ActorSystem _system;
     private readonly ImmutableArray<LogFilter> _filters;
 
-    internal EventExpectation(TestClock clock, ActorSystem system, ImmutableArray<LogFilter> filters) =>
-        (_clock, _system, _filters) = (clock, system, filters);
+    internal EventExpectation(TestClock clock, ActorSystem system, ImmutableArray<LogFilter> filters)
+    {
+        _clock = clock;
+        _system = system;
+        _filters = filters;
+    }
 
     /// <summary>Adds another filter. Events that match any of the filters are counted.</summary>
     public EventFilters And => new(_clock, _system, _filters);
@@ -121,6 +125,7 @@ public sealed class EventExpectation
         _clock.Until(() => counter.Count > expected || (counter.Count == expected && expected > 0), within, stop);
         if (counter.Count != expected)
             _clock.Fail(
-                $"expected {expected} log events within {within} after the action, but {counter.Count} arrived: {LogFilter.Any(_filters).Description}");
+                $"expected {expected} log events within {within} after the action, but {counter.Count} arrived: "
+                + $"{LogFilter.Any(_filters).Description}");
     }
 }

@@ -17,8 +17,12 @@ public sealed class EventFilters
     private readonly ActorSystem _system;
     private readonly ImmutableArray<LogFilter> _others;
 
-    internal EventFilters(TestClock clock, ActorSystem system, ImmutableArray<LogFilter>? others = null) =>
-        (_clock, _system, _others) = (clock, system, others ?? []);
+    internal EventFilters(TestClock clock, ActorSystem system, ImmutableArray<LogFilter>? others = null)
+    {
+        _clock = clock;
+        _system = system;
+        _others = others ?? [];
+    }
 
     /// <summary>Matches errors caused by an exception of the given type. The text may match the log message or the exception's message.</summary>
     public EventExpectation Exception<TException>(string? message = null, string? start = null, string? contains = null, string? source = null)
@@ -49,8 +53,10 @@ public sealed class EventFilters
         ArgumentNullException.ThrowIfNull(type);
         TextMatcher from = TextMatcher.Source(source);
         return Apply($"error with {type.Name}{text.Description}{from.Description}", logEvent =>
-            logEvent is Error && from.Matches(logEvent.LogSource) && Causes(logEvent.Cause, inner).Any(cause =>
-                type.IsInstanceOfType(cause) && (text.Matches(cause.Message) || text.Matches(Text(logEvent)))));
+            logEvent is Error && from.Matches(logEvent.LogSource) && Causes(logEvent.Cause, inner).Any(cause => Matches(cause, logEvent)));
+
+        bool Matches(Exception cause, LogEvent logEvent) =>
+            type.IsInstanceOfType(cause) && (text.Matches(cause.Message) || text.Matches(Text(logEvent)));
     }
 
     private static IEnumerable<Exception> Causes(Exception? cause, bool inner)
@@ -130,8 +136,9 @@ public sealed class EventFilters
         ArgumentNullException.ThrowIfNull(type);
         TextMatcher from = TextMatcher.Source(source);
         return Apply($"dead letter of {type.Name}{from.Description}", logEvent =>
-            logEvent.Message is DeadLetter letter
-                && type.IsInstanceOfType(letter.Message) && isMatch(letter.Message) && from.Matches(logEvent.LogSource));
+            logEvent.Message is DeadLetter letter && Matches(letter.Message) && from.Matches(logEvent.LogSource));
+
+        bool Matches(object message) => type.IsInstanceOfType(message) && isMatch(message);
     }
 
     /// <summary>Matches log events that satisfy a predicate.</summary>

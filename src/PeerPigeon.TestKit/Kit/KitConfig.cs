@@ -25,7 +25,8 @@ internal static class KitConfig
         if (settings.GetStringList("akka.loggers").FirstOrDefault(IsActor) is { } actor)
         {
             throw new ConfigurationException(
-                $"akka.loggers names {actor}, which is an actor and would block the startup of a deterministic system; omit it, and subscribe to Sys.EventStream in the test");
+                $"akka.loggers names {actor}, which is an actor and would block the startup of a deterministic system; "
+                + "omit it, and subscribe to Sys.EventStream in the test");
         }
 
         return setup.WithSetup(bootstrap.WithConfig(own.WithFallback(Logger).WithFallback(DeterministicRuntime.Config(seed: 0))));

@@ -194,7 +194,8 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(min, TimeSpan.Zero);
         TimeSpan limit = Dilated(max);
-        if (_end is { } outer && Left(outer) is var left && left < limit)
+        TimeSpan left = _end is { } outer ? Left(outer) : TimeSpan.MaxValue;
+        if (left < limit)
         {
             if (left < min)
                 Fail($"the block needs at least {min}, but only {left} is left{Show.Hint(hint)}");

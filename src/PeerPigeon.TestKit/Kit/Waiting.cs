@@ -10,8 +10,9 @@ internal static class Waiting
     public static (TestClock Clock, TestInbox Inbox) For(TestKitBase kit, ITestKitAssertions assertions)
     {
         DeterministicRuntime runtime = DeterministicRuntime.Of(kit.Sys)
-            ?? throw new InvalidOperationException($"the actor system {kit.Sys.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), or test it with Akka.TestKit.Xunit2.TestKit");
+            ?? throw new InvalidOperationException($"the actor system {kit.Sys.Name} is not deterministic; "
+                + "create it with DeterministicRuntime.Config(seed), or test it with Akka.TestKit.Xunit2.TestKit");
         var clock = new TestClock(runtime, kit.TestKitSettings, assertions);
-        return (clock, new(kit, clock));
+        return (clock, new TestInbox(kit, clock));
     }
 }

@@ -145,7 +145,10 @@ public sealed class DeterministicRuntime
             return call.Item1.RunTo(() => end.IsCompleted, TerminationTimeout);
         });
         if (!hasEnded)
-            throw new TimeoutException($"the actor system {system.Name} did not terminate within {TerminationTimeout.TotalDays:0} day of virtual time (seed {Seed}); an actor has not stopped");
+        {
+            throw new TimeoutException($"the actor system {system.Name} did not terminate within "
+                + $"{TerminationTimeout.TotalDays:0} day of virtual time (seed {Seed}); an actor has not stopped");
+        }
     }
 
     /// <summary>Schedules a mailbox that has messages to process.</summary>
@@ -205,7 +208,8 @@ public sealed class DeterministicRuntime
         });
         return hasEnded ? task : throw new TimeoutException(string.Create(
             CultureInfo.InvariantCulture,
-            $"the work did not complete within {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); nothing is ready, and {Scheduler.Pending} timers are due later"));
+            $"the work did not complete within {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); "
+            + $"nothing is ready, and {Scheduler.Pending} timers are due later"));
     }
 
     // Saturates at long.MaxValue instead of overflowing.
@@ -245,8 +249,13 @@ public sealed class DeterministicRuntime
         if (_system is not ExtendedActorSystem { Provider.TerminationTask.IsCompleted: true } system)
             return false;
         // Not Wait(): Akka.NET returns null for WhenTerminated during the instant in which it starts the termination callbacks.
-        if (!SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, RealTimeTerminationTimeout))
-            throw new TimeoutException($"the actor system {system.Name} has no actors left but did not terminate within {RealTimeTerminationTimeout.TotalSeconds:0} s; a termination callback has not returned");
+        bool hasTerminated = SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, RealTimeTerminationTimeout);
+        if (!hasTerminated)
+        {
+            throw new TimeoutException($"the actor system {system.Name} has no actors left but did not terminate within "
+                + $"{RealTimeTerminationTimeout.TotalSeconds:0} s; a termination callback has not returned");
+        }
+
         return true;
     }
 
@@ -265,8 +274,13 @@ public sealed class DeterministicRuntime
             return FireNext(Scheduler.Ticks);
         Steps++;
         if (Scheduler.Ticks != _now)
-            (_now, _stepsNow) = (Scheduler.Ticks, 0);
-        if (++_stepsNow > Scheduler.MaxSteps)
+        {
+            _now = Scheduler.Ticks;
+            _stepsNow = 0;
+        }
+
+        _stepsNow++;
+        if (_stepsNow > Scheduler.MaxSteps)
             throw LivelockError(item);
         // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
         var queue = (item as Akka.Dispatch.Mailbox)?.MessageQueue as SeededQueue;
@@ -287,8 +301,8 @@ public sealed class DeterministicRuntime
         _stepsNow = 0;
         _ready.Add(item, long.MaxValue);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
-        return new($"{Scheduler.MaxSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. Check for an endless message loop, "
-            + $"or raise {DeterministicConfig.MaxSteps}");
+        return new($"{Scheduler.MaxSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. "
+            + $"Check for an endless message loop, or raise {DeterministicConfig.MaxSteps}");
     }
 
     private bool FireNext(long end)

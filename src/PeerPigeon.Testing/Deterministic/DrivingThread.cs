@@ -18,11 +18,13 @@ internal sealed class DrivingThread(ulong seed)
     /// <summary>Makes the calling thread the driving thread.</summary>
     public void Enter()
     {
-        int thread = Environment.CurrentManagedThreadId, other = Interlocked.CompareExchange(ref _driving, thread, 0);
+        int thread = Environment.CurrentManagedThreadId;
+        int other = Interlocked.CompareExchange(ref _driving, thread, 0);
         if (other != 0)
         {
             throw new InvalidOperationException(other == thread
-                ? "the deterministic runtime is already running a work item on this thread; it cannot be driven from within an actor or a continuation"
+                ? "the deterministic runtime is already running a work item on this thread; "
+                    + "it cannot be driven from within an actor or a continuation"
                 : $"thread {other} is driving the deterministic runtime; thread {thread} cannot drive it at the same time");
         }
     }
@@ -60,7 +62,8 @@ internal sealed class DrivingThread(ulong seed)
 
     private string RecordViolation(object what, string happened)
     {
-        string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
+        string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} "
+            + $"while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
             + $"(seed {seed}): the run would not be repeatable. Keep all work in the runtime: no Task.Run, no ConfigureAwait(false), "
             + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send only while the runtime is not being driven. "
             + "Hosts, background services and databases run in a RealTimeWorld.";

@@ -45,8 +45,13 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     private Queue<Envelope>? _rest;
     private Stack<Envelope>? _first;
 
-    internal SeededQueue(IActorRef owner, VirtualScheduler scheduler) =>
-        (Owner, _thread, Number, Process) = (owner, scheduler.Runtime.Thread, scheduler.NextQueueNumber(), scheduler.Runtime.ProcessOf(owner));
+    internal SeededQueue(IActorRef owner, VirtualScheduler scheduler)
+    {
+        Owner = owner;
+        _thread = scheduler.Runtime.Thread;
+        Number = scheduler.NextQueueNumber();
+        Process = scheduler.Runtime.ProcessOf(owner);
+    }
 
     /// <inheritdoc />
     public bool HasMessages => _hasHead || _first is { Count: > 0 };
@@ -64,20 +69,33 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     /// <summary>
     /// Starts a mailbox run in which only one message can be dequeued. Under a dispatcher that never calls this, there is no limit.
     /// </summary>
-    internal void BeginTurn() => (_hasTurns, _isTurnOver) = (true, false);
+    internal void BeginTurn()
+    {
+        _hasTurns = true;
+        _isTurnOver = false;
+    }
 
     /// <inheritdoc />
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         _thread.Check(receiver, "was sent a message");
         if (_hasHead)
-            (_rest ??= new()).Enqueue(envelope);
-        else
-            (_head, _hasHead) = (envelope, true);
+        {
+            _rest ??= new Queue<Envelope>();
+            _rest.Enqueue(envelope);
+            return;
+        }
+
+        _head = envelope;
+        _hasHead = true;
     }
 
     /// <inheritdoc />
-    public void EnqueueFirst(Envelope envelope) => (_first ??= new()).Push(envelope);
+    public void EnqueueFirst(Envelope envelope)
+    {
+        _first ??= new Stack<Envelope>();
+        _first.Push(envelope);
+    }
 
     /// <inheritdoc />
     public bool TryDequeue(out Envelope envelope)

@@ -61,7 +61,7 @@ internal sealed class CrashableHost(HostRun run, IHost host) : IHost, IAsyncDisp
         await DisposeAsync().AsTask().ConfigureAwait(SuppressThrowing);
 
         // Nothing else would end the threads of these services.
-        await Task.WhenAll(_undisposable.Select(async service => await service.StopAsync(new(canceled: true))));
+        await Task.WhenAll(_undisposable.Select(async service => await service.StopAsync(new CancellationToken(canceled: true))));
     }
 
     // The container disposes its singletons, and so calls this again from within the host's disposal.
@@ -70,14 +70,18 @@ internal sealed class CrashableHost(HostRun run, IHost host) : IHost, IAsyncDisp
         if (Disposing.Value == this)
             return default;
         lock (_gate)
-            return new(_disposal ??= DisposeHostAsync());
+        {
+            _disposal ??= DisposeHostAsync();
+            return new ValueTask(_disposal);
+        }
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private async Task DisposeHostAsync()
     {
-        (_hasEnded, Disposing.Value) = (true, this);
+        _hasEnded = true;
+        Disposing.Value = this;
         await Task.CompletedTask.ConfigureAwait(ForceYielding);      // out of the lock
         await ((IAsyncDisposable)host).DisposeAsync();
     }

@@ -16,7 +16,11 @@ internal sealed class DiskSnapshot
     private readonly SortedDictionary<string, string?> _entries = new(StringComparer.Ordinal);
     private int _copyCount;
 
-    private DiskSnapshot(string directory, string copies) => (_directory, _copies) = (directory, copies);
+    private DiskSnapshot(string directory, string copies)
+    {
+        _directory = directory;
+        _copies = copies;
+    }
 
     /// <param name="directory">The directory to capture.</param>
     /// <param name="copies">A new directory on the same volume, which <see cref="Restore"/> deletes.</param>
@@ -78,10 +82,15 @@ internal sealed class DiskSnapshot
             FileSystemInfo[] present = [.. List().Where(entry => !IsDerived(entry))];
             string? changed = null;
             foreach (string deleted in _entries.Keys.Except(present.Select(NameOf), StringComparer.Ordinal).ToArray())
-                _entries.Remove(changed = deleted);
+            {
+                _entries.Remove(deleted);
+                changed = deleted;
+            }
+
             foreach (FileSystemInfo entry in present)
             {
-                if (entry is FileInfo { LinkTarget: null } file ? Update(file) : _entries.TryAdd(NameOf(entry), null))
+                bool hasChanged = entry is FileInfo { LinkTarget: null } file ? Update(file) : _entries.TryAdd(NameOf(entry), null);
+                if (hasChanged)
                     changed = NameOf(entry);
             }
 
@@ -128,7 +137,7 @@ internal sealed class DiskSnapshot
     }
 
     // Parents come before their children. A symbolic link is not followed, because its target is not on this disk.
-    private IEnumerable<FileSystemInfo> List() => List(new(_directory));
+    private IEnumerable<FileSystemInfo> List() => List(new DirectoryInfo(_directory));
 
     private static IEnumerable<FileSystemInfo> List(DirectoryInfo directory) => directory.GetFileSystemInfos()
         .SelectMany(entry => entry is DirectoryInfo { LinkTarget: null } child ? List(child).Prepend(entry) : [entry]);

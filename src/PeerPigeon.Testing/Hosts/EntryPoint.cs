@@ -20,7 +20,8 @@ internal sealed class EntryPoint(Action<IHostBuilder> configure) : IObserver<Dia
         return Task.Factory.StartNew(
             () =>
             {
-                EntryPoint observer = Current.Value = new(configure);
+                EntryPoint observer = new(configure);
+                Current.Value = observer;
                 using IDisposable subscription = DiagnosticListener.AllListeners.Subscribe(observer);
                 object? result = main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, main.GetParameters().Length == 0 ? [] : [args], null);
                 if (result is int and not 0)

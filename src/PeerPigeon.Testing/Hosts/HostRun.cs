@@ -57,7 +57,8 @@ internal sealed class HostRun(string machine, HostConnections connections, bool 
     public Task Watch(Task program)
     {
         _ = program.ContinueWith(_ => connections.Cut(isNoticed: true), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        return _program = program;
+        _program = program;
+        return program;
     }
 
     public void OnStarted() => _started.TrySetResult();

@@ -15,7 +15,8 @@ internal sealed class MachineOptions(string disk, string? statePath, string? inv
             return;
 
         // A path in the program's code would be shared by all machines, and may hold the state of a real peer.
-        if (options.StatePath is not null || (isDefault && (options.Invitation is not null || Directory.Exists(statePath))))
+        bool needsState = isDefault && (options.Invitation is not null || Directory.Exists(statePath));
+        if (options.StatePath is not null || needsState)
             options.StatePath = isDefault && statePath is not null ? statePath : Path.Combine(disk, $"state-{Uri.EscapeDataString(name ?? "")}");
     }
 }

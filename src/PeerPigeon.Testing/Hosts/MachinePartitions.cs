@@ -56,7 +56,8 @@ internal sealed class MachinePartitions(InMemoryNetwork links)
     {
         lock (_gate)
         {
-            if (_partitions.Remove(partition))
+            bool wasInEffect = _partitions.Remove(partition);
+            if (wasInEffect)
                 partition.Rule!.Dispose();
         }
     }

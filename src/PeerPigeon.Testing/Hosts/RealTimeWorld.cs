@@ -41,7 +41,8 @@ public sealed class RealTimeWorld : IAsyncDisposable
     public RealTimeWorld(ulong seed = 0, string hubSettings = "")
     {
         Config config = HoconConfig.Parse(hubSettings).WithFallback(Quiet).WithFallback(HubConfig.Reference);
-        (_seed, _hubSettings) = (seed, HubSettings.From(config));
+        _seed = seed;
+        _hubSettings = HubSettings.From(config);
         Links = new(TimeProvider.System, seed);
         Partitions = new(Links);
         _system = ActorSystem.Create("world", config);
@@ -75,7 +76,7 @@ public sealed class RealTimeWorld : IAsyncDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             Uri address = TestHub.NewAddress(name, _hubs);
             HubProcess process = new(_system, _hubSettings, static () => new SecureRandom(), new EcdsaSignatureVerifier(), name);
-            TestHub hub = new(address, process, new(TimeProvider.System, _seed + (ulong)_hubs.Length));
+            TestHub hub = new(address, process, new InMemorySignaling(TimeProvider.System, _seed + (ulong)_hubs.Length));
             _hubs = [.. _hubs, hub];
             return hub;
         }
@@ -95,7 +96,7 @@ public sealed class RealTimeWorld : IAsyncDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (Array.Exists(_machines, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
                 throw new ArgumentException($"a machine '{name}' already exists; give each its own name", nameof(name));
-            _lans.TryAdd(lan, new(Links));
+            _lans.TryAdd(lan, new MemoryLan(Links));
             TestMachine machine = new(this, name, _lans[lan]);
             _machines = [.. _machines, machine];
             return machine;
@@ -148,7 +149,9 @@ public sealed class RealTimeWorld : IAsyncDisposable
     }
 
     /// <summary>Switches off the machines without a clean stop, stops the hubs and deletes <see cref="Directory"/>.</summary>
-    /// <exception cref="InvalidOperationException">A program has failed after its start, and its machine was not stopped or started since.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// A program has failed after its start, and its machine was not stopped or started since.
+    /// </exception>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)

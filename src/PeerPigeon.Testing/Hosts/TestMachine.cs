@@ -27,7 +27,9 @@ public sealed class TestMachine
 
     internal TestMachine(RealTimeWorld world, string name, MemoryLan lan)
     {
-        (_world, Name, _lan) = (world, name, lan);
+        _world = world;
+        Name = name;
+        _lan = lan;
         Directory = System.IO.Directory.CreateDirectory(Path.Combine(world.Directory, "machines", name)).FullName;
         _settings = new(StringComparer.OrdinalIgnoreCase)
         {
@@ -83,7 +85,7 @@ public sealed class TestMachine
     /// <remarks>Give each further machine an invitation from <see cref="MeshRoster"/> as <c>PeerPigeon:Invitation</c>.</remarks>
     /// <param name="network">The network's name.</param>
     /// <returns>The path of the recovery key.</returns>
-    public string CreateNetwork(string network) => MeshRoster.CreateNetwork(new()
+    public string CreateNetwork(string network) => MeshRoster.CreateNetwork(new MeshOptions
     {
         NetworkName = network,
         Name = Settings[NameKey],
@@ -248,7 +250,9 @@ public sealed class TestMachine
         ObjectDisposedException.ThrowIf(_isRetired, _world);
         if (_run is { HasEnded: false })
             throw new InvalidOperationException($"machine '{Name}' already has a host; stop or crash it first, or add another machine");
-        return _run = new(Name, new(_world, this, _lan), ownsProgram);
+        HostRun run = new(Name, new HostConnections(_world, this, _lan), ownsProgram);
+        _run = run;
+        return run;
     }
 
     private void Register(HostRun run, IServiceCollection services)

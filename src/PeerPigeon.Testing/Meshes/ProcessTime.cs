@@ -15,7 +15,8 @@ internal sealed class ProcessTime(TimeProvider time, RuntimeTaskScheduler proces
     {
         ArgumentNullException.ThrowIfNull(callback);
         ITimer timer = null!;
-        return timer = time.CreateTimer(_ => Fire(), state: null, dueTime, period);
+        timer = time.CreateTimer(_ => Fire(), state: null, dueTime, period);
+        return timer;
 
         void Fire()
         {

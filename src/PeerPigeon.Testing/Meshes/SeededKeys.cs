@@ -20,11 +20,15 @@ internal sealed class SeededKeys : ISignatureVerifier
     private readonly Dictionary<FrameId, GossipFrame> _verified = [];
 
     public SeededKeys(Random random)
-        : this(random, new(StringComparer.Ordinal))
+        : this(random, new Dictionary<string, Key>(StringComparer.Ordinal))
     {
     }
 
-    private SeededKeys(Random random, Dictionary<string, Key> keys) => (_random, _keys) = (random, keys);
+    private SeededKeys(Random random, Dictionary<string, Key> keys)
+    {
+        _random = random;
+        _keys = keys;
+    }
 
     /// <summary>A verifier for the same keys, for use on another thread. No key may be created while it is in use.</summary>
     public ISignatureVerifier Share() => new SeededKeys(_random, _keys);
@@ -68,7 +72,8 @@ internal sealed class SeededKeys : ISignatureVerifier
 
         public Key(byte[] secret, IReadOnlyDictionary<string, Key> others)
         {
-            (_secret, _others) = (secret, others);
+            _secret = secret;
+            _others = others;
             byte[] spki = SHA256.HashData(secret);
             PublicKey = Base64Url.EncodeToString(spki);
             Id = PeerId.FromPublicKey(spki);

@@ -128,8 +128,8 @@ public sealed class TestPeer
 
     /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options.</summary>
     /// <remarks>
-    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records, encryption keys, and its saved
-    /// network and fallback choice on a simulated disk of its own. No file is written.
+    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records, encryption keys,
+    /// and its saved network and fallback choice on a simulated disk of its own. No file is written.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The peer belongs to a room.</exception>
     public void Start()

@@ -58,7 +58,10 @@ public sealed class TestWorld : IDisposable
         ArgumentNullException.ThrowIfNull(system);
         System = system;
         Runtime = DeterministicRuntime.Of(system)
-            ?? throw new ArgumentException($"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), or use DeterministicTestKit.Sys", nameof(system));
+            ?? throw new ArgumentException(
+                $"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), "
+                + "or use DeterministicTestKit.Sys",
+                nameof(system));
         _random = new(seed);
         _keys = new(_random.Fork());
         _hubSettings = HubSettings.From(system.Settings.Config.WithFallback(HubConfig.Reference));
@@ -105,7 +108,8 @@ public sealed class TestWorld : IDisposable
     private TestHub AddHub(string name, HubSettings settings)
     {
         Uri address = TestHub.NewAddress(name, _hubs);
-        var hub = new TestHub(address, new(System, settings, _random.Fork, _keys, name), new(Runtime.TimeProvider, _random.NextUInt64()));
+        HubProcess process = new(System, settings, _random.Fork, _keys, name);
+        TestHub hub = new(address, process, new InMemorySignaling(Runtime.TimeProvider, _random.NextUInt64()));
         _hubs.Add(hub);
         return hub;
     }
@@ -248,8 +252,12 @@ public sealed class TestWorld : IDisposable
     public void WaitUntil(Func<bool> isSo, TimeSpan? within = null)
     {
         TimeSpan timeout = within ?? TimeSpan.FromMinutes(5);
-        if (!Runtime.RunUntil(isSo, timeout))
-            throw new TimeoutException($"the condition was not met within {timeout} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
+        bool isMet = Runtime.RunUntil(isSo, timeout);
+        if (!isMet)
+        {
+            throw new TimeoutException(
+                $"the condition was not met within {timeout} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
+        }
     }
 
     /// <summary>Runs asynchronous code to completion. Its continuations run in this world, and virtual time advances as needed.</summary>

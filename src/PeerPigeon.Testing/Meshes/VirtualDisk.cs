@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -5,6 +6,7 @@ namespace PeerPigeon.TestKit;
 
 /// <summary>The simulated document storage of a peer. Like a state directory, it survives crashes of the peer.</summary>
 /// <remarks>A crash loses unfinished writes. It can also happen after a write is stored but before it is acknowledged.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The mesh closes the session, which holds only managed memory.")]
 internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> schedule)
 {
     private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];

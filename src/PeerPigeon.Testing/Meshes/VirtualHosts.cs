@@ -34,7 +34,7 @@ internal sealed class VirtualHosts(ActorSystem system)
     /// <summary>The path of a peer's mesh actor.</summary>
     public ActorPath PathOf(PeerId peer) => _supervisor.Path / peer.ToString();
 
-    /// <summary>Starts a mesh, and throws if that fails. Inside the runtime it cannot wait, so calls of the mesh wait for the start instead.</summary>
+    /// <summary>Starts a mesh, and throws if that fails. Inside the runtime it returns at once, and calls of the mesh wait.</summary>
     /// <returns>A task that completes when the mesh has started.</returns>
     public Task Start(MeshHost host)
     {

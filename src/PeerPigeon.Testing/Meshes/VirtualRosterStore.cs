@@ -29,8 +29,13 @@ internal sealed class VirtualRosterStore : IRosterStore
     /// <returns>An action that restores the present content.</returns>
     public Action BackUp()
     {
-        (string? profile, ImmutableList<ReadOnlyMemory<byte>> log) = (Profile, Log);
-        return () => (Profile, Log) = (profile, log);
+        string? profile = Profile;
+        ImmutableList<ReadOnlyMemory<byte>> log = Log;
+        return () =>
+        {
+            Profile = profile;
+            Log = log;
+        };
     }
 
     private static IOException Full() => new("the disk is full");

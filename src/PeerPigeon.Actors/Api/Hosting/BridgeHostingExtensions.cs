@@ -38,7 +38,11 @@ public static class BridgeHostingExtensions
     {
         var mesh = (PeerPigeonMesh)meshes.Get(name);
         if (mesh.GetStatus().AllowGlobalFallback)
-            throw new ConfigurationException($"the mesh '{name}' of a bridge may fall back to the global network; set AllowGlobalFallback = false to keep the bridge in its two networks");
+        {
+            throw new ConfigurationException($"the mesh '{name}' of a bridge may fall back to the global network; "
+                + "set AllowGlobalFallback = false to keep the bridge in its two networks");
+        }
+
         return await BridgeSide.OfAsync(mesh);
     }
 }

@@ -58,8 +58,13 @@ public sealed partial class MeshRegistry
     internal static MeshRegistry Of(IServiceProvider services)
     {
         if (BuilderScope.Services is not null)
-            throw new InvalidOperationException("the mesh was resolved inside the AddAkka delegate or by a dependency of its options, before it exists; resolve services that need it in WithActors, or after the host has started");
-        MeshRegistry meshes = BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>()) is { } akka ? Of(akka) : new();
+        {
+            throw new InvalidOperationException("the mesh was resolved inside the AddAkka delegate or by a dependency of its options, "
+                + "before it exists; resolve services that need it in WithActors, or after the host has started");
+        }
+
+        AkkaConfigurationBuilder? akka = BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>());
+        MeshRegistry meshes = akka is null ? new MeshRegistry() : Of(akka);
         meshes.Services = services;
         meshes._environment = HostedRooms.Of(services, meshes.RoomConfiguration);
         return meshes;
@@ -67,7 +72,8 @@ public sealed partial class MeshRegistry
 
     internal void Add(string name, MeshOptions options, IPeerPigeonMesh mesh)
     {
-        if (!_options.TryAdd(name, options))
+        bool isNew = _options.TryAdd(name, options);
+        if (!isNew)
             throw new InvalidOperationException(name.Length == 0
                 ? "a mesh without a name is already registered; name the others: WithPeerPigeon(\"name\", …)"
                 : $"a mesh '{name}' is already registered; give each its own name");

@@ -46,7 +46,11 @@ public static class PeerPigeonHostingExtensions
         IServiceProvider? provider = BuilderScope.Services;
         MeshOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
         if (options is null)
-            configure(options = new());
+        {
+            options = new MeshOptions();
+            configure(options);
+        }
+
         MeshHost host = MeshHost.Create(options, provider);
         provider?.GetRequiredService<OwnedMeshes>().Add(host);
         MeshRegistry.Of(akka).Add(name, options, host.Mesh);

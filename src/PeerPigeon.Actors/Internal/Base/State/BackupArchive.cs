@@ -107,7 +107,8 @@ internal static class BackupArchive
         await tar.GetNextEntryAsync(copyData: false, stop);
         while (await tar.GetNextEntryAsync(copyData: false, stop) is { } entry)
         {
-            if (entry.EntryType != TarEntryType.RegularFile || !(SmallFiles.Contains(entry.Name) || Databases.Contains(entry.Name)))
+            bool hasKnownName = SmallFiles.Contains(entry.Name) || Databases.Contains(entry.Name);
+            if (entry.EntryType != TarEntryType.RegularFile || !hasKnownName)
                 throw new InvalidDataException("it contains a file that is no part of a state directory");
             await using FileStream target = PrivateFiles.Create(Path.Combine(directory, entry.Name), FileMode.CreateNew);
             await (entry.DataStream ?? Stream.Null).CopyToAsync(target, stop);
@@ -139,11 +140,13 @@ internal static class BackupArchive
         try
         {
             await using TarReader tar = new(file, leaveOpen: true);
-            if (await tar.GetNextEntryAsync(copyData: false, stop) is not { Length: <= MaxManifestBytes, DataStream: { } content })
+            TarEntry? first = await tar.GetNextEntryAsync(copyData: false, stop);
+            if (first is not { Length: <= MaxManifestBytes, DataStream: { } content })
                 throw new FormatException();
             using StreamReader reader = new(content);
             var manifest = JObject.Parse(await reader.ReadToEndAsync(stop));
-            if ((int?)manifest["version"] is not Version and var version)
+            var version = (int?)manifest["version"];
+            if (version != Version)
                 throw new NotSupportedException($"it has format {version}, and this version reads format {Version}");
             return new(PeerId.Parse((string?)manifest["peer"] ?? ""), DateTimeOffset.FromUnixTimeMilliseconds((long)manifest["time"]!))
             {
@@ -153,7 +156,8 @@ internal static class BackupArchive
         catch (Exception error) when (error is FormatException or JsonException or ArgumentException or OverflowException or EndOfStreamException
             or InvalidDataException or InvalidOperationException or NotSupportedException)
         {
-            throw new InvalidDataException(error is NotSupportedException ? error.Message : "it is damaged or incomplete: its manifest is unreadable", error);
+            string reason = error is NotSupportedException ? error.Message : "it is damaged or incomplete: its manifest is unreadable";
+            throw new InvalidDataException(reason, error);
         }
     }
 }

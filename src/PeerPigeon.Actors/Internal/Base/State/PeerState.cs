@@ -172,9 +172,14 @@ public sealed class PeerState : IDisposable, IPreferenceStore
 
     /// <summary>Whether an earlier run has created the record file.</summary>
     /// <remarks>Versions up to 0.4.0 did not save that, but every mesh creates the record file before the files of its documents.</remarks>
-    internal static bool HasCreatedRecords(string directory, PeerPreferences? saved) => saved is { HasRecords: true }
-        || (saved is { Ids.IsEmpty: false } && BackupArchive.Databases.Append(DiskReserve.PathOf(SqliteDocumentStorage.FileName))
-            .Any(name => File.Exists(Path.Combine(directory, name))));
+    internal static bool HasCreatedRecords(string directory, PeerPreferences? saved)
+    {
+        if (saved is { HasRecords: true })
+            return true;
+        bool hasRun = saved is { Ids.IsEmpty: false };
+        IEnumerable<string> laterFiles = BackupArchive.Databases.Append(DiskReserve.PathOf(SqliteDocumentStorage.FileName));
+        return hasRun && laterFiles.Any(name => File.Exists(Path.Combine(directory, name)));
+    }
 
     private static FileStream AcquireLock(string directory)
     {
@@ -205,9 +210,13 @@ public sealed class PeerState : IDisposable, IPreferenceStore
     private void LoadPreferences(bool hadKey, bool hasRun)
     {
         // An earlier start may have set the file aside, and then failed before it saved a new one.
-        string? damage = Directory.GetFiles(Path.GetDirectoryName(_preferencesFile)!, $"{PreferencesFileName}.damaged-*") is not []
-            ? "was set aside as damaged"
-            : hasRun ? "is missing, although this peer has run before" : null;
+        bool wasSetAside = Directory.GetFiles(Path.GetDirectoryName(_preferencesFile)!, $"{PreferencesFileName}.damaged-*").Length > 0;
+        string? damage = null;
+        if (wasSetAside)
+            damage = "was set aside as damaged";
+        else if (hasRun)
+            damage = "is missing, although this peer has run before";
+
         if (File.Exists(_preferencesFile))
         {
             try

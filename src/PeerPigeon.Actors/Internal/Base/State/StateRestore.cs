@@ -35,7 +35,8 @@ internal static class StateRestore
             MeshBackup backup = await BackupArchive.VerifyAsync(source, stop);
             await using FileStream exclusive = PeerState.Lock(directory);
             await StageAsync(source, directory, stop);
-            PeerId? former = PeerState.FindKeyId(directory), restored = PeerState.FindKeyId(Path.Combine(directory, Complete));
+            PeerId? former = PeerState.FindKeyId(directory);
+            PeerId? restored = PeerState.FindKeyId(Path.Combine(directory, Complete));
             return backup with { PreviousPath = Finish(directory), PreviousPeerId = former == restored ? null : former };
         }
         catch (InvalidDataException error)

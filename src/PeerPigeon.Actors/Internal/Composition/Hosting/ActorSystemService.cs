@@ -34,7 +34,11 @@ internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequen
 
         ServiceDescriptor? decorator = services.FirstOrDefault(one => one is { IsKeyedService: false, ImplementationFactory.Target: Factory });
         if (decorator is null)
-            services.Add(decorator = ServiceDescriptor.Singleton<IHostedService, AkkaHostedService>(new Factory(services).Create));
+        {
+            decorator = ServiceDescriptor.Singleton<IHostedService, AkkaHostedService>(new Factory(services).Create);
+            services.Add(decorator);
+        }
+
         if (services.FirstOrDefault(IsBuilder) is not { } builder)
             return;
         services.Remove(decorator);
@@ -70,19 +74,18 @@ internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequen
             ShutdownSequence sequence = provider.GetRequiredService<ShutdownSequence>();
             if (services.Any(IsOriginal))
                 return new(null, sequence) { OnStarting = () => DecorateInstances(provider, sequence) };
-            return new(
-                services.Any(IsBuilder)
-                    ? provider.GetKeyedService<AkkaHostedService>(OriginalKey) ?? ActivatorUtilities.CreateInstance<AkkaHostedService>(provider)
-                    : null,
-                sequence);
+            if (!services.Any(IsBuilder))
+                return new(null, sequence);
+            AkkaHostedService? registered = provider.GetKeyedService<AkkaHostedService>(OriginalKey);
+            return new(registered ?? ActivatorUtilities.CreateInstance<AkkaHostedService>(provider), sequence);
         }
 
         // Akka.Hosting's own AddAkka<T> has registered its service after the last call of Decorate. The container caches the array of hosted services
         // if all are singletons, and the host starts and stops what that array holds, so the instance can still be decorated there.
         private void DecorateInstances(IServiceProvider provider, ShutdownSequence sequence)
         {
-            if (services.Any(service => service.ServiceType == typeof(IHostedService) && service.Lifetime != ServiceLifetime.Singleton)
-                || provider.GetServices<IHostedService>() is not IHostedService[] hosted)
+            bool isCached = !services.Any(service => service.ServiceType == typeof(IHostedService) && service.Lifetime != ServiceLifetime.Singleton);
+            if (!isCached || provider.GetServices<IHostedService>() is not IHostedService[] hosted)
                 return;
             for (var i = 0; i < hosted.Length; i++)
             {

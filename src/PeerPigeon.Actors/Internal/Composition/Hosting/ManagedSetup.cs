@@ -30,12 +30,8 @@ internal static class ManagedSetup
         if ((saved?.Profile ?? given?.Profile) is not { } profile)
             return (null, options);
         bool hasRoster = saved is not null && (saved.Invitation is null || store.ReadLog().Count > 0);
-        if (given is not null && hasRoster && (given.Profile.Root != profile.Root || given.Profile.Name != profile.Name))
-        {
-            throw new ValidationException(
-                $"Invitation: it is for '{given.Profile.Name}' in '{given.Profile.Network}', but the state directory belongs to '{profile.Name}' "
-                + $"in {(given.Profile.Root == profile.Root ? "that" : "another")} managed network; use a new state directory");
-        }
+        if (hasRoster && given is not null)
+            RequireSameMember(given.Profile, profile);
 
         profile = hasRoster ? profile : given?.Profile ?? profile;
         bool addsHubs = options is { AddsToSavedHubs: true, SignalingUrl: null };
@@ -50,9 +46,13 @@ internal static class ManagedSetup
         network.Hubs.Reserve = [.. reserve];
         effective.SignalingUrl = network.Hubs.All.FirstOrDefault();
         effective.SignalingUrls = network.Hubs.All;
-        Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.HasUsed(key.Id, any.Statement) ? any : null;
-        network.Admission.Invitation = pending;
-        if (new SavedProfile(profile, pending) { Reserve = network.Hubs.Reserve }.ToJson() is var json && json != saved?.ToJson())
+
+        Invitation? invitation = given ?? saved?.Invitation;
+        bool isPending = invitation is not null && !network.HasUsed(key.Id, invitation.Statement);
+        network.Admission.Invitation = isPending ? invitation : null;
+
+        string json = new SavedProfile(profile, isPending ? invitation : null) { Reserve = network.Hubs.Reserve }.ToJson();
+        if (json != saved?.ToJson())
             store.WriteProfile(json);
         return (network, effective);
     }
@@ -97,15 +97,16 @@ internal static class ManagedSetup
     public static void ValidateFounder(MeshOptions options)
     {
         options.Validate();
-        string? error = options.StatePath is null ? "StatePath: a managed network needs a state directory for its roster"
-            : options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal
-                ? "NetworkName: the network 'global' is public; give the managed network a name of its own"
-            : RosterNames.ValidateName(options.Name) is { } badName ? $"Name: {badName}"
-            : options.Invitation is not null || options.PeerId is not null ? "Invitation and PeerId cannot be used to create a network; omit them"
-            : options.Hubs.IsEmpty && options.LanDiscovery != true ? "SignalingUrl: members need a hub to find each other, or LanDiscovery"
-            : null;
-        if (error is not null)
-            throw new ValidationException(error);
+        if (options.StatePath is null)
+            throw new ValidationException("StatePath: a managed network needs a state directory for its roster");
+        if (options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal)
+            throw new ValidationException("NetworkName: the network 'global' is public; give the managed network a name of its own");
+        if (RosterNames.ValidateName(options.Name) is { } badName)
+            throw new ValidationException($"Name: {badName}");
+        if (options.Invitation is not null || options.PeerId is not null)
+            throw new ValidationException("Invitation and PeerId cannot be used to create a network; omit them");
+        if (options.Hubs.IsEmpty && options.LanDiscovery != true)
+            throw new ValidationException("SignalingUrl: members need a hub to find each other, or LanDiscovery");
     }
 
     /// <inheritdoc cref="MeshRoster.CreateNetwork" />
@@ -144,7 +145,8 @@ internal static class ManagedSetup
         if (!RosterFiles.ExistIn(directory))
             throw new IOException($"'{directory}' is not the state directory of a managed network's member; check the path");
         using PeerState state = PeerState.Open(directory);
-        ManagedNetwork network = Open(new MeshOptions(), new RosterFiles(directory), state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
+        RosterFiles files = new(directory);
+        ManagedNetwork network = Open(new MeshOptions(), files, state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
         T result = use(network);
         return network.Fault is { } fault ? throw new IOException(fault) : result;
     }
@@ -177,9 +179,10 @@ internal static class ManagedSetup
         }
 
         administration.Promote(recoveryKey);
-        ImmutableArray<PeerId> others = network.Recovery?.Admins.Remove(admin) ?? [], waiting = isImmediate ? others : others.Add(admin);
+        ImmutableArray<PeerId> others = network.Recovery?.Admins.Remove(admin) ?? [];
+        ImmutableArray<PeerId> waiting = isImmediate ? others : others.Add(admin);
         if (network.Fault is null)
-            network.SetRecovery(waiting.IsEmpty ? null : new(recoveryKey, waiting));
+            network.SetRecovery(waiting.IsEmpty ? null : new PendingRecovery(recoveryKey, waiting));
         return isImmediate;
     }
 
@@ -217,19 +220,31 @@ internal static class ManagedSetup
     private static Invitation ParseInvitation(string text) =>
         Invitation.TryParse(text, out Invitation? invitation, out string? error) ? invitation : throw new ValidationException($"Invitation: {error}");
 
+    private static void RequireSameMember(NetworkProfile invited, NetworkProfile saved)
+    {
+        bool isSameNetwork = invited.Root == saved.Root;
+        if (isSameNetwork && invited.Name == saved.Name)
+            return;
+        throw new ValidationException(
+            $"Invitation: it is for '{invited.Name}' in '{invited.Network}', but the state directory belongs to '{saved.Name}' "
+            + $"in {(isSameNetwork ? "that" : "another")} managed network; use a new state directory");
+    }
+
+    private static void RequireNoContradiction(NetworkProfile profile, MeshOptions options)
+    {
+        if (options.PeerId is not null)
+            throw new ValidationException("PeerId: members of a managed network must prove their ids; omit it");
+        if (options.GivenNetworkName is { } network && NetworkName.Parse(network) != profile.Network)
+            throw new ValidationException($"NetworkName: this peer belongs to the managed network '{profile.Network}', not to '{network}'; omit it");
+        if (options.Name is { } name && Labels.NormalizeName(name) != profile.Name)
+            throw new ValidationException($"Name: this peer is '{profile.Name}' in its managed network, not '{name}'; omit it");
+        if (NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out _) && !profile.Meeting.Span.SequenceEqual(key.Meeting))
+            throw new ValidationException("NetworkKey: a managed network has keys of its own; omit it");
+    }
+
     private static MeshOptions Apply(NetworkProfile profile, MeshOptions options)
     {
-        string? error = options.PeerId is not null ? "PeerId: members of a managed network must prove their ids; omit it"
-            : options.GivenNetworkName is { } network && NetworkName.Parse(network) != profile.Network
-                ? $"NetworkName: this peer belongs to the managed network '{profile.Network}', not to '{network}'; omit it"
-            : options.Name is { } name && Labels.NormalizeName(name) != profile.Name
-                ? $"Name: this peer is '{profile.Name}' in its managed network, not '{name}'; omit it"
-            : options.NetworkKey is { } text && NetworkKey.TryParse(text, out NetworkKey? key, out _)
-                && !profile.Meeting.Span.SequenceEqual(key.Meeting)
-                ? "NetworkKey: a managed network has keys of its own; omit it"
-            : null;
-        if (error is not null)
-            throw new ValidationException(error);
+        RequireNoContradiction(profile, options);
         MeshOptions effective = options.Copy();
         effective.NetworkName = profile.Network.Value;
         effective.Name = profile.Name;

@@ -126,7 +126,8 @@ internal sealed class SharedSockets : IExtension
             or EntryPointNotFoundException or TypeInitializationException or System.Net.Sockets.SocketException)
         {
             throw new IOException(
-                $"WebRTC cannot start: {error.GetBaseException().Message}; without it, use direct links (--link direct, or peerpigeon.links = [\"direct\"])",
+                $"WebRTC cannot start: {error.GetBaseException().Message}; "
+                + "without it, use direct links (--link direct, or peerpigeon.links = [\"direct\"])",
                 error);
         }
     }

@@ -16,9 +16,9 @@ internal static class UnstartedStateDirectories
         string path = Path.GetFullPath(directory);
         lock (Gate)
         {
-            if (Known.Remove(path, out WeakReference<PeerState>? waiting) && waiting.TryGetTarget(out PeerState? state))
-                state.Dispose();
-            state = PeerState.Open(path);
+            FindUnstarted(path)?.Dispose();
+            Known.Remove(path);
+            PeerState state = PeerState.Open(path);
             Known[path] = new(state);
             return state;
         }
@@ -31,10 +31,13 @@ internal static class UnstartedStateDirectories
         string path = Path.GetFullPath(directory);
         lock (Gate)
         {
-            if (!Known.TryGetValue(path, out WeakReference<PeerState>? waiting) || !waiting.TryGetTarget(out PeerState? last) || last != state)
+            if (FindUnstarted(path) != state)
                 throw new InvalidOperationException(
                     $"state directory '{path}' is in use by another peer of this process, which was added later; give each a directory of its own");
             Known.Remove(path);
         }
     }
+
+    private static PeerState? FindUnstarted(string path) =>
+        Known.TryGetValue(path, out WeakReference<PeerState>? waiting) && waiting.TryGetTarget(out PeerState? state) ? state : null;
 }

@@ -20,7 +20,8 @@ internal sealed class HandlerDelegate
     public HandlerDelegate(string pattern, Delegate handler, MeshHandle? room = null)
     {
         MethodInfo invoke = handler.GetType().GetMethod(nameof(Action.Invoke))!;
-        ParameterInfo[] formal = invoke.GetParameters(), declared = handler.Method.GetParameters();
+        ParameterInfo[] formal = invoke.GetParameters();
+        ParameterInfo[] declared = handler.Method.GetParameters();
 
         // Beside a single message, a list of messages is a service.
         TakesBatch = !Array.Exists(formal, one => Is(one.ParameterType, typeof(TopicMessage<>)));
@@ -83,7 +84,8 @@ internal sealed class HandlerDelegate
 
     private string? FindFault(Delegate handler, Type returned)
     {
-        if (_parameters.Count(one => one.IsMessage) is not 1 and var count)
+        int count = _parameters.Count(one => one.IsMessage);
+        if (count != 1)
         {
             return $"has {count} parameters of type TopicMessage<T>; declare exactly one, as in (TopicMessage<Sale> sale, Ledger ledger) => …, "
                 + "or one IReadOnlyList<TopicMessage<T>> for batches";

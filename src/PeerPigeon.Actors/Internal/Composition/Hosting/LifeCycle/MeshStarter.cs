@@ -20,13 +20,17 @@ internal sealed class MeshStarter(string name, MeshHost host, MeshRegistry meshe
     public Task StartInTurnAsync(IServiceProvider services)
     {
         View.Endpoints.ReleaseHandlers();
-        return TryBegin() ? StartAsync(services) : _started.Task;
+        bool isFirst = TryBegin();
+        return isFirst ? StartAsync(services) : _started.Task;
     }
 
     /// <summary>Starts only the mesh. The application's actors and services keep their order, and its handlers wait for the host.</summary>
     public async Task StartEarlyAsync()
     {
-        if (meshes.Services is not { } services || !TryBegin())
+        if (meshes.Services is not { } services)
+            return;
+        bool isFirst = TryBegin();
+        if (!isFirst)
             return;
         try
         {

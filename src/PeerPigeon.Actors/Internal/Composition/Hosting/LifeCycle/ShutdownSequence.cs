@@ -38,7 +38,8 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         {
             if (_leaving is not null)
                 throw new InvalidOperationException("the mesh cannot start, because its host or actor system is stopping");
-            if (!_meshes.TryAdd(mesh.Mesh.PeerId, mesh))
+            bool isNewId = _meshes.TryAdd(mesh.Mesh.PeerId, mesh);
+            if (!isNewId)
                 throw new InvalidOperationException($"a mesh of peer {mesh.Mesh.PeerId} is already running in this process; give each its own id");
         }
 
@@ -73,10 +74,14 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     public async Task StopActorsAsync(Func<Task> stop, CancellationToken timeout)
     {
         _waitsForServices = _isHostStopping && _system is not null;
-        if (_waitsForServices)
-            await UntilAsync(Task.WhenAny(_stoppingSystem = stop(), _actorsStopped.Task), timeout);
-        else
+        if (!_waitsForServices)
+        {
             await stop();
+            return;
+        }
+
+        _stoppingSystem = stop();
+        await UntilAsync(Task.WhenAny(_stoppingSystem, _actorsStopped.Task), timeout);
     }
 
     /// <summary>Ends the meshes and the actor system for a simulated crash, without any step of a clean stop.</summary>
@@ -157,7 +162,10 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private Task EndMeshesAsync(Func<MeshHost, Task> end)
     {
         lock (_gate)
-            return _leaving ??= EndAllAsync(end);
+        {
+            _leaving ??= EndAllAsync(end);
+            return _leaving;
+        }
     }
 
     private async Task EndAllAsync(Func<MeshHost, Task> end)
