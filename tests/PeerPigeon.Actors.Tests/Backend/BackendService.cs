@@ -2,7 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests.Backend;
 
-/// <summary>Replicas and two callers with default settings, on a network that loses no packets.</summary>
+/// <summary>Replicas and two callers with default settings and disks that take time, on a network that loses no packets.</summary>
 internal sealed class BackendService : IDisposable
 {
     private static readonly TimeSpan MinIntervalOfCostlyWays = TimeSpan.FromSeconds(3);
@@ -128,13 +128,18 @@ internal sealed class BackendService : IDisposable
         return replica;
     }
 
-    private TestPeer AddPeer(string name, string role, bool hasState) => _world.AddPeer(mesh =>
+    private TestPeer AddPeer(string name, string role, bool hasState)
     {
-        mesh.NetworkName = "backend";
-        mesh.Name = name;
-        mesh.Tags["role"] = role;
-        mesh.StatePath = hasState ? "state" : null;
-    });
+        TestPeer peer = _world.AddPeer(mesh =>
+        {
+            mesh.NetworkName = "backend";
+            mesh.Name = name;
+            mesh.Tags["role"] = role;
+            mesh.StatePath = hasState ? "state" : null;
+        });
+        peer.State?.Disk.Latency = Plan.DiskLatency;
+        return peer;
+    }
 
     // At a low rate, few calls would meet an event by chance.
     private void CallSoon()
