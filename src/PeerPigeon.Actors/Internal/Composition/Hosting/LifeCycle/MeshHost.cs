@@ -97,8 +97,19 @@ internal sealed partial class MeshHost
 
     /// <summary>Creates a mesh in any environment, and locks its state directory.</summary>
     /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
-    public static MeshHost CreateIn(MeshEnvironment environment, MeshOptions options, string? room = null) =>
-        new(PeerSetup.Open(options, environment, isRoom: room is not null), environment, room);
+    public static MeshHost CreateIn(MeshEnvironment environment, MeshOptions options, string? room = null)
+    {
+        PeerSetup peer = PeerSetup.Open(options, environment, isRoom: room is not null);
+        try
+        {
+            return new MeshHost(peer, environment, room);
+        }
+        catch
+        {
+            peer.State?.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Starts the mesh. If that fails, its calls fail too, and everything is released.</summary>
     /// <param name="supervisor">The parent actor of all meshes.</param>
