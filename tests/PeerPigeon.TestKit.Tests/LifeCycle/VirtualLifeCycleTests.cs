@@ -38,6 +38,33 @@ public sealed class VirtualLifeCycleTests : LifeCycleTests, IDisposable
         Assert.Equal((id, true), (shop.Mesh.PeerId, shop.Mesh.GetStatus().AllowGlobalFallback));
     }
 
+    // The last message is handled while the commit of the first is still in progress, so only the stop can commit it.
+    [Fact]
+    public void Clean_stop_commits_handled_messages_to_a_slow_disk()
+    {
+        TestPeer shop = _world.AddPeer(options => options.StatePath = "state");
+        foreach (int order in Enumerable.Range(1, 3))
+            _world.Run(() => shop.Mesh.EnqueueAsync(shop.Id, "orders", order, TimeSpan.FromHours(1)));
+        shop.State!.Disk.Latency = TimeSpan.FromMilliseconds(500);
+        List<int> begun = [];
+        HandleOrders();
+        _world.WaitUntil(() => begun.Count == 3);
+
+        shop.Leave();
+        shop.Start();
+        HandleOrders();
+        _world.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal([1, 2, 3], begun);
+
+        void HandleOrders() => shop.Mesh.Handle<int, int>("orders", async (order, cancel) =>
+        {
+            begun.Add(order);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), shop.Time, cancel);      // virtual time
+            return order;
+        });
+    }
+
     protected override TestHub AddHub(string name) => _world.AddHub(name);
 
     protected override IPeer CreatePeer(string name, Action<MeshOptions> configure) => new Peer(_world, configure);
