@@ -10,7 +10,7 @@ internal sealed class ManualClock : IActorClock
 
     public MonotonicTime Now { get; private set; } = MonotonicTime.Start;
 
-    public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch.AddYears(30) + this.Elapsed + Offset;
+    public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch.AddYears(30) + (Now - MonotonicTime.Start) + Offset;
 
     /// <summary>How far the date has been set forward.</summary>
     public TimeSpan Offset { get; set; }

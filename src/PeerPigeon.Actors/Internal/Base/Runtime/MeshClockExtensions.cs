@@ -7,12 +7,6 @@ internal static class MeshClockExtensions
 {
     extension(IMeshClock clock)
     {
-        /// <summary>The monotonic time since the clock started.</summary>
-        public TimeSpan Elapsed => clock.Now - MonotonicTime.Start;
-
-        /// <summary>The monotonic time since the clock started, in milliseconds.</summary>
-        public long ElapsedMilliseconds => clock.Elapsed.Ticks / TimeSpan.TicksPerMillisecond;
-
         /// <summary>The machine's date, in milliseconds since 1970.</summary>
         public long UnixTime => clock.UtcNow.ToUnixTimeMilliseconds();
 
