@@ -155,7 +155,9 @@ public sealed class TransferTests : IDisposable
 
         peers[1].Crash();
 
-        Assert.Equal(MeshErrors.StreamAborted, Assert.Throws<MeshException>(() => Finish(sending)).Code);
+        MeshException error = Assert.Throws<MeshException>(() => Finish(sending));
+        Assert.Equal(MeshErrors.StreamAborted, error.Code);
+        Assert.Matches("ended after [1-9][0-9]* bytes", error.Message);
     }
 
     [Fact]

@@ -181,7 +181,11 @@ internal sealed class TransferSender(
         while (_unread.TryPeek(out (long Offset, ReadOnlyMemory<byte> Bytes) first) && first.Offset + first.Bytes.Length <= read)
             _unread.Dequeue();
         if (status.Taken > 0 && status.Taken != _reported && !Result.IsCompleted)
-            progress?.Report(new StreamProgress(_reported = status.Taken, open.Size));
+        {
+            _reported = status.Taken;
+            progress?.Report(new StreamProgress(_reported, open.Size));
+        }
+
         if (status.IsFlushed)
             Flushed?.Invoke();
         if (status is { IsFlushed: true, Failure: null } && !open.HasChecksum)
