@@ -99,6 +99,16 @@ public sealed class InMemoryNetwork
     /// <summary>Drops all traffic from the first set to the second until the result is disposed. The opposite direction stays open.</summary>
     public IDisposable PartitionOneWay(IEnumerable<PeerId> from, IEnumerable<PeerId> to) => Add(new(this, from, to, bothWays: false));
 
+    /// <summary>Drops all traffic from <paramref name="island"/> to every other peer until the result is disposed.</summary>
+    internal IDisposable PartitionOneWay(IEnumerable<PeerId> island) => Add(new MemoryPartition(this, island, null, bothWays: false));
+
+    /// <summary>Returns an action that restores a peer's present bandwidth limits.</summary>
+    internal Action SaveBandwidth(PeerId peer)
+    {
+        (MemoryBottleneck? Up, MemoryBottleneck? Down) line = _lines.GetValueOrDefault(peer);
+        return () => _lines[peer] = line;
+    }
+
     /// <summary>Ends every partition.</summary>
     public void Heal()
     {

@@ -11,8 +11,19 @@ public sealed record InMemoryNetworkOptions
     /// <summary>Maximum one-way latency; each frame's latency is uniformly distributed. Default 25 ms.</summary>
     public TimeSpan MaxLatency { get; init; } = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>Probability that a frame on an open link is lost. Default 0.</summary>
+    /// <summary>Prefer <see cref="PacketLoss"/>. Probability that a whole frame vanishes, which a real link never lets happen. Default 0.</summary>
     public double Loss { get; init; }
+
+    /// <summary>
+    /// Probability that a packet of 1,200 bytes is lost, from 0 to below 1. Links retransmit it, so its frame and all later ones arrive late, but in
+    /// order. Default 0.
+    /// </summary>
+    public double PacketLoss
+    {
+        get;
+        init => field = value is >= 0 and < 1 ? value : throw new ArgumentOutOfRangeException(
+            nameof(value), value, "PacketLoss must be from 0 to below 1, such as 0.02 for 2 %; to lose everything, use a partition");
+    }
 
     /// <summary>Probability that a frame arrives twice. Default 0.</summary>
     public double Duplication { get; init; }
@@ -43,6 +54,25 @@ public sealed record InMemoryNetworkOptions
 
     /// <summary>The largest frame, in bytes.</summary>
     public int MaxFrameBytes { get; init; } = ProtocolLimits.Default.MaxFrameBytes;
+
+    /// <summary>Samples how many milliseconds a frame waits for its slowest packet. The timeout doubles with each loss of one packet.</summary>
+    internal long RetransmissionDelay(int frameBytes, RandomStream random)
+    {
+        const int packetBytes = 1200;
+        const int maxRetransmissions = 8;
+        const long minTimeout = 200;
+        int mostLosses = 0;
+        for (int offset = 0; PacketLoss > 0 && offset <= frameBytes; offset += packetBytes)
+        {
+            int losses = 0;
+            while (losses < maxRetransmissions && random.Chance(PacketLoss))
+                losses++;
+            mostLosses = Math.Max(mostLosses, losses);
+        }
+
+        long timeout = Math.Max(minTimeout, 2 * MemoryClock.Milliseconds(MaxLatency));
+        return timeout * ((1L << mostLosses) - 1);
+    }
 
     /// <summary>Samples a latency, in milliseconds.</summary>
     internal long Latency(RandomStream random) => random.Between(MemoryClock.Milliseconds(MinLatency), MemoryClock.Milliseconds(MaxLatency));

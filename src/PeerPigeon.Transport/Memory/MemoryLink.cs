@@ -233,7 +233,7 @@ internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDelivery
         _unsent.Enqueue((sentAt, cost));
         _unsentBytes += cost;
         ForgetSent();
-        long due = passedAt + options.Latency(_random);
+        long due = passedAt + options.Latency(_random) + options.RetransmissionDelay(frame.Payload.Length, _random);
         if (_random.Chance(options.Reordering))
         {
             Interlocked.Increment(ref counters.Reordered);
