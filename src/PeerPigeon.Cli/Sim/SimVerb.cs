@@ -13,7 +13,10 @@ internal static class SimVerb
 {
     private static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    public static async Task<int> RunAsync(SimArguments arguments, CliEnvironment env)
+    public static Task<int> RunAsync(SimArguments arguments, CliEnvironment env) =>
+        Task.Factory.StartNew(() => Run(arguments, env), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static int Run(SimArguments arguments, CliEnvironment env)
     {
         using StopSignals signals = new(env.Time);
         List<ScenarioResult> results = [];
@@ -22,8 +25,8 @@ internal static class SimVerb
         using ProgressLine? progress = ProgressLine.On(
             env.ErrorIsTerminal, env.Error, env.Time,
             () => Progress(arguments, results, new(Interlocked.Read(ref passed)), env.Time.GetElapsedTime(start)));
-        await foreach ((ulong seed, ScenarioResult result, string trace) in SimSeeds.RunAsync(arguments,
-            time => Interlocked.Add(ref passed, time.Ticks), signals.Stopping))
+        foreach ((ulong seed, ScenarioResult result, string trace) in SimSeeds.Run(
+            arguments, time => Interlocked.Add(ref passed, time.Ticks), signals.Stopping))
         {
             lock (results)
                 results.Add(result);

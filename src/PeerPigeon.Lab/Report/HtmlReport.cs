@@ -3,31 +3,15 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Xml.Linq;
 using PeerPigeon.Cli.Output;
-using static PeerPigeon.Lab.Report.Markup;
+using static PeerPigeon.TestKit.Markup;
 
 namespace PeerPigeon.Lab.Report;
 
 /// <summary>Renders a lab result as a self-contained HTML page, for readers who have not seen the lab file.</summary>
 internal static class HtmlReport
 {
-    private const string Style = "lab-report.css";
-
-    public static string Of(LabResult result) =>
-        "<!DOCTYPE html>\n" + new XElement("html", new XAttribute("lang", "en"), Head(result), Body(result)).ToString(SaveOptions.DisableFormatting);
-
-    private static XElement Head(LabResult result)
-    {
-        using StreamReader style = new(Assembly.GetExecutingAssembly().GetManifestResourceStream(Style)!);
-        return new(
-            "head",
-            Element("meta", At("charset", "utf-8")),
-            Element("meta", At("name", "viewport"), At("content", "width=device-width, initial-scale=1")),
-            Element("title", $"{result.Plan.Name}: {Verdict(result.Passed)}"),
-            new XElement("style", style.ReadToEnd()));
-    }
-
-    private static XElement Body(LabResult result) => Element(
-        "body",
+    public static string Of(LabResult result) => Page(
+        $"{result.Plan.Name}: {Verdict(result.Passed)}",
         Element(
             "header",
             Element("p", Class(result.Passed ? "verdict good" : "verdict bad"), result.Passed ? "✓ Passed" : "✕ Failed"),
@@ -36,7 +20,7 @@ internal static class HtmlReport
             Element("dl", Class("facts"), Facts(result).Select(fact => Element("div", Element("dt", fact.Name), Element("dd", fact.Value))))),
         Element(
             "section", Element("h2", "Timeline"),
-            Element("div", Class("wide"), new TimelineChart(result).Draw()),
+            Element("div", Class("wide"), new LabTimeline(result).Draw()),
             Legend(result.Plan, result.Events)),
         Element("section", Element("h2", "Steps"), Steps(result)),
         Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
@@ -115,16 +99,11 @@ internal static class HtmlReport
 
     private static XElement Legend(LabPlan plan, IEnumerable<LabEvent> events) => Element(
         "p", Class("legend"),
-        plan.Networks.Select(network => Sample(TimelineChart.ColorClass(plan, network), network)),
-        Sample(TimelineChart.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "suspended"),
+        plan.Networks.Select(network => Sample(LabTimeline.ColorClass(plan, network), network)),
+        Sample(LabTimeline.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "suspended"),
         plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
         Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "exited"),
         events.Any(entry => entry is { Kind: LabEventKind.Starts, Detail.Length: > 0 }) ? Element("span", "pale: another version") : null);
-
-    private static XElement Sample(string kind, string text) => Element("span", Element("i", Class(kind), ""), text);
-
-    private static XElement Table(IEnumerable<string> titles, IEnumerable<XElement> rows) => Element(
-        "div", Class("wide"), Element("table", Element("thead", Element("tr", titles.Select(title => Element("th", title)))), Element("tbody", rows)));
 
     private static string Verdict(bool passed) => passed ? "passed" : "failed";
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
-using static PeerPigeon.Lab.Report.Markup;
+using static PeerPigeon.TestKit.Markup;
 
 namespace PeerPigeon.Lab.Report;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
@@ -17,7 +18,7 @@ internal sealed class SoakFaults
     private readonly SoakParticipants _participants;
     private readonly (string Kind, Action<TimeSpan> Inject)[] _kinds;
     private readonly long[] _totals;
-    private readonly List<Action> _ends = [];
+    private readonly TimedFaults _active;
     private DateTimeOffset _end;
     private bool _isOver;
 
@@ -25,6 +26,7 @@ internal sealed class SoakFaults
     {
         _scenario = scenario;
         _participants = participants;
+        _active = new(scenario.World.Later);
         _kinds =
         [
             ("loss", Loss), ("delay", Delay), ("duplication", Duplication), ("reordering", Reordering),
@@ -66,8 +68,7 @@ internal sealed class SoakFaults
     public void End()
     {
         _isOver = true;
-        foreach (Action end in _ends.ToArray())
-            end();
+        _active.EndAll();
         foreach (SimulatedPeer peer in World.Peers)
             peer.Join();
         foreach (LegacyPeer legacyPeer in _participants.LegacyPeers)
@@ -81,17 +82,7 @@ internal sealed class SoakFaults
         _kinds[kind].Inject(length < left ? length : left);
     }
 
-    private void Until(TimeSpan length, Action end)
-    {
-        void Once()
-        {
-            if (_ends.Remove(Once))
-                end();
-        }
-
-        _ends.Add(Once);
-        World.Later(length, Once);
-    }
+    private void Until(TimeSpan length, Action end) => _active.EndAfter(length, end);
 
     private void Change(
         TimeSpan length, Func<InMemoryNetworkOptions, InMemoryNetworkOptions> change, Func<InMemoryNetworkOptions, InMemoryNetworkOptions> back)

@@ -5,7 +5,7 @@ using Akka.Event;
 namespace PeerPigeon.TestKit;
 
 /// <summary>A standard-output logger that omits the events that a test expects or has muted.</summary>
-internal sealed class KitLogger : StandardOutLogger
+internal sealed class KitLogger : VirtualTimeLogger
 {
     private ImmutableList<LogFilter> _muted = [];
 

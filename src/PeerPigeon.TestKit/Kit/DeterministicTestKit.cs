@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.TestKit;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Hocon;
-using Xunit.Abstractions;
 
 namespace PeerPigeon.TestKit;
 
@@ -17,7 +16,7 @@ namespace PeerPigeon.TestKit;
 /// Few members of Akka.TestKit are virtual, so this class hides the ones that wait. Call them on this class or on <see cref="TestProbe"/>. Through
 /// <see cref="TestKitBase"/> or <c>Akka.TestKit.TestProbe</c> they wait in real time, and the actor system does not run.
 /// </remarks>
-public partial class DeterministicTestKit : Akka.TestKit.Xunit2.TestKit
+public partial class DeterministicTestKit : AkkaTestKit
 {
     /// <summary>Creates an actor system whose settings override those of Akka.TestKit.</summary>
     /// <param name="config">HOCON, for example <c>akka.actor.deterministic.seed = 7</c>.</param>
@@ -40,13 +39,20 @@ public partial class DeterministicTestKit : Akka.TestKit.Xunit2.TestKit
     /// <param name="actorSystemName">The system's name.</param>
     /// <param name="output">Receives the system's log.</param>
     public DeterministicTestKit(ActorSystemSetup setup, string? actorSystemName = null, ITestOutputHelper? output = null)
-        : base(KitConfig.Of(setup), actorSystemName, output) => (_clock, _inbox) = Waiting.For(this, Assertions);
+        : base(KitConfig.Of(setup), actorSystemName, output)
+    {
+        (_clock, _inbox) = Waiting.For(this, Assertions);
+        KitOutput.Attach(Sys, output);
+    }
 
     /// <summary>Uses an existing actor system, and terminates it when the test ends.</summary>
     /// <param name="system">A system created with <see cref="DeterministicRuntime.Config"/>.</param>
     /// <param name="output">Receives the system's log.</param>
-    public DeterministicTestKit(ActorSystem system, ITestOutputHelper? output = null) : base(system, output) =>
+    public DeterministicTestKit(ActorSystem system, ITestOutputHelper? output = null) : base(system, output)
+    {
         (_clock, _inbox) = Waiting.For(this, Assertions);
+        KitOutput.Attach(Sys, output);
+    }
 
     /// <summary>The runtime that runs the actors and advances virtual time.</summary>
     public DeterministicRuntime Runtime => DeterministicRuntime.Of(Sys)!;

@@ -21,7 +21,7 @@ internal static class KitConfig
         HoconSettings settings = HoconSettings.Of(own, "akka");
         if (!settings.GetBoolean("akka.actor.deterministic.enabled", otherwise: true))
             throw new ConfigurationException(
-                "akka.actor.deterministic.enabled is off; to test on real threads, derive from Akka.TestKit.Xunit2.TestKit instead");
+                $"akka.actor.deterministic.enabled is off; to test on real threads, derive from {typeof(AkkaTestKit)} instead");
         if (settings.GetStringList("akka.loggers").FirstOrDefault(IsActor) is { } actor)
         {
             throw new ConfigurationException(

@@ -11,7 +11,7 @@ internal static class Waiting
     {
         DeterministicRuntime runtime = DeterministicRuntime.Of(kit.Sys)
             ?? throw new InvalidOperationException($"the actor system {kit.Sys.Name} is not deterministic; "
-                + "create it with DeterministicRuntime.Config(seed), or test it with Akka.TestKit.Xunit2.TestKit");
+                + $"create it with DeterministicRuntime.Config(seed), or test it with {typeof(AkkaTestKit)}");
         var clock = new TestClock(runtime, kit.TestKitSettings, assertions);
         return (clock, new TestInbox(kit, clock));
     }

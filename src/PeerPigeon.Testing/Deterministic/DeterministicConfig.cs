@@ -18,9 +18,11 @@ internal static class DeterministicConfig
 
     // The standard-output logger is not an actor. With a logger actor, ActorSystem.Create would wait for its reply before the system can be driven.
     // The CLR shutdown hook is off because it runs on another thread.
+    // The keys of Akka.Persistence apply only if the test references it. An actor that crashes during its recovery never returns its permit.
     private static readonly Config Common = HoconConfig.Parse($$"""
         akka {
           loggers = ["Akka.Event.StandardOutLogger"]
+          stdout-logger-class = "{{typeof(VirtualTimeLogger).AssemblyQualifiedName}}"
           loggers-dispatcher = akka.actor.default-dispatcher
           log-dead-letters = off
           scheduler.implementation = "{{typeof(VirtualScheduler).AssemblyQualifiedName}}"
@@ -34,6 +36,15 @@ internal static class DeterministicConfig
             mailbox {
               unbounded-queue-based.mailbox-type = "{{typeof(SeededMailbox).AssemblyQualifiedName}}"
               unbounded-deque-based.mailbox-type = "{{typeof(SeededMailbox).AssemblyQualifiedName}}"
+            }
+          }
+          persistence {
+            snapshot-store.plugin = "akka.persistence.snapshot-store.inmem"
+            max-concurrent-recoveries = 1000000
+            dispatchers {
+              default-plugin-dispatcher.type = "{{typeof(SeededDispatcherConfigurator).AssemblyQualifiedName}}"
+              default-replay-dispatcher.type = "{{typeof(SeededDispatcherConfigurator).AssemblyQualifiedName}}"
+              default-stream-dispatcher.type = "{{typeof(SeededDispatcherConfigurator).AssemblyQualifiedName}}"
             }
           }
         }

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using PeerPigeon.TestKit;
 
 // The public namespace of this type.
@@ -22,7 +24,8 @@ public sealed class DeterministicRuntime
 
     private readonly ReadyItems _ready;
     private readonly RuntimeTaskScheduler _tasks;
-    private readonly Dictionary<ActorPath, RuntimeTaskScheduler> _processes = [];
+    private readonly Dictionary<ActorPath, (long Uid, RuntimeTaskScheduler Process)> _processes = [];
+    private readonly ConcurrentQueue<object> _refused = [];      // mailboxes that another thread has scheduled
     private ActorSystem? _system;
     private long _now;
     private long _stepsNow;     // steps run at the instant _now
@@ -31,9 +34,10 @@ public sealed class DeterministicRuntime
     {
         Seed = seed;
         Scheduler = scheduler;
-        Thread = new(seed);
+        Thread = new(() => Seed);
         _ready = new(seed);
         _tasks = new(this);
+        CurrentProcess = _tasks;
         TimeProvider = new VirtualTimeProvider(scheduler);
     }
 
@@ -52,11 +56,12 @@ public sealed class DeterministicRuntime
         if (system?.Scheduler is not VirtualScheduler { Runtime: { } runtime })
             return null;
         runtime._system = system;
+        (system.Settings.StdoutLogger as VirtualTimeLogger)?.Runtime = runtime;
         return runtime;
     }
 
     /// <summary>The seed that determines the execution order.</summary>
-    public ulong Seed { get; }
+    public ulong Seed { get; private set; }
 
     /// <summary>The virtual time.</summary>
     public DateTimeOffset Now => Scheduler.Now;
@@ -71,7 +76,20 @@ public sealed class DeterministicRuntime
     internal long ActorTurns { get; private set; }
 
     /// <summary>Runs tasks as work items that belong to no simulated process.</summary>
-    internal TaskScheduler Tasks => _tasks;
+    internal RuntimeTaskScheduler Tasks => _tasks;
+
+    /// <summary>The simulated process whose code is running, or <see cref="Tasks"/>.</summary>
+    internal RuntimeTaskScheduler CurrentProcess { get; private set; }
+
+    internal TimeSpan Elapsed => Scheduler.MonotonicClock;
+
+    internal BackgroundWork Background { get; } = new();
+
+    /// <summary>Replaces the peer ids in a text by names. A world sets it.</summary>
+    internal Func<string, string> NamePeers { get; set; } = static text => text;
+
+    /// <summary>Describes the peers and faults for the message of a timeout. A world sets it.</summary>
+    internal Func<string> DescribeWorld { get; set; } = static () => "";
 
     internal VirtualScheduler Scheduler { get; }
 
@@ -119,26 +137,100 @@ public sealed class DeterministicRuntime
 
     /// <summary>Starts background work that makes progress whenever the runtime is driven.</summary>
     /// <param name="work">The work to run. Its continuations run in the runtime.</param>
-    /// <returns>A task that completes when the work does.</returns>
+    /// <returns>A task that completes when the work does. If it fails and no code observes that, <see cref="Terminate"/> throws.</returns>
     public Task Begin(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Drive(work, static work => work());
+        Task task = Within(_tasks, work);
+        Background.Add(task, owner: null, isStrict: false);
+        return task;
     }
 
     /// <inheritdoc cref="Begin(Func{Task})" />
-    public Task<T> Begin<T>(Func<Task<T>> work)
-    {
-        ArgumentNullException.ThrowIfNull(work);
-        return Drive(work, static work => work());
-    }
+    public Task<T> Begin<T>(Func<Task<T>> work) => (Task<T>)Begin((Func<Task>)work);
 
     /// <summary>Terminates the actor system and drives it until every actor has stopped.</summary>
     /// <exception cref="TimeoutException">An actor has not stopped within a day of virtual time.</exception>
+    /// <exception cref="InvalidOperationException">Work of <see cref="Begin(Func{Task})"/> has failed, and no code has observed that.</exception>
     public void Terminate()
     {
         ActorSystem system = _system
             ?? throw new InvalidOperationException("the runtime has no actor system yet; get the runtime with DeterministicRuntime.Of(system)");
+
+        // Work that fails from here on does so because its mesh ends.
+        InvalidOperationException? unobserved = TakeBackgroundFailure();
+        bool hasFailedBefore = Thread.HasFailed || unobserved is not null;
+        try
+        {
+            foreach ((_, RuntimeTaskScheduler process) in _processes.Values.Where(entry => entry.Process.IsPaused))
+                process.EndPauses();
+
+            // Akka.NET does not schedule such a mailbox again, so its actor could not stop.
+            while (_refused.TryDequeue(out object? mailbox))
+                AddAgain(mailbox);
+            DriveToEnd(system);
+        }
+        catch (Exception error) when (hasFailedBefore && error is TimeoutException or InvalidOperationException)
+        {
+            // Thrown from a Dispose, this consequence would replace the first failure in the test's result.
+        }
+
+        if (unobserved is not null)
+            throw unobserved;
+    }
+
+    /// <summary>The first unobserved failure of background work, unless a failure that may have caused it has been thrown already.</summary>
+    internal InvalidOperationException? TakeBackgroundFailure()
+    {
+        List<string> tolerated = [];
+        InvalidOperationException? failure = Thread.HasFailed ? null : Background.TakeFailure(Seed, tolerated.Add);
+        Background.Clear();
+        if (tolerated.Count > 0)
+            _system?.Log.Warning("{Count} failures of background work were not observed; the first: {First}", tolerated.Count, tolerated[0]);
+        return failure;
+    }
+
+    /// <summary>Creates the exception of a wait that has timed out. Failed background work is the likely cause, so it is named first.</summary>
+    internal TimeoutException TimedOut(string message)
+    {
+        List<string> tolerated = [];
+        InvalidOperationException? cause = Background.TakeFailure(Seed, tolerated.Add);
+        string? first = cause?.Message ?? tolerated.FirstOrDefault();
+        string earlier = first is null ? "" : $"; before that, {first}";
+        return new TimeoutException(message + earlier + DescribeWorld(), cause?.InnerException);
+    }
+
+    /// <summary>Lets another seed order the work from now on.</summary>
+    internal void Reseed(ulong seed)
+    {
+        Seed = seed;
+        _ready.Reseed(seed);
+    }
+
+    /// <summary>Runs code as a part of a process, whether the caller is the test or runs inside the system.</summary>
+    internal T Within<T>(RuntimeTaskScheduler process, Func<T> code) =>
+        Thread.IsInside ? process.Enter(code, static code => code()) : Drive(code, code => process.Enter(code, static code => code()));
+
+    /// <inheritdoc cref="Within{T}" />
+    internal void Within(RuntimeTaskScheduler process, Action code) => Within(process, () =>
+    {
+        code();
+        return true;
+    });
+
+    /// <returns>The process that was current.</returns>
+    internal RuntimeTaskScheduler SwitchTo(RuntimeTaskScheduler process)
+    {
+        RuntimeTaskScheduler outer = CurrentProcess;
+        CurrentProcess = process;
+        return outer;
+    }
+
+    /// <summary>Schedules an item that was drawn, but has not run.</summary>
+    internal void AddAgain(object item) => _ready.Add(item, long.MaxValue);
+
+    private void DriveToEnd(ActorSystem system)
+    {
         bool hasEnded = Drive((this, system), static call =>
         {
             Task end = call.system.Terminate();
@@ -155,7 +247,9 @@ public sealed class DeterministicRuntime
     /// <param name="number">Sort key among the mailboxes that one work item has scheduled.</param>
     internal void Add(Akka.Dispatch.IRunnable mailbox, long number)
     {
-        if (!Thread.Refuses(mailbox))
+        if (Thread.Refuses(mailbox))
+            _refused.Enqueue(mailbox);
+        else
             _ready.Add(mailbox, number);
     }
 
@@ -167,14 +261,15 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>Makes the actors that are created at or below a path from now on part of a simulated process.</summary>
-    internal void AssignProcess(ActorPath root, RuntimeTaskScheduler process) => _processes[root] = process;
+    /// <param name="root">If it is the path of an existing actor, a later actor of the same name is not affected.</param>
+    internal void AssignProcess(ActorPath root, RuntimeTaskScheduler process) => _processes[root] = (root.Uid, process);
 
     internal RuntimeTaskScheduler? ProcessOf(IActorRef? actor)
     {
         for (ActorPath? path = _processes.Count == 0 ? null : actor?.Path; path is not null; path = path.Parent)
         {
-            if (_processes.TryGetValue(path, out RuntimeTaskScheduler? process))
-                return process;
+            if (_processes.TryGetValue(path, out (long Uid, RuntimeTaskScheduler Process) root) && (root.Uid == 0 || root.Uid == path.Uid))
+                return root.Process;
         }
 
         return null;
@@ -206,7 +301,7 @@ public sealed class DeterministicRuntime
             Task task = call.work();
             return (task, call.Item1.RunTo(() => task.IsCompleted, call.within));
         });
-        return hasEnded ? task : throw new TimeoutException(string.Create(
+        return hasEnded ? task : throw TimedOut(string.Create(
             CultureInfo.InvariantCulture,
             $"the work did not complete within {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); "
             + $"nothing is ready, and {Scheduler.Pending} timers are due later"));
@@ -282,24 +377,49 @@ public sealed class DeterministicRuntime
         _stepsNow++;
         if (_stepsNow > Scheduler.MaxSteps)
             throw LivelockError(item);
+        if (item is Akka.Dispatch.IRunnable mailbox)
+            RunMailbox(mailbox);
+        else
+            RunContinuation((RuntimeTaskScheduler.Continuation)item);
+        return true;
+    }
+
+    private static void RunContinuation(RuntimeTaskScheduler.Continuation continuation)
+    {
+        if (continuation.Process.IsPaused)
+            continuation.Process.Park(continuation);
+        else
+            continuation.Run();
+    }
+
+    private void RunMailbox(Akka.Dispatch.IRunnable mailbox)
+    {
+        var queue = (mailbox as Akka.Dispatch.Mailbox)?.MessageQueue as SeededQueue;
+        RuntimeTaskScheduler? process = queue?.Process;
+
+        // Akka.NET counts the mailbox as scheduled until it has run, and so does not schedule it again.
+        if (process is { IsDead: true })
+            return;
+        if (process is { IsPaused: true })
+        {
+            process.Park(mailbox);
+            return;
+        }
+
         // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
-        var queue = (item as Akka.Dispatch.Mailbox)?.MessageQueue as SeededQueue;
         queue?.BeginTurn();
         if (queue is not null)
             ActorTurns++;
-        if (item is not Akka.Dispatch.IRunnable mailbox)
-            ((RuntimeTaskScheduler.Continuation)item).Run();
-        else if (queue?.Process is { } process)
-            process.Enter(mailbox, static mailbox => mailbox.Run());
-        else
+        if (process is null)
             mailbox.Run();
-        return true;
+        else
+            process.Enter(mailbox, static mailbox => mailbox.Run());
     }
 
     private InvalidOperationException LivelockError(object item)
     {
         _stepsNow = 0;
-        _ready.Add(item, long.MaxValue);
+        AddAgain(item);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
         return new($"{Scheduler.MaxSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. "
             + $"Check for an endless message loop, or raise {DeterministicConfig.MaxSteps}");

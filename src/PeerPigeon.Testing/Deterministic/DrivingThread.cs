@@ -6,12 +6,18 @@ namespace PeerPigeon.TestKit;
 /// Confines a runtime to the thread that currently drives it. Access from another thread would make the run unrepeatable, so it is rejected and
 /// reported to the driving thread.
 /// </summary>
-internal sealed class DrivingThread(ulong seed)
+internal sealed class DrivingThread(Func<ulong> seed)
 {
     private int _driving;
     private string? _error;
 
     public bool IsDriving => Volatile.Read(ref _driving) != 0;
+
+    /// <summary>Whether the caller runs inside the system: in an actor, a continuation or a timer.</summary>
+    public bool IsInside => Volatile.Read(ref _driving) == Environment.CurrentManagedThreadId;
+
+    /// <summary>Whether an error has been thrown. Messages may have been lost with it, so later failures are only its consequences.</summary>
+    public bool HasFailed { get; private set; }
 
     private bool IsOtherThread => Volatile.Read(ref _driving) is not 0 and var driving && driving != Environment.CurrentManagedThreadId;
 
@@ -50,23 +56,23 @@ internal sealed class DrivingThread(ulong seed)
         return true;
     }
 
-    /// <summary>Records an error that the driving thread throws at its next step.</summary>
-    public void Fail(string error) => Volatile.Write(ref _error, error);
+    /// <summary>Records an error that the driving thread throws at its next step, unless an earlier one is waiting for that.</summary>
+    public void Fail(string error) => Interlocked.CompareExchange(ref _error, error, null);
 
     /// <summary>Throws the recorded error, if any, and clears it.</summary>
     public void ThrowIfFailed()
     {
-        if (Volatile.Read(ref _error) is not null)
-            throw new InvalidOperationException(Interlocked.Exchange(ref _error, null));
+        if (Volatile.Read(ref _error) is null)
+            return;
+        HasFailed = true;
+        throw new InvalidOperationException(Interlocked.Exchange(ref _error, null));
     }
 
     private string RecordViolation(object what, string happened)
     {
         string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} "
             + $"while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
-            + $"(seed {seed}): the run would not be repeatable. Keep all work in the runtime: no Task.Run, no ConfigureAwait(false), "
-            + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send only while the runtime is not being driven. "
-            + "Hosts, background services and databases run in a RealTimeWorld.";
+            + $"(seed {seed()}): the run would not be repeatable. {ForeignThread.Explain()}";
         Fail(text);
         return text;
     }

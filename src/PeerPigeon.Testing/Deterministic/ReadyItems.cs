@@ -5,11 +5,13 @@ namespace PeerPigeon.TestKit;
 /// <summary>The set of work items that are ready to run. The next one is picked pseudo-randomly from the seed.</summary>
 internal sealed class ReadyItems(ulong seed)
 {
-    private readonly SeededRandom _random = new(seed);
+    private SeededRandom _random = new(seed);
     private object[] _ready = new object[64];
     private int _readyCount;
     private (long Number, object Item)[] _fresh = new (long, object)[16];
     private int _freshCount;
+
+    public void Reseed(ulong other) => _random = new(other);
 
     /// <summary>
     /// Adds an item. Akka.NET orders children and watchers by hash codes, which differ per process, so the items added between two draws are sorted

@@ -17,18 +17,14 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
         if (owner is ActorRefWithCell { Underlying.Props.Dispatcher: var id }
             && id != Dispatchers.DefaultDispatcherId && HasThreads(system.Dispatchers.Lookup(id)))
             scheduler.Runtime.Thread.Fail(
-                $"{owner} runs on the dispatcher '{id}', which has its own threads, but a deterministic system is single-threaded; {Remedy(id)}");
+                $"{owner} runs on the dispatcher '{id}', which has its own threads, but a deterministic system is single-threaded; "
+                + $"configure the test with {id} = {Dispatchers.DefaultDispatcherId}");
         return new SeededQueue(owner, scheduler);
     }
 
     // By name, because this assembly does not depend on Akka.TestKit.
     private static bool HasThreads(MessageDispatcher dispatcher) =>
         dispatcher is not SeededDispatcher && dispatcher.GetType().FullName != "Akka.TestKit.CallingThreadDispatcher";
-
-    // A dispatcher without threads would not help Akka.Persistence: its journals and snapshot stores wait on the thread pool too.
-    private static string Remedy(string dispatcher) => dispatcher.StartsWith("akka.persistence.", StringComparison.Ordinal)
-        ? "test persistent actors with Akka.TestKit itself, or test their logic separately"
-        : $"configure the test with {dispatcher} = {Dispatchers.DefaultDispatcherId}";
 }
 
 /// <summary>A message queue that is numbered in order of creation, which gives actors an order that does not depend on hash codes.</summary>
@@ -79,6 +75,8 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         _thread.Check(receiver, "was sent a message");
+        if (Process is { IsDead: true })
+            return;
         if (_hasHead)
         {
             _rest ??= new Queue<Envelope>();
@@ -104,7 +102,10 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
         if (_isTurnOver)
             return false;
         _isTurnOver = _hasTurns;
-        return TryTake(out envelope);
+        if (!TryTake(out envelope))
+            return false;
+        Process?.OnMessage?.Invoke(Owner, envelope.Message);
+        return true;
     }
 
     /// <inheritdoc />

@@ -95,16 +95,16 @@ internal sealed class VirtualScheduler : SchedulerBase
 
     /// <inheritdoc />
     protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(new ScheduledTell(receiver, message, sender, cancelable), delay);
+        Schedule(new ScheduledTell(receiver, message, sender, Owned(cancelable)), delay);
 
     /// <inheritdoc />
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(new ScheduledTell(receiver, message, sender, cancelable), initialDelay, interval);
+        Schedule(new ScheduledTell(receiver, message, sender, Owned(cancelable)), initialDelay, interval);
 
     /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
-        Schedule(new ScheduledAction(action, cancelable), delay);
+        Schedule(new ScheduledAction(Owned(action), Owned(cancelable)), delay);
 
     /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
@@ -112,9 +112,15 @@ internal sealed class VirtualScheduler : SchedulerBase
 
     /// <inheritdoc />
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
-        Schedule(new ScheduledAction(action, cancelable), initialDelay, interval);
+        Schedule(new ScheduledAction(Owned(action), Owned(cancelable)), initialDelay, interval);
 
     /// <inheritdoc />
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
+
+    // The timers of the user's actors end with their process.
+    private ICancelable Owned(ICancelable cancelable) =>
+        Runtime.CurrentProcess is { IsApplication: true } process ? new ProcessCancelable(process, cancelable) : cancelable;
+
+    private Action Owned(Action action) => Runtime.CurrentProcess is { IsApplication: true } process ? () => process.Fire(action) : action;
 }

@@ -23,7 +23,7 @@ internal sealed class ProcessTime(TimeProvider time, RuntimeTaskScheduler proces
             if (process.HasEnded)
                 timer.Dispose();
             else
-                process.Enter(state, callback.Invoke);
+                process.Fire(() => callback(state));
         }
     }
 }

@@ -31,6 +31,11 @@ public sealed class TestHub
     /// <summary>Gives access to the hub's state and counters.</summary>
     public HubGate Gate => _process.Gate;
 
+    /// <summary>Raised with a description when the hub crashes or restarts.</summary>
+    internal event Action<string>? Changed;
+
+    internal string Name => Address.Host[..^".test".Length];
+
     /// <summary>Restarts the hub after a crash, with empty state.</summary>
     public void Start()
     {
@@ -38,6 +43,7 @@ public sealed class TestHub
             return;
         IsUp = true;
         Connections.Listen(Address, _process.Begin());
+        Changed?.Invoke("restarts");
     }
 
     /// <summary>Simulates a crash: all connections break, and new ones are refused.</summary>
@@ -48,6 +54,7 @@ public sealed class TestHub
         IsUp = false;
         Connections.Stop(Address);
         _process.End();
+        Changed?.Invoke("crashes");
     }
 
     /// <summary>Sets the maximum latency of messages to and from the hub. Null restores the default of 25 ms.</summary>

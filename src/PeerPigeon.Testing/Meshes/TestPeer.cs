@@ -1,3 +1,4 @@
+using Akka.Actor;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
@@ -6,11 +7,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.TestKit;
 
 /// <summary>A peer in a test that behaves like a separate process: it can crash, and restart with the same id.</summary>
-public sealed class TestPeer
+public sealed class TestPeer : IProcessMeshes
 {
-    // Links and hub connections have a resolution of one millisecond.
-    private static readonly TimeSpan DisconnectDelay = TimeSpan.FromMilliseconds(2);
-
     private readonly TestWorld _world;
     private readonly MeshOptions _options;
 
@@ -21,13 +19,17 @@ public sealed class TestPeer
     private bool _hasMaterializer;
 
     /// <summary>Creates a peer that is not running yet.</summary>
-    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey key, TestHub hub)
+    internal TestPeer(TestWorld world, string name, MeshOptions options, IPeerKey key, TestHub hub)
     {
         _world = world;
         _options = options;
         Key = key;
         Hub = hub;
+        Process = new TestProcess(world, name, this);
     }
+
+    /// <summary>Its name in logs and reports: <see cref="MeshOptions.Name"/>, with a number if the world has another of that name.</summary>
+    public string Name => Process.Name;
 
     /// <summary>The peer's id, which stays the same across restarts.</summary>
     public PeerId Id => Mesh.PeerId;
@@ -47,8 +49,8 @@ public sealed class TestPeer
     /// <summary>How far the peer's wall clock is ahead, or behind if negative. A change applies at once, and does not affect timers.</summary>
     public TimeSpan ClockOffset { get; set; }
 
-    /// <summary>The clock for this peer's application. It includes <see cref="ClockOffset"/>, and a crash ends its timers and replaces it.</summary>
-    public TimeProvider Time { get; private set; } = null!;
+    /// <summary>The clock for the application. It includes <see cref="ClockOffset"/>, and a crash ends its timers and replaces it.</summary>
+    public TimeProvider Time => Process.Application.Time;
 
     /// <summary>Whether the simulated disk refuses documents, durable messages and roster changes.</summary>
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
@@ -87,46 +89,72 @@ public sealed class TestPeer
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
     internal VirtualStateDirectory? State { get; init; }
 
-    /// <summary>The number of undisposed results of <see cref="TestWorld.Disconnect"/>.</summary>
+    /// <summary>The number of undisposed results of <see cref="BeginOutage"/>.</summary>
     internal int Outages { get; set; }
 
     /// <summary>The earlier version that the peer imitates, from its next start.</summary>
     internal StandIn? StandIn { get; set; }
 
+    internal TestProcess Process { get; }
+
+    /// <summary>What a pause has to hold back.</summary>
+    internal IEnumerable<RuntimeTaskScheduler> Schedulers => [_environment.Process, Process.Application.Process];
+
+    IReadOnlyList<TestPeer> IProcessMeshes.Peers => [this];
+
     private VirtualStateDirectory RequiredState =>
         State ?? throw new InvalidOperationException($"the peer {Id} has no disk; set MeshOptions.StatePath to any text to give it one");
 
-    /// <summary>Starts background work, such as a subscription loop, as a part of this peer's process, so that a crash stops it.</summary>
-    /// <returns>A task that completes when the work does, which is never if the peer crashes first.</returns>
-    /// <exception cref="InvalidOperationException">The peer is not running.</exception>
-    public Task Begin(Func<Task> work)
+    /// <summary>Runs the application's start now, and again at each restart. Register handlers and create actors in it.</summary>
+    /// <remarks>It runs inside the world, before the peer connects. The actors that it creates belong to this peer's process.</remarks>
+    /// <returns>This peer.</returns>
+    public TestPeer OnStart(Action<TestPeer> start)
     {
-        ArgumentNullException.ThrowIfNull(work);
-        return IsRunning
-            ? _world.Begin(() => _environment.Process.Enter(work, static work => work()))
-            : throw new InvalidOperationException($"the peer {Id} is not running; call Start first");
+        ArgumentNullException.ThrowIfNull(start);
+        Process.OnStart(() => start(this));
+        return this;
     }
+
+    /// <summary>Begins asynchronous work now, and again at each restart, as <c>Begin</c> does. It may run for as long as the process.</summary>
+    /// <returns>This peer.</returns>
+    public TestPeer OnStart(Func<TestPeer, Task> start)
+    {
+        ArgumentNullException.ThrowIfNull(start);
+        Process.OnStart(() => start(this));
+        return this;
+    }
+
+    /// <summary>Creates an actor in this process. A crash ends it and its children without <c>PostStop</c>; a clean stop stops it first.</summary>
+    /// <param name="props">The actor.</param>
+    /// <param name="name">Unique in this process. All processes share one actor system, so its path is <c>/user/{name}@{process}</c>.</param>
+    /// <exception cref="InvalidOperationException">The process is not running.</exception>
+    public IActorRef ActorOf(Props props, string? name = null) => Process.ActorOf(props, name);
+
+    /// <summary>Starts background work, such as a subscription loop, as a part of this process, so that a crash stops it.</summary>
+    /// <returns>
+    /// A task that completes when the work does, which is never after a crash. If it fails and no code observes that, disposing the world throws.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">The process is not running.</exception>
+    public Task Begin(Func<Task> work) => Process.Begin(work);
 
     /// <summary>Simulates a crash: the peer sends no goodbye, and its unsent messages are lost.</summary>
-    /// <remarks>Its handlers, and the work of <see cref="Begin"/>, never resume from their current <c>await</c>.</remarks>
+    /// <remarks>
+    /// Its actors, its handlers and the work of <see cref="Begin"/> never run again. An actor or a handler may crash its own peer: it then runs on
+    /// to its next <c>await</c> or return, but nothing that it sends or stores through the mesh has an effect.
+    /// </remarks>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>
-    public void Crash(bool isNoticed = true)
-    {
-        if (IsRunning)
-            CrashTogether(_world, [this], isNoticed);
-    }
+    public void Crash(bool isNoticed = true) => Process.Crash(isNoticed);
 
-    /// <summary>Stops the peer as a host does: its running handlers finish within 30 s, it sends a goodbye, and its process ends.</summary>
-    public void Leave()
-    {
-        if (!IsRunning)
-            return;
-        _world.Run(() => _host.StopAsync(VirtualHosts.ShutdownTimeout));
-        Crash();
-    }
+    /// <summary>Stops the peer as a host does: its running handlers finish within 30 s, its actors stop, and it sends a goodbye.</summary>
+    /// <remarks>Inside the world, the call only begins the stop.</remarks>
+    public void Leave() => _ = Process.Leave();
 
-    /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options.</summary>
+    /// <summary>Suspends the process, as a debugger or a long garbage collection does. Its links stay open, and messages wait for it.</summary>
+    /// <returns>A handle that resumes the process when disposed.</returns>
+    public IDisposable Pause() => Process.Pause();
+
+    /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options, and runs its start callbacks.</summary>
     /// <remarks>
     /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records, encryption keys,
     /// and its saved network and fallback choice on a simulated disk of its own. No file is written.
@@ -136,8 +164,7 @@ public sealed class TestPeer
     {
         if (Room is not null)
             throw new InvalidOperationException($"the peer {Id} belongs to the room '{Room}'; open that room again instead");
-        if (!IsRunning)
-            StartProcess();
+        Process.Start();
     }
 
     /// <summary>Takes a backup of the documents, durable messages, roster and saved choices on the simulated disk.</summary>
@@ -155,44 +182,58 @@ public sealed class TestPeer
     }
 
     /// <inheritdoc />
-    public override string ToString() => PeerDescription.Of(Mesh, IsRunning);
+    public override string ToString() => $"{Name}, {PeerDescription.Of(Mesh, IsRunning)}";
 
-    /// <summary>Crashes running peers in one instant, as the meshes of one process.</summary>
-    internal static void CrashTogether(TestWorld world, TestPeer[] peers, bool isNoticed)
-    {
-        // Throws before anything has changed if called from an actor or an event handler.
-        world.Runtime.RunUntilIdle(maxSteps: 0);
-        Array.ForEach(peers, peer => peer._environment.Process.HasEnded = true);
-        world.Advance(TimeSpan.Zero);
-        Array.ForEach(peers, peer => peer.CutOff(isNoticed));
-
-        // Disconnect the peers before stopping their actors, so that messages sent during shutdown are not delivered.
-        world.Advance(DisconnectDelay);
-        world.Hosts.Abort([.. peers.Select(peer => peer._host)]);
-    }
-
-    /// <summary>Starts a new run of the peer. A room connects after its set-up callback instead.</summary>
-    internal void StartProcess()
+    // A room connects after its set-up callback instead.
+    void IProcessMeshes.Start()
     {
         TestPeerEnvironment environment = new(_world, this);
         MeshHost host = VirtualHosts.Create(environment, _options, Room);
+        _world.Names.Assign(host.Mesh.PeerId, Name);
+        environment.Messages?.Watch(host.Mesh);
         Started = _world.Hosts.Start(host);
         _environment = environment;
         _host = host;
-        Time = new ProcessTime(_world.Time, environment.Process, () => ClockOffset);
         IsRunning = true;
         if (_options.AutoConnect && Room is null)
-            _ = _world.Begin(host.AutoConnectAsync);
+            _ = _world.Runtime.Within(_world.Runtime.Tasks, host.AutoConnectAsync);
+    }
+
+    Task IProcessMeshes.StopAsync() => _host.StopAsync(VirtualHosts.ShutdownTimeout);
+
+    /// <inheritdoc cref="TestWorld.Disconnect" />
+    internal IDisposable BeginOutage()
+    {
+        Outages++;
+        foreach (TestHub hub in _world.Hubs)
+            hub.Connections.Cut(Id);
+        IDisposable partition = _world.Links.Partition([Id]);
+        return new Cleanup(() =>
+        {
+            Outages--;
+            partition.Dispose();
+        });
+    }
+
+    /// <summary>The first step of a crash: the application's code stops running.</summary>
+    internal void Halt()
+    {
+        _environment.Messages?.Stop();
+        _environment.Process.End();
+        Process.Application.End();
     }
 
     /// <summary>Takes the place of <see cref="Leave"/> for a room, which closes while the world is being driven.</summary>
     internal async Task CloseAsync()
     {
+        Process.Application.IsStopping = true;
         await _host.StopAsync(VirtualHosts.ShutdownTimeout);
+        _environment.Messages?.Stop();
         IsRunning = false;
     }
 
-    private void CutOff(bool isNoticed)
+    /// <summary>The second step of a crash: the disk and the network are gone.</summary>
+    internal void CutOff(bool isNoticed)
     {
         IsRunning = false;
         State?.Crash();

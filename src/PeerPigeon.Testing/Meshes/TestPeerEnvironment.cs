@@ -14,8 +14,11 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
 {
     private ILinkTransport? _links;      // null before the start, and after a stop or a crash
 
-    /// <summary>Runs the actors and the application code of this run.</summary>
-    public RuntimeTaskScheduler Process { get; } = new(world.Runtime);
+    /// <summary>Runs the mesh's actors and the application's handlers.</summary>
+    public RuntimeTaskScheduler Process { get; } = new(world.Runtime) { Name = peer.Name };
+
+    /// <summary>Null unless the world keeps a journal.</summary>
+    public MessageJournal? Messages { get; } = world.Journal is { } journal ? new MessageJournal(journal, peer.Name) : null;
 
     public override TaskScheduler Scheduler => Process;
 
@@ -27,7 +30,7 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
 
     public override Random NewRandom() => world.NewRandom();
 
-    public override MeshPorts Adapt(MeshPorts ports) => ports with { StandIn = peer.StandIn };
+    public override MeshPorts Adapt(MeshPorts ports) => ports with { StandIn = peer.StandIn, Tap = Messages };
 
     public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
     {

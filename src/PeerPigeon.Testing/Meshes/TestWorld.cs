@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Streams;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
@@ -36,6 +37,10 @@ public sealed class TestWorld : IDisposable
     private readonly bool _ownsSystem;
     private readonly List<TestHub> _hubs = [];
     private readonly List<TestPeer> _peers = [];
+    private readonly List<TestProcess> _processes = [];
+    private readonly List<string> _faults = [];
+    private readonly ILoggingAdapter _log;
+    private readonly TestService _defaultService;
     private readonly Dictionary<string, MemoryLan> _segments = new(StringComparer.Ordinal);
 
     /// <summary>Creates a world with one hub and no peers.</summary>
@@ -51,7 +56,10 @@ public sealed class TestWorld : IDisposable
     /// system.
     /// </summary>
     /// <param name="system">A deterministic actor system. Its configuration applies to every peer and hub.</param>
-    /// <param name="seed">Determines all random choices of links, hubs and peers.</param>
+    /// <param name="seed">
+    /// Determines all random choices of links, hubs and peers, and also the order of the actors if the system has no seed. With 0, the world takes
+    /// the seed of the system.
+    /// </param>
     /// <exception cref="ArgumentException">The actor system is not deterministic.</exception>
     public TestWorld(ActorSystem system, ulong seed = 0)
     {
@@ -62,14 +70,24 @@ public sealed class TestWorld : IDisposable
                 $"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), "
                 + "or use DeterministicTestKit.Sys",
                 nameof(system));
-        _random = new(seed);
+        if (Runtime.Seed == 0 && seed != 0)
+            Runtime.Reseed(seed);
+        Seed = seed == 0 ? Runtime.Seed : seed;
+        Runtime.NamePeers = Names.Replace;
+        Runtime.DescribeWorld = Describe;
+        _log = Logging.GetLogger(system, nameof(TestWorld));
+        _random = new(Seed);
         _keys = new(_random.Fork());
         _hubSettings = HubSettings.From(system.Settings.Config.WithFallback(HubConfig.Reference));
         Links = new(Runtime.TimeProvider, _random.NextUInt64());
         Hosts = new VirtualHosts(system);
         Hub = AddHub("hub");
-        SystemMeshes.Of(system).Registry = new TestService(this, services: null).Registry;
+        _defaultService = new TestService(this, "test", services: null);
+        SystemMeshes.Of(system).Registry = _defaultService.Registry;
     }
+
+    /// <summary>The seed that replays this world.</summary>
+    public ulong Seed { get; }
 
     /// <summary>The actor system of the hubs and peers. The service under test may create its own actors in it.</summary>
     public ActorSystem System { get; }
@@ -82,6 +100,16 @@ public sealed class TestWorld : IDisposable
 
     /// <summary>The links between peers, with their latency and loss (<see cref="InMemoryNetwork.Options"/>) and partitions.</summary>
     public InMemoryNetwork Links { get; }
+
+    /// <summary>
+    /// Whether a <see cref="MeshException"/> that a fault can cause, such as a timeout, fails the test if it ends work of <c>Begin</c> unobserved. By
+    /// default it is only logged, because tests often begin a call and ignore its result. Any other exception always fails the test.
+    /// </summary>
+    public bool FailsOnMeshErrors
+    {
+        get => Runtime.Background.FailsOnMeshErrors;
+        set => Runtime.Background.FailsOnMeshErrors = value;
+    }
 
     /// <summary>The first hub.</summary>
     public TestHub Hub { get; }
@@ -110,6 +138,7 @@ public sealed class TestWorld : IDisposable
         Uri address = TestHub.NewAddress(name, _hubs);
         HubProcess process = new(System, settings, _random.Fork, _keys, name);
         TestHub hub = new(address, process, new InMemorySignaling(Runtime.TimeProvider, _random.NextUInt64()));
+        hub.Changed += change => Note(hub.Name, change);
         _hubs.Add(hub);
         return hub;
     }
@@ -140,11 +169,30 @@ public sealed class TestWorld : IDisposable
 
     /// <summary>Adds a simulated process that opens rooms at run time.</summary>
     /// <param name="services">The services for the scoped handlers of its rooms.</param>
-    public TestService AddService(IServiceProvider? services = null)
+    public TestService AddService(IServiceProvider? services = null) => AddNamedService("service", services);
+
+    /// <summary>Like <see cref="AddService"/>, with a name for logs and reports.</summary>
+    /// <param name="name">It gets a number if the world has another process of that name.</param>
+    /// <param name="services">The services for the scoped handlers of its rooms.</param>
+    public TestService AddNamedService(string name, IServiceProvider? services = null)
     {
+        ArgumentException.ThrowIfNullOrEmpty(name);
         StartMaterializer();
-        return new(this, services);
+        TestService service = new(this, Names.Reserve(name), services);
+        _processes.Add(service.Process);
+        return service;
     }
+
+    /// <summary>Raised before a new room connects, so that the faults of its service can include it.</summary>
+    internal event Action? RoomOpened;
+
+    /// <summary>The peers and services that the test has added.</summary>
+    internal IReadOnlyList<TestProcess> Processes => _processes;
+
+    internal PeerNames Names { get; } = new();
+
+    /// <summary>Null unless a scenario records what happens.</summary>
+    internal RunJournal? Journal { get; set; }
 
     /// <summary>The recovery key of this world's managed networks.</summary>
     internal IPeerKey RecoveryKey => field ??= _keys.Create();
@@ -173,21 +221,36 @@ public sealed class TestWorld : IDisposable
             ManagedSetup.Create(options, state!.Roster, (key, recoveryKey, _keys), NewRandom(), Time.GetUtcNow());
         }
 
-        return Start(new TestPeer(this, options, key, hub) { State = state, Lan = lan, UsesHub = usesHub });
+        TestPeer peer = Start(new TestPeer(this, Names.Reserve(options.Name ?? "peer"), options, key, hub)
+        {
+            State = state,
+            Lan = lan,
+            UsesHub = usesHub,
+        });
+        _processes.Add(peer.Process);
+        return peer;
     }
 
     /// <summary>Starts the peer of a room, without connecting it.</summary>
     /// <param name="name">The name of the room.</param>
     /// <param name="state">The state directory that an earlier room has left at its path, if any.</param>
-    internal TestPeer AddRoom(string name, MeshOptions options, VirtualStateDirectory? state)
+    internal TestPeer AddRoom(TestService service, string name, MeshOptions options, VirtualStateDirectory? state)
     {
         IPeerKey key = state?.Key ?? _keys.Create();
-        return Start(new TestPeer(this, options, key, HubOf(options)) { State = state ?? CreateState(options, key), Room = name });
+        string label = service == _defaultService ? name : $"{service.Name}/{name}";
+        return Start(new TestPeer(this, label, options, key, HubOf(options))
+        {
+            State = state ?? CreateState(options, key),
+            Room = name,
+            ClockOffset = service.ClockOffset,
+        });
     }
+
+    internal void OnRoomOpened() => RoomOpened?.Invoke();
 
     private TestPeer Start(TestPeer peer)
     {
-        peer.StartProcess();
+        peer.Process.StartNow();
         _peers.Add(peer);
         return peer;
     }
@@ -223,13 +286,22 @@ public sealed class TestWorld : IDisposable
         return options.Hubs.Select(FindHub).FirstOrDefault(hub => hub is not null) ?? Hub;
     }
 
-    /// <summary>Cuts the links between the given peers and all others. Hub connections are not affected.</summary>
+    /// <summary>Cuts the links between the given peers and all others, also those added later. Hub connections are not affected.</summary>
     /// <param name="some">The peers on one side of the partition.</param>
     /// <returns>A handle that heals the partition when disposed.</returns>
     public IDisposable Partition(params IReadOnlyCollection<TestPeer> some)
     {
         ArgumentNullException.ThrowIfNull(some);
-        return Links.Partition([.. some.Select(peer => peer.Id)], [.. _peers.Except(some).Select(peer => peer.Id)]);
+        return Track(NamesOf(some), "is cut off from the other peers", Links.Partition(some.Select(peer => peer.Id)));
+    }
+
+    /// <summary>Drops what the given peers send to all others, until their links time out. The other direction and the hubs stay open.</summary>
+    /// <param name="senders">The peers whose traffic is lost.</param>
+    /// <returns>A handle that heals the partition when disposed.</returns>
+    public IDisposable PartitionOneWay(params IReadOnlyCollection<TestPeer> senders)
+    {
+        ArgumentNullException.ThrowIfNull(senders);
+        return Track(NamesOf(senders), "cannot send to the other peers", Links.PartitionOneWay(senders.Select(peer => peer.Id)));
     }
 
     /// <summary>Simulates an outage of a peer's line: it reaches neither a hub nor another peer, also after a restart.</summary>
@@ -237,9 +309,7 @@ public sealed class TestWorld : IDisposable
     public IDisposable Disconnect(TestPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        peer.Outages++;
-        _hubs.ForEach(hub => hub.Connections.Cut(peer.Id));
-        return new Outage(peer, Links.Partition([peer.Id]));
+        return Track(peer.Name, "is offline", peer.BeginOutage());
     }
 
     /// <summary>Advances virtual time.</summary>
@@ -255,8 +325,8 @@ public sealed class TestWorld : IDisposable
         bool isMet = Runtime.RunUntil(isSo, timeout);
         if (!isMet)
         {
-            throw new TimeoutException(
-                $"the condition was not met within {timeout} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
+            string seeds = Seed == Runtime.Seed ? $"seed {Seed}" : $"seed {Seed}, in an actor system with the seed {Runtime.Seed}";
+            throw Runtime.TimedOut($"the condition was not met within {timeout} of virtual time ({seeds})");
         }
     }
 
@@ -270,14 +340,38 @@ public sealed class TestWorld : IDisposable
     public T Run<T>(Func<Task<T>> work, TimeSpan? within = null) => Runtime.Run(work, within ?? TimeSpan.FromMinutes(5));
 
     /// <summary>Starts background work that makes progress whenever the world is driven. See also <see cref="TestPeer.Begin"/>.</summary>
-    /// <returns>A task that completes when the work does.</returns>
+    /// <returns>A task that completes when the work does. If it fails and no code observes that, <see cref="Dispose"/> throws.</returns>
     public Task Begin(Func<Task> work) => Runtime.Begin(work);
 
     /// <summary>Terminates the actor system, unless it was passed to the constructor.</summary>
+    /// <exception cref="InvalidOperationException">Work of <c>Begin</c> has failed, and no code has observed that.</exception>
     public void Dispose()
     {
         if (_ownsSystem)
             Runtime.Terminate();
+        else if (Runtime.TakeBackgroundFailure() is { } unobserved)
+            throw unobserved;
+    }
+
+    /// <summary>Logs what the test does to a process or a hub.</summary>
+    internal void Note(string subject, string change)
+    {
+        _log.Info("{Subject} {Change}", subject, change);
+        Journal?.Add(JournalKind.Fault, subject, change);
+    }
+
+    /// <summary>Lists a fault in logs and timeouts until the returned handle ends it.</summary>
+    internal IDisposable Track(string subject, string state, IDisposable fault)
+    {
+        string description = $"{subject} {state}";
+        _faults.Add(description);
+        Note(subject, state);
+        return new Cleanup(() =>
+        {
+            fault.Dispose();
+            _faults.Remove(description);
+            Note(subject, $"has recovered (it {state})");
+        });
     }
 
     /// <summary>The LAN of this name.</summary>
@@ -288,17 +382,12 @@ public sealed class TestWorld : IDisposable
         return _segments[name];
     }
 
-    private sealed class Outage(TestPeer peer, IDisposable partition) : IDisposable
-    {
-        private bool _hasEnded;
+    private static string NamesOf(IEnumerable<TestPeer> peers) => string.Join(" + ", peers.Select(peer => peer.Name));
 
-        public void Dispose()
-        {
-            if (_hasEnded)
-                return;
-            _hasEnded = true;
-            peer.Outages--;
-            partition.Dispose();
-        }
+    private string Describe()
+    {
+        string[] faults = [.. _faults, .. _hubs.Where(hub => !hub.IsUp).Select(hub => $"{hub.Name} is down")];
+        string peers = $"; at {VirtualTimeLogger.FormatTime(Runtime.Elapsed)}, the peers:\n{string.Join('\n', _peers)}";
+        return faults.Length == 0 ? peers : $"{peers}\nthe active faults:\n{string.Join('\n', faults)}";
     }
 }

@@ -57,7 +57,7 @@ internal sealed class VirtualHosts(ActorSystem system)
     {
         // The last step of an abort waits for the handlers, which a crashed process never finishes.
         foreach (MeshHost host in hosts)
-            _ = Runtime.Begin(host.AbortAsync);
+            _ = Runtime.Within(Runtime.Tasks, host.AbortAsync);
         Runtime.RunUntilIdle();
     }
 }

@@ -9,11 +9,11 @@ public sealed class SimSeedsTests
         new(Scenario.All.Single(scenario => scenario.Name == "mesh"), Nodes: 4, FirstSeed: 1, seeds, MaxPeers: 3, Trace: false, Json: false);
 
     [Fact]
-    public async Task Progress_callback_receives_all_simulated_time()
+    public void Progress_callback_receives_all_simulated_time()
     {
         long ticks = 0;
         double simulated = 0;
-        await foreach ((_, ScenarioResult result, _) in SimSeeds.RunAsync(
+        foreach ((_, ScenarioResult result, _) in SimSeeds.Run(
             Mesh(seeds: 3), time => Interlocked.Add(ref ticks, time.Ticks), CancellationToken.None))
             simulated += result.SimulatedSeconds;
 
@@ -22,11 +22,11 @@ public sealed class SimSeedsTests
     }
 
     [Fact]
-    public async Task Cancellation_also_stops_running_seeds()
+    public void Cancellation_also_stops_running_seeds()
     {
         using CancellationTokenSource stop = new();
         List<ulong> ended = [];
-        await foreach ((ulong seed, _, _) in SimSeeds.RunAsync(Mesh(seeds: 100), _ => stop.Cancel(), stop.Token))
+        foreach ((ulong seed, _, _) in SimSeeds.Run(Mesh(seeds: 100), _ => stop.Cancel(), stop.Token))
             ended.Add(seed);
 
         Assert.Empty(ended);

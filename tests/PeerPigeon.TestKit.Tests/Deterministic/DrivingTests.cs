@@ -193,8 +193,8 @@ public sealed class DrivingTests : IDisposable
             "would not be repeatable", Assert.Throws<InvalidOperationException>(() => world.Runtime.RunUntilIdle()).Message,
             StringComparison.Ordinal);
 
-        // The waiter was never woken, and so it never ends.
-        Assert.Contains("an actor has not stopped", Assert.Throws<TimeoutException>(world.Runtime.Terminate).Message, StringComparison.Ordinal);
+        // A second exception would replace the explanation in the test's result.
+        Assert.Null(Record.Exception(world.Runtime.Terminate));
     }
 
     [Fact]

@@ -122,25 +122,14 @@ public sealed class ShutdownTests
     public void System_that_does_not_terminate_fails_the_test_and_names_the_remaining_actors()
     {
         var kit = new DeterministicTestKit("akka.stdout-loglevel = OFF");
-        var gate = new TaskCompletionSource();
-        kit.Sys.ActorOf(Props.Create(() => new Waiter(gate.Task)), "stuck").Tell("wait");
-        kit.Runtime.RunUntilIdle();
+        IActorRef stuck = kit.Sys.ActorOf(Props.Empty, "stuck");
 
-        // An actor that awaits another thread is never resumed, because the runtime rejects that.
-        kit.Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () =>
-        {
-            var stranger = new Thread(gate.SetResult);
-            stranger.Start();
-            stranger.Join();
-        });
-        Assert.Throws<InvalidOperationException>(() => kit.Runtime.Advance(TimeSpan.FromSeconds(1)));
+        // The mailboxes of a dead process never run, and this one's parent is not told.
+        RuntimeTaskScheduler process = new(kit.Runtime) { IsApplication = true };
+        kit.Runtime.AssignProcess(stuck.Path, process);
+        process.End();
 
         Assert.Contains("stuck", Assert.Throws<TimeoutException>(kit.Dispose).Message, StringComparison.Ordinal);
-    }
-
-    private sealed class Waiter : ReceiveActor
-    {
-        public Waiter(Task task) => ReceiveAnyAsync(_ => task);
     }
 
     [Theory]

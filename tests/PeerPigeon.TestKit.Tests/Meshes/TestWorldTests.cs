@@ -89,7 +89,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void Crash_from_an_event_handler_is_refused_without_side_effects()
+    public void Crash_from_an_event_handler_ends_the_peer_and_it_can_restart()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming");
         Exception? refused = null;
@@ -99,9 +99,8 @@ public sealed class TestWorldTests : IDisposable
         _world.Run(() => anna.Mesh.SendMessageAsync("fall"));
         _world.Advance(Second);
 
-        Assert.IsType<InvalidOperationException>(refused);
-        Assert.True(ben.IsRunning);
-        ben.Crash();
+        Assert.Null(refused);
+        Assert.False(ben.IsRunning);
         ben.Start();
         Linked(anna, ben);
     }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Packages.Tests;
 
-/// <summary>PeerPigeon.Testing works beside xUnit 3 and Akka.Hosting.TestKit, whose types collide with those of xUnit 2.</summary>
+/// <summary>PeerPigeon.Testing and the kit work beside xUnit 3 and Akka.Hosting.TestKit, whose types collide with those of xUnit 2.</summary>
 [Collection(nameof(Feed))]
 public sealed class Xunit3Tests(Feed feed)
 {
@@ -28,5 +28,17 @@ public sealed class Xunit3Tests(Feed feed)
 
         Assert.Contains("Total: 2, Errors: 0, Failed: 0, Skipped: 0", output, StringComparison.Ordinal);
         Assert.InRange((await File.ReadAllLinesAsync(outage)).Length, 1, 39);
+    }
+
+    [Fact]
+    public async Task Test_in_the_readme_of_the_kit_for_xUnit_3_passes()
+    {
+        const string Package = "PeerPigeon.TestKit.Xunit3";
+        string project = feed.WriteProject(
+            "xunit3-kit", "Microsoft.NET.Sdk", "", [("PriceTests.cs", PackageTests.Code(Package))], (Package, null), FleetProject.Pinned("xunit.v3"));
+
+        string output = await Feed.DotnetAsync(project, "run", "-c", "Release");
+
+        Assert.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", output, StringComparison.Ordinal);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
@@ -67,6 +68,9 @@ public sealed record MeshPorts
 
     /// <summary>Set only in simulations of an upgrade.</summary>
     internal StandIn? StandIn { get; init; }
+
+    /// <summary>Null except in a simulation.</summary>
+    internal IMessageTap? Tap { get; init; }
 
     /// <summary>Creates a random number generator. Each actor of the mesh gets its own.</summary>
     public required Func<Random> NewRandom { get; init; }

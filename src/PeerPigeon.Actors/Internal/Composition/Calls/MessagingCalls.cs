@@ -338,6 +338,7 @@ internal sealed class MessagingCalls
     {
         TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer));
         _view.Heap?.Require(payload.Cost);
+        _view.Messaging.Tap?.OnSent(topic, value, isDurable);
         return payload.With(MessageMetadata.HeadersOf(options, _view.Status.OriginalNetworkName, isDurable));
     }
 
@@ -350,7 +351,9 @@ internal sealed class MessagingCalls
         {
             Answer answer = await WaitAsync(call.Result, call, cancellationToken);
             call.Commands?.OnStarted(_view.Endpoints.Context!.Now);
-            return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, _view.Serializer.Or(call.Options.Serializer)));
+            T value = Payloads.Deserialize<T>(answer.Body, _view.Serializer.Or(call.Options.Serializer));
+            _view.Messaging.Tap?.OnReply(call.Payload.Topic, value, answer.From);
+            return new(answer.From, answer.FromName, value);
         }
         catch (OperationCanceledException)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
@@ -9,12 +10,14 @@ internal struct SendOperation
     private readonly Activity? _span;
     private readonly long? _started;
     private readonly string _name, _topic;
+    private readonly IMessageTap? _tap;
     private string? _errorType;
 
     private SendOperation(string name, string spanName, ActivityKind kind, string topic, MeshView view)
     {
         _name = name;
         _topic = topic;
+        _tap = view.Messaging.Tap;
         _span = CallSpans.StartSender(spanName, kind, topic, view);
         _started = MessagingMeters.StartOperation();
     }
@@ -32,6 +35,7 @@ internal struct SendOperation
     {
         _errorType ??= MessagingMeters.TypeOf(error);
         MeshActivities.SetError(_span, error);
+        _tap?.OnFailed(_topic, error);
     }
 
     public readonly void End()

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 
@@ -9,6 +10,9 @@ internal sealed class MessagingView(OverlayView overlay)
 {
     /// <summary>Runs background loops. A simulation replaces it.</summary>
     public TaskScheduler Scheduler { get; set; } = TaskScheduler.Default;
+
+    /// <summary>Null except in a simulation.</summary>
+    public IMessageTap? Tap { get; set; }
 
     public OverlayView Overlay => overlay;
 

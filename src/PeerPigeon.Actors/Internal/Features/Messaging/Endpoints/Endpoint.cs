@@ -82,8 +82,11 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     private RosterAccess? Access => Context.Mesh.ManagedIn(Network)?.Access;
 
     /// <exception cref="MeshException">The payload is not a <typeparamref name="T"/>.</exception>
-    public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null) =>
-        new(Payload.Topic, Payloads.Deserialize<T>(Payload.Bytes, serializer), From, Network)
+    public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null)
+    {
+        T value = Payloads.Deserialize<T>(Payload.Bytes, serializer);
+        Context.Mesh.Ports.Tap?.OnReceived(Payload.Topic, value, From);
+        return new(Payload.Topic, value, From, Network)
         {
             FromName = Access is { } access ? access.LastEntryOf(From)?.Name : FromName,
             FromRoles = Access is null ? Array.Empty<string>() : Access.LastEntryOf(From)?.Roles ?? [],
@@ -96,4 +99,5 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             Missed = Missed,
             TimeLeft = timeLeft,
         };
+    }
 }

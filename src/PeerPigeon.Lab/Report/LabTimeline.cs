@@ -1,0 +1,64 @@
+using System.Xml.Linq;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>The timeline of a lab: a row for each process and machine, and a marker for each step.</summary>
+internal sealed class LabTimeline(LabResult result)
+{
+    private readonly ILookup<string, LabEvent> _events = result.Events.ToLookup(entry => entry.Name, StringComparer.Ordinal);
+
+    /// <inheritdoc cref="TimelineChart.ColorOf" />
+    public static string ColorClass(LabPlan plan, string network) => TimelineChart.ColorOf(network, plan.Networks);
+
+    public XElement Draw()
+    {
+        string[] names = result.Plan.Machines.IsEmpty
+            ? [.. result.Plan.Hubs.Select(hub => hub.Name), .. result.Plan.Peers.Select(peer => peer.Name)]
+            : [.. result.Plan.Machines.SelectMany(machine => machine.Runs.Prepend(machine.Name))];
+        return new TimelineChart(result.StepsDuration).Draw([.. names.Select(RowOf)], result.Outcomes.Select(MarkerOf));
+    }
+
+    private static string Describe(TimelineSpan span) => span.State switch
+    {
+        SpanState.Starting => "starting",
+        SpanState.Frozen => "suspended",
+        SpanState.Cut => $"cut off from {span.Detail}",
+        _ => span.Detail.Length > 0 ? $"in {span.Detail}" : "running",
+    };
+
+    private TimelineMarker MarkerOf(StepOutcome step) =>
+        new(step.At, $"{step.Number}", $"{step.Number}: {StepDescriptions.Of(result.Plan.Steps[step.Number - 1])}", IsBad: step.Fault is not null);
+
+    private TimelineRow RowOf(string name)
+    {
+        IEnumerable<TimelineBar> bars = TimelineSpans.Of(_events[name], result.StepsDuration).Select(span => BarOf(name, span));
+        IEnumerable<TimelineEnd> ends = _events[name]
+            .Where(end => end.Kind is LabEventKind.Killed or LabEventKind.Lost or LabEventKind.Stopped or LabEventKind.Ended)
+            .Select(end => new TimelineEnd(end.At, IsKilled: end.Kind is LabEventKind.Killed or LabEventKind.Lost));
+        return new TimelineRow(name, bars, ends) { IsHeading = result.Plan.Machines.Any(machine => machine.Name == name) };
+    }
+
+    private TimelineBar BarOf(string name, TimelineSpan span)
+    {
+        LabPeer? peer = result.Plan.Peers.FirstOrDefault(peer => peer.Name == name);
+        string color = span.State switch
+        {
+            SpanState.Cut => "cut",
+            SpanState.Frozen => "frozen",
+            SpanState.Running when peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
+            SpanState.Running when span.Detail.Length > 0 || peer is null => ColorClass(result.Plan, span.Detail),
+            _ => "starting",
+        };
+        string label = span.State switch
+        {
+            SpanState.Running => string.Join(" · ", new[] { span.Detail, span.Build }.Where(part => part.Length > 0)),
+            SpanState.Cut => Describe(span),
+            _ => "",
+        };
+        bool isOtherBuild = span.Build.Length > 0;
+        string subject = isOtherBuild ? $"{name}, {span.Build}" : name;
+        string title = $"{subject}: {Describe(span)}, {span.From.TotalSeconds:0.0} s to {span.To.TotalSeconds:0.0} s";
+        return new TimelineBar(span.From, span.To, color, title, label) { IsPale = isOtherBuild };
+    }
+}

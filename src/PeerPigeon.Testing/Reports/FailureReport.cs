@@ -1,0 +1,84 @@
+using System.Globalization;
+using System.Text;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>Explains a failed run: as the text of an exception, and as a timeline in an HTML file.</summary>
+/// <param name="command">The command that runs the test or program.</param>
+internal sealed class FailureReport(TestScenario scenario, RunResult result, string command)
+{
+    private const int LastEvents = 25;
+    private const int MaxNameLength = 80;
+
+    private const string NotRepeatable = "The failure did not recur when the seed ran again, so no faults were removed. Your code depends on "
+        + "something other than the seed; set CheckDeterminism to find it.";
+
+    private readonly Failure _failure = result.Failure!;
+
+    public bool IsRepeatable { get; init; } = true;
+
+    private string Headline => $"{_failure.Summary} at {VirtualTimeLogger.FormatTime(_failure.At)}";
+
+    private string ReplayCommand => $"{command} {new Replay(result.Seed, [.. result.Faults.Select(fault => fault.Number)])}";
+
+    public ScenarioFailedException ToException()
+    {
+        string? path = TryWriteTimeline(out string? error);
+        StringBuilder text = new();
+        text.Append(CultureInfo.InvariantCulture, $"The scenario '{scenario.Name}' failed with seed {result.Seed}: {Headline}.\n");
+        if (_failure.Details.Length > 0)
+            text.Append(_failure.Details).Append('\n');
+        if (!IsRepeatable)
+            text.Append(NotRepeatable).Append('\n');
+
+        text.Append(CultureInfo.InvariantCulture, $"\nFaults ({result.Faults.Length} of {result.Scheduled}):\n");
+        AppendLines(text, result.Faults.Select(fault => fault.ToString()));
+        AppendLastEvents(text);
+        text.Append("\nReplay: ").Append(ReplayCommand).Append('\n');
+        text.Append("Timeline: ").Append(path ?? $"not written ({error}); set ReportDirectory");
+        return new ScenarioFailedException(text.ToString(), _failure.Cause)
+        {
+            Seed = result.Seed,
+            Faults = [.. result.Faults.Select(fault => fault.ToString())],
+            TimelinePath = path,
+        };
+    }
+
+    private static void AppendLines(StringBuilder text, IEnumerable<string> lines)
+    {
+        foreach (string line in lines.DefaultIfEmpty("none"))
+            text.Append("  ").Append(line).Append('\n');
+    }
+
+    // Networks do not affect each other, so if an event of one has caused the failure, those of the others would only crowd it out.
+    private void AppendLastEvents(StringBuilder text)
+    {
+        JournalEntry[] entries = [.. result.Journal.Entries.Where(entry => entry.At <= _failure.At)];
+        Dictionary<string, string?> homes = result.Journal.Presences.DistinctBy(presence => presence.Peer, StringComparer.Ordinal)
+            .ToDictionary(presence => presence.Peer, presence => presence.Network, StringComparer.Ordinal);
+        string? network = entries is [.., var last] && last.At == _failure.At ? homes.GetValueOrDefault(last.Subject) : null;
+        bool isFiltered = network is not null && homes.Values.Any(home => home != network);
+        IEnumerable<JournalEntry> shown = entries.Where(entry => !isFiltered || homes.GetValueOrDefault(entry.Subject, network) == network);
+        text.Append(isFiltered ? $"\nLast events in '{network}':\n" : "\nLast events:\n");
+        AppendLines(text, shown.TakeLast(LastEvents).Select(entry => entry.ToString()));
+    }
+
+    // A directory that cannot be written must not hide the failure itself.
+    private string? TryWriteTimeline(out string? error)
+    {
+        string name = string.Concat(scenario.Name.Take(MaxNameLength).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
+        try
+        {
+            string directory = Directory.CreateDirectory(scenario.ReportDirectory).FullName;
+            string path = Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{name}-seed-{result.Seed}.html"));
+            File.WriteAllText(path, new ScenarioPage(scenario.Name, result, Headline, ReplayCommand).Render());
+            error = null;
+            return path;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            error = failure.Message;
+            return null;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>Injects the faults of a schedule from inside the world. Each method returns the handle that ends its fault.</summary>
+internal sealed class FaultEffects(TestWorld world)
+{
+    /// <summary>The time from the stop of one replica to that of the next.</summary>
+    public static readonly TimeSpan DeploymentStep = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan DeploymentDowntime = TimeSpan.FromSeconds(2);
+
+    public static IDisposable Crash(TestProcess process, bool isNoticed)
+    {
+        process.Crash(isNoticed);
+        return new Cleanup(process.Start);
+    }
+
+    public static IDisposable Crash(TestHub hub)
+    {
+        hub.Crash();
+        return new Cleanup(hub.Start);
+    }
+
+    public static IDisposable SetClock(TestProcess process, TimeSpan jump)
+    {
+        process.Meshes.ClockOffset += jump;
+        return new Cleanup(() => process.Meshes.ClockOffset -= jump);
+    }
+
+    /// <remarks>A replica that is being replaced when the fault ends still restarts.</remarks>
+    public IDisposable Deploy(TestProcess[] replicas)
+    {
+        bool hasEnded = false;
+        _ = world.Begin(async () =>
+        {
+            foreach (TestProcess replica in replicas.TakeWhile(_ => !hasEnded).Where(replica => replica.IsRunning))
+            {
+                await replica.Leave();
+                await Task.Delay(DeploymentDowntime, world.Time);
+                replica.Start();
+                await Task.Delay(DeploymentStep - DeploymentDowntime, world.Time);
+            }
+        });
+        return new Cleanup(() => hasEnded = true);
+    }
+
+    public IDisposable Partition(TestProcess[] island) => OnPeersOf(island, peers => world.Links.Partition(peers.Select(peer => peer.Id)));
+
+    public IDisposable PartitionOneWay(TestProcess[] island) =>
+        OnPeersOf(island, peers => world.Links.PartitionOneWay(peers.Select(peer => peer.Id)));
+
+    public IDisposable Disconnect(TestProcess process) => OnPeersOf([process], peers => Cleanup.Of(peers.Select(peer => peer.BeginOutage())));
+
+    public IDisposable SlowDown(TestProcess process, long bytesPerSecond) => OnPeersOf([process], peers => Cleanup.Of(peers.Select(peer =>
+    {
+        Action restore = world.Links.SaveBandwidth(peer.Id);
+        world.Links.LimitBandwidth(peer.Id, bytesPerSecond, bytesPerSecond);
+        return new Cleanup(restore);
+    })));
+
+    public IDisposable LosePackets(double share)
+    {
+        InMemoryNetwork links = world.Links;
+        double before = links.Options.PacketLoss;
+        links.Options = links.Options with { PacketLoss = Math.Max(share, before) };
+        return new Cleanup(() => links.Options = links.Options with { PacketLoss = before });
+    }
+
+    // Links know only peer ids, and a service can open a room with a new id at any time. No frame passes between the two calls.
+    private Cleanup OnPeersOf(TestProcess[] processes, Func<TestPeer[], IDisposable> inject)
+    {
+        TestPeer[] peers = PeersOf(processes);
+        IDisposable rule = inject(peers);
+        world.RoomOpened += Update;
+        return new Cleanup(() =>
+        {
+            world.RoomOpened -= Update;
+            rule.Dispose();
+        });
+
+        void Update()
+        {
+            if (peers.SequenceEqual(PeersOf(processes)))
+                return;
+            rule.Dispose();
+            peers = PeersOf(processes);
+            rule = inject(peers);
+        }
+    }
+
+    private static TestPeer[] PeersOf(TestProcess[] processes) => [.. processes.SelectMany(process => process.Meshes.Peers)];
+}

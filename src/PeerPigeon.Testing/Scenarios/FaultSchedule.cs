@@ -1,0 +1,160 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using PeerPigeon.Core;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>Draws the faults of one run. They depend only on the seed and the set-up, so leaving one out does not change the others.</summary>
+internal sealed class FaultSchedule
+{
+    // A fault needs a network to disturb.
+    private static readonly TimeSpan FirstFault = TimeSpan.FromSeconds(5);
+
+    private const int MaxDraws = 20;
+
+    private readonly TestScenario _scenario;
+    private readonly TestWorld _world;
+    private readonly FaultEffects _effects;
+    private readonly SeededRandom _random;
+    private readonly TestProcess[] _targets;
+    private readonly TestProcess[] _restartable;
+
+    public FaultSchedule(TestScenario scenario, ScenarioRun run)
+    {
+        _scenario = scenario;
+        _world = run.World;
+        _effects = new FaultEffects(run.World);
+        _random = new SeededRandom(run.World.Seed ^ 0xD1B5_4A32_D192_ED03);
+        _targets = [.. run.World.Processes.Except(run.Spared)];
+        _restartable = [.. _targets.Where(process => process.HasStartCallback)];
+    }
+
+    /// <returns>The faults in the order of their start, numbered from 1.</returns>
+    /// <exception cref="InvalidOperationException">A kind of fault has nothing to act on.</exception>
+    public ImmutableArray<Fault> Draw()
+    {
+        FaultKinds[] kinds = [.. Enum.GetValues<FaultKinds>().Where(kind => int.IsPow2((int)kind) && _scenario.Faults.HasFlag(kind))];
+        if (kinds.Length == 0 || _scenario.FaultsPerSeed == 0)
+            return [];
+        RequireTargets();
+
+        // Two faults of one kind on one subject would undo each other, so one that overlaps is drawn again.
+        List<Fault> faults = [];
+        for (int draws = 0; faults.Count < _scenario.FaultsPerSeed && draws < MaxDraws * _scenario.FaultsPerSeed; draws++)
+        {
+            Fault fault = Draw(Pick(kinds));
+            if (!faults.Exists(fault.Overlaps))
+                faults.Add(fault);
+        }
+
+        return [.. faults.OrderBy(fault => fault.Start).Select((fault, index) => fault with { Number = index + 1 })];
+    }
+
+    private void RequireTargets()
+    {
+        FaultKinds restarts = _scenario.Faults & (FaultKinds.Crash | FaultKinds.Deployment);
+        FaultKinds ofProcesses = _scenario.Faults & ~(FaultKinds.HubOutage | FaultKinds.PacketLoss);
+        if (ofProcesses != FaultKinds.None && _targets.Length == 0)
+            throw new InvalidOperationException($"the scenario '{_scenario.Name}' has no peer or service for its faults; add one in its set-up");
+        if (restarts != FaultKinds.None && _restartable.Length == 0)
+        {
+            throw new InvalidOperationException(
+                $"the scenario '{_scenario.Name}' has the faults {restarts}, but no peer or service that they may hit has a start callback; "
+                + "create your actors and handlers in OnStart, or remove those kinds from Faults");
+        }
+    }
+
+    private Fault Draw(FaultKinds kind)
+    {
+        TimeSpan start = Between(FirstFault, _scenario.Duration - TimeSpan.FromSeconds(1));
+        TimeSpan length = Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(40));
+        Fault fault = kind switch
+        {
+            FaultKinds.Crash => DrawCrash(),
+            FaultKinds.Deployment => DrawDeployment(out length),
+            FaultKinds.Pause => OnOne("is paused", process => process.Pause()),
+            FaultKinds.Partition => OnIsland("cut off from the other peers", _effects.Partition),
+            FaultKinds.OneWayPartition => OnIsland("unable to send to the other peers", _effects.PartitionOneWay),
+            FaultKinds.LineOutage => OnOne("is offline", _effects.Disconnect),
+            FaultKinds.SlowLine => DrawSlowLine(),
+            FaultKinds.PacketLoss => DrawPacketLoss(),
+            FaultKinds.HubOutage => DrawHubOutage(),
+            _ => DrawClockJump(),
+        };
+        TimeSpan left = _scenario.Duration - start;
+        return fault with { Kind = kind, Start = start, Length = length < left ? length : left };
+    }
+
+    private Fault DrawCrash()
+    {
+        TestProcess process = Pick(_restartable);
+        bool isNoticed = _random.Next(3) > 0;
+        string verb = isNoticed ? "crashes" : "loses power";
+        return new Fault([process.Name], $"{process.Name} {verb}, and is down", () => FaultEffects.Crash(process, isNoticed));
+    }
+
+    private Fault DrawDeployment(out TimeSpan length)
+    {
+        TestProcess[] replicas = NetworkOf(Pick(_restartable), _restartable);
+        string[] names = [.. replicas.Select(process => process.Name)];
+        length = FaultEffects.DeploymentStep * replicas.Length;
+        return new Fault(names, $"a deployment restarts {string.Join(", ", names)} in turn", () => _effects.Deploy(replicas));
+    }
+
+    private Fault DrawSlowLine()
+    {
+        int kilobits = 16 << _random.Next(4);
+        return OnOne(Invariant($"has a line of {kilobits} kbit/s"), process => _effects.SlowDown(process, kilobits * 1000 / 8));
+    }
+
+    private Fault DrawPacketLoss()
+    {
+        int percent = _random.Next(2, 21);
+        return new Fault([Fault.AllLinks], Invariant($"all links lose {percent} % of their packets"), () => _effects.LosePackets(percent / 100.0));
+    }
+
+    private Fault DrawHubOutage()
+    {
+        TestHub hub = Pick(_world.Hubs);
+        return new Fault([hub.Name], $"{hub.Name} is down", () => FaultEffects.Crash(hub));
+    }
+
+    private Fault DrawClockJump()
+    {
+        int seconds = _random.Next(1, 121);
+        bool isAhead = _random.Next(2) == 0;
+        TimeSpan jump = TimeSpan.FromSeconds(isAhead ? seconds : -seconds);
+        return OnOne(Invariant($"has a clock that is {seconds} s {(isAhead ? "ahead" : "behind")}"), process => FaultEffects.SetClock(process, jump));
+    }
+
+    private Fault OnOne(string state, Func<TestProcess, IDisposable> inject)
+    {
+        TestProcess process = Pick(_targets);
+        return new Fault([process.Name], $"{process.Name} {state}", () => inject(process));
+    }
+
+    // Networks share no links, so a partition matters only if it splits one of them.
+    private Fault OnIsland(string state, Func<TestProcess[], IDisposable> inject)
+    {
+        TestProcess[] members = NetworkOf(Pick(_targets), _targets);
+        _random.Shuffle(members);
+        TestProcess[] island = members[.._random.Next(1, Math.Max(1, members.Length / 2) + 1)];
+        string[] names = [.. island.Select(process => process.Name).Order(StringComparer.Ordinal)];
+        return new Fault(names, $"{string.Join(", ", names)} {(names.Length == 1 ? "is" : "are")} {state}", () => inject(island));
+    }
+
+    // The rooms of a service come and go, so all services count as one network.
+    private static TestProcess[] NetworkOf(TestProcess member, TestProcess[] among)
+    {
+        return [.. among.Where(other => HomeOf(other) == HomeOf(member))];
+
+        static string? HomeOf(TestProcess process) => (process.Meshes as TestPeer)?.Mesh.GetStatus().OriginalNetworkName.Value;
+    }
+
+    private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+
+    private T Pick<T>(IReadOnlyList<T> among) => among[_random.Next(among.Count)];
+
+    private TimeSpan Between(TimeSpan least, TimeSpan most) =>
+        TimeSpan.FromMilliseconds(_random.NextInt64((long)least.TotalMilliseconds, (long)most.TotalMilliseconds + 1));
+}
