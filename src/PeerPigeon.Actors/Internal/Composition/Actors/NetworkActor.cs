@@ -104,7 +104,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case Terminated m when m.ActorRef.Equals(_router): Context.Stop(Self); break;
             case Terminated m: _peerEvents.OnPeerActorGone(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
-            default: Delegate(message); break;
+            default: PassToParts(message); break;
         }
     }
 
@@ -153,7 +153,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         return Directive.Stop;
     }
 
-    private void Delegate(object message)
+    private void PassToParts(object message)
     {
         bool isHandled = _peerEvents.TryHandle(message, Sender) || _discovery.TryHandle(message, Sender) || _links.TryHandle(message);
         if (!isHandled)

@@ -73,7 +73,7 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
         return SendRefusals.OfPolicy(call, context.Mesh.ManagedIn(network)) ?? SendRefusals.Of(call, context.Status, connection.IsConnected);
     }
 
-    // Messages always enter at the home router. During a fallback, it escalates them in order with those that wait in its outbox.
+    // Messages always enter at the home router, whichever network they were validated for. During a fallback, that router escalates them.
     private void Publish(NetworkRouterProtocol.IPublication publication, IActorRef caller) =>
         _dispatch.Send(new NetworkProtocol.ToRouter(context.Home, publication), caller);
 

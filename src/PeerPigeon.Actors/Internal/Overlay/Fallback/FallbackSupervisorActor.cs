@@ -202,6 +202,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         return (_startDate + (time - MonotonicTime.Start))?.ToUnixTimeMilliseconds();
     }
 
+    // Each move has two steps. Enter joins a network beside the active one, and Activate switches the messages to it once it has a link.
     private void Perform(FallbackEffect effect, bool wasInGlobal, HomeCensus.Numbers numbers, Assessed assessed)
     {
         switch (effect)
@@ -222,6 +223,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             case FallbackEffect.ActivateHome when wasInGlobal:
                 ReturnHome($"it has {Peers(numbers.Return)} again", assessed);
                 break;
+
+            // The fallback was called off before the switch.
             case FallbackEffect.ActivateHome:
                 LeaveGlobal(atOnce: false);
                 break;

@@ -6,7 +6,10 @@ using static PeerPigeon.Actors.GlobalRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>During a fallback, forwards the home network's publications to the router of the global network, which stamps and sends them.</summary>
+/// <summary>
+/// Connects the two <see cref="NetworkRouterActor"/>s of a peer in fallback; it has no links itself. It passes the home router's publications to the
+/// router of "global", which stamps and sends them. At the return, it passes those that still wait there back to the home router.
+/// </summary>
 /// <remarks>
 /// This actor also sends the command to leave the global network. The command thus follows the last escalated publication on the same path, and no
 /// publication arrives after the network has closed.
@@ -58,7 +61,7 @@ public sealed class GlobalRouterActor : GuardedActor
         _networks.Forward(new NetworkProtocol.ToRouter(NetworkName.Global, Unpaced(escalated.Publication)));
     }
 
-    // Slow peers in the global network must not apply backpressure to this peer.
+    // Slow peers in the global network must not apply backpressure to this peer, and a publication that is marked as urgent skips that.
     private static NetworkRouterProtocol.ICommand Unpaced(NetworkRouterProtocol.ICommand publication) => publication switch
     {
         NetworkRouterProtocol.PublishBroadcast m => m with { Options = m.Options with { IsUrgent = true } },
@@ -69,6 +72,7 @@ public sealed class GlobalRouterActor : GuardedActor
     private static NetworkRouterProtocol.ICommand Carried(NetworkRouterProtocol.ICommand command) =>
         command is NetworkRouterProtocol.IPublication publication ? new NetworkRouterProtocol.PublishCarried(publication) : command;
 
+    // What "global" carries home belongs to the network that has escalated it, even if the application has chosen another home since.
     private void OnEnded(EscalationEnded ended)
     {
         _home.Value = ended.Home;

@@ -109,7 +109,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case MediaRenegotiation.Answered m: _received.Media.OnAnswered(m); break;
             case RosterProtocol.Changed: break;      // handled by the update above
             case ActorClock.Due m: m.Call(); break;
-            default: Delegate(message); break;
+            default: PassToParts(message); break;
         }
     }
 
@@ -138,7 +138,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         return _handshakes.IsCurrent(attempt) ? Phase.Handshake : Phase.Ended;
     }
 
-    private void Delegate(object message)
+    private void PassToParts(object message)
     {
         bool isHandled = _sent.TryHandle(message, Sender) || _streams.TryHandle(message, Sender);
         if (!isHandled)

@@ -13,6 +13,7 @@ internal sealed class FrameFilter(RouterContext context, Broadcasts broadcasts, 
     private readonly FrameChecks _checks = new(context.Mesh, context.Memory, context.Routes, context.Clock);
 
     /// <summary>Drops a frame of another network. A link belongs to one network, so the neighbour has broken the protocol.</summary>
+    /// <remarks>Unlike <see cref="RouterContext.Drop"/>, this says nothing about this network's key.</remarks>
     public void DropForeign(RouteFrame route)
     {
         context.Mesh.Counters.Drop(DropReason.WrongNetwork);

@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors;
 /// The router of one network. It <b>filters</b> incoming frames by network name, <b>forwards</b> them to other neighbours and <b>delivers</b> them
 /// to this peer. During a fallback, it <b>escalates</b> this peer's publications to the <see cref="GlobalRouterActor"/>.
 /// </summary>
+/// <remarks>A publication here is a broadcast or a direct message. Topics and requests travel in sessions, and are never escalated.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 {
@@ -21,7 +22,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly WaitingPublications _outbox;
     private readonly RouterLinks _links;
     private IActorRef? _globalRouter;      // set during a fallback, and only in the router of the home network
-    private bool _isSwitching;
+    private bool _isLeavingForOtherNetwork;
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -35,7 +36,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case ReturnHome: OnReturnHome(); break;
             case Rest m: OnRest(m); break;
             case ActorClock.Due m: m.Call(); break;
-            default: Delegate(message); break;
+            default: PassToParts(message); break;
         }
     }
 
@@ -48,8 +49,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             ForwardAndDeliver(route, signature);
     }
 
-    // An escalated publication has no network name yet. The router of "global" stamps and sends it, and replies to the publisher.
-    // A bridge has chosen the network of its broadcast, so that one stays here.
+    // An escalated publication has no network name yet. The GlobalRouterActor passes it to the NetworkRouterActor of "global", which stamps and
+    // sends it, and replies to the publisher. A broadcast that a bridge copies from another network is meant for this one, and stays here.
     private void OnPublication(IPublication publication)
     {
         if (_globalRouter is not null && publication is PublishDirect or PublishBroadcast { Bridge: null })
@@ -85,27 +86,30 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             _broadcasts.Send((PublishBroadcast)publication, replyTo);
     }
 
-    // The fallback supervisor has found too few peers at home. Publications that are not carried over stay in the outbox, and wait for a home link.
+    // The fallback supervisor has found too few peers at home. Publications in the outbox are "carried" along to "global" only if their options
+    // allow that. The others wait for a home link.
     private void OnEscalate(IActorRef globalRouter)
     {
-        _broadcasts.FlushOwn();
+        _broadcasts.FlushOwn();      // these were accepted at home, so they go out there
         _globalRouter = globalRouter;
         foreach ((IPublication publication, IActorRef replyTo) in _outbox.TakeCarried())
             globalRouter.Tell(new GlobalRouterProtocol.Escalated(publication), replyTo);
     }
 
+    // The global router then leaves "global", behind the last escalated publication.
     private void OnReturnHome()
     {
         _globalRouter?.Tell(new GlobalRouterProtocol.EscalationEnded(_context.Network));
         _globalRouter = null;
     }
 
+    // The links are about to close. CarryTo is set when the peer leaves "global": what waits there may be carried home.
     private void OnRest(Rest rest)
     {
         _broadcasts.FlushAll();
         if (rest.CarryTo is not null)
         {
-            _isSwitching = true;
+            _isLeavingForOtherNetwork = true;
             foreach ((IPublication publication, IActorRef replyTo) in _outbox.TakeCarried())
                 rest.CarryTo.Tell(new GlobalRouterProtocol.CarriedHome(publication), replyTo);
         }
@@ -119,7 +123,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             Publish(oldest.Publication, oldest.ReplyTo);
     }
 
-    private void Delegate(object message)
+    private void PassToParts(object message)
     {
         bool isHandled = _routed.TryHandle(message) || _broadcasts.TryHandle(message, Sender) || _links.TryHandle(message);
         if (!isHandled)
@@ -175,7 +179,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
                 $"network '{network}' is restarting after an internal error, and the message may not have been sent; send it again");
         }
 
-        if (_isSwitching)
+        if (_isLeavingForOtherNetwork)
         {
             return new(
                 MeshErrors.NetworkChanged,
