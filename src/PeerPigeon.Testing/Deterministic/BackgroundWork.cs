@@ -13,10 +13,10 @@ internal sealed class BackgroundWork
     /// <inheritdoc cref="TestWorld.FailsOnMeshErrors" />
     public bool FailsOnMeshErrors { get; set; }
 
-    /// <param name="owner">The name of the peer that runs it; null for the test itself.</param>
-    /// <param name="isStrict">Whether any failed call of the mesh counts, whatever <see cref="FailsOnMeshErrors"/> says.</param>
-    /// <param name="isStopping">Whether the owner has begun a clean stop, which makes its calls fail.</param>
-    public void Add(Task task, string? owner, bool isStrict, Func<bool>? isStopping = null)
+    /// <param name="what">Names it in the failure, such as "background work of shop".</param>
+    /// <param name="isStrict">Whether the test has no access to the task, so that any exception counts.</param>
+    /// <param name="isStopping">Whether its process has begun a clean stop, which makes its calls fail.</param>
+    public void Add(Task task, string what, bool isStrict, Func<bool>? isStopping = null)
     {
         if (_works.Count >= _pruneAt)
         {
@@ -24,7 +24,7 @@ internal sealed class BackgroundWork
             _pruneAt = Math.Max(MinPruneSize, _works.Count * 2);
         }
 
-        _works.Add(new Work(task, owner, isStrict, isStopping));
+        _works.Add(new Work(task, what, isStrict, isStopping));
     }
 
     /// <summary>Returns the failure of the oldest work whose exception no code has observed, if any. It is returned only once.</summary>
@@ -36,15 +36,21 @@ internal sealed class BackgroundWork
             Exception error = work.Task.Exception!.InnerException!;
             if (IsCausedByStop(work, error))
                 continue;
-            string owner = work.Owner is null ? "" : $" of {work.Owner}";
-            string description = $"background work{owner} failed (seed {seed}) with {error.GetType().Name}: {error.Message}";
-            if (work.IsStrict || FailsOnMeshErrors || !MayBeCausedByFault(error))
-                return new InvalidOperationException($"{description}; if that is expected, catch the exception, or await the task", error);
+            string description = $"{work.What} failed (seed {seed}) with {error.GetType().Name}: {error.Message}";
+            if (work.IsStrict)
+                return new InvalidOperationException(description, error);
+            if (FailsOnMeshErrors || !MayBeCausedByFault(error))
+                return new InvalidOperationException($"{description}\nIf that is expected, catch the exception, or await the task", error);
             onTolerated?.Invoke(description);
         }
 
         return null;
     }
+
+    /// <summary>Describes work that stands still because it waits in real time, which a test usually ends before; null if there is none.</summary>
+    public string? FindRealDelay() => _works.Find(work => TaskInternals.AwaitsRealDelay(work.Task)) is { } waiting
+        ? $"{waiting.What} awaits a Task.Delay, which runs in real time; use Task.Delay(delay, peer.Time)"
+        : null;
 
     public void Clear() => _works.Clear();
 
@@ -55,5 +61,5 @@ internal sealed class BackgroundWork
     private static bool MayBeCausedByFault(Exception error) =>
         error is MeshException { Code: not MeshErrors.TooLarge and string code } && !code.StartsWith("bad_", StringComparison.Ordinal);
 
-    private sealed record Work(Task Task, string? Owner, bool IsStrict, Func<bool>? IsStopping);
+    private sealed record Work(Task Task, string What, bool IsStrict, Func<bool>? IsStopping);
 }

@@ -85,6 +85,8 @@ public sealed class DeterministicRuntime
 
     internal BackgroundWork Background { get; } = new();
 
+    internal AwaitingActors Awaiting { get; } = new();
+
     /// <summary>Replaces the peer ids in a text by names. A world sets it.</summary>
     internal Func<string, string> NamePeers { get; set; } = static text => text;
 
@@ -142,7 +144,7 @@ public sealed class DeterministicRuntime
     {
         ArgumentNullException.ThrowIfNull(work);
         Task task = Within(_tasks, work);
-        Background.Add(task, owner: null, isStrict: false);
+        Background.Add(task, "background work", isStrict: false);
         return task;
     }
 
@@ -197,7 +199,9 @@ public sealed class DeterministicRuntime
         InvalidOperationException? cause = Background.TakeFailure(Seed, tolerated.Add);
         string? first = cause?.Message ?? tolerated.FirstOrDefault();
         string earlier = first is null ? "" : $"; before that, {first}";
-        return new TimeoutException(message + earlier + DescribeWorld(), cause?.InnerException);
+        string stuck = Awaiting.FindStuck(Elapsed) is { } actor ? $"; {actor}; {AwaitingActors.Remedy}" : "";
+        string delayed = Background.FindRealDelay() is { } work ? $"; {work}" : "";
+        return new TimeoutException(message + earlier + stuck + delayed + DescribeWorld(), cause?.InnerException);
     }
 
     /// <summary>Lets another seed order the work from now on.</summary>
@@ -414,6 +418,8 @@ public sealed class DeterministicRuntime
             mailbox.Run();
         else
             process.Enter(mailbox, static mailbox => mailbox.Run());
+        if (process is { IsApplication: true })
+            Awaiting.OnTurn(queue!, Elapsed);
     }
 
     private InvalidOperationException LivelockError(object item)

@@ -1,11 +1,12 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The two facts about a task that the runtime needs and .NET does not expose: who awaits it, and whether its failure was seen.</summary>
+/// <summary>Facts about a task that .NET does not expose: who awaits it, what it awaits, and whether its failure was seen.</summary>
 /// <remarks>
-/// It reads private fields that debuggers also rely on. If a version of .NET lacks one, the feature that needs it is off, and a test in
-/// <c>TaskTests</c> fails.
+/// It reads private fields that debuggers also rely on. If a version of .NET lacks one, the feature that needs it is off, and its test
+/// fails.
 /// </remarks>
 internal static class TaskInternals
 {
@@ -17,6 +18,7 @@ internal static class TaskInternals
     private static readonly FieldInfo? IsHandled = Exceptions?.FieldType.GetField("m_isHandled", Private);
     private static readonly Type? StateMachine = typeof(Task).Assembly.GetType("System.Runtime.CompilerServices.IAsyncStateMachineBox");
     private static readonly PropertyInfo? MoveNext = StateMachine?.GetProperty("MoveNextAction");
+    private static readonly FieldInfo? DelayTimer = typeof(Task).GetNestedType("DelayPromise", BindingFlags.NonPublic)?.GetField("_timer", Private);
 
     // Under a debugger or a profiler, .NET wraps each continuation.
     private static readonly Type? Wrapper =
@@ -33,6 +35,17 @@ internal static class TaskInternals
         return IsHandled.GetValue(exceptions) is false;
     }
 
+    /// <summary>Whether an asynchronous method, or one that it awaits, is waiting for a <c>Task.Delay</c> of the system's clock.</summary>
+    public static bool AwaitsRealDelay(Task method)
+    {
+        Task innermost = method;
+        while (AwaitedBy(innermost) is { } awaited)
+            innermost = awaited;
+        bool isDelay = innermost.GetType().Name.StartsWith("DelayPromise", StringComparison.Ordinal);
+        object? timer = isDelay ? DelayTimer?.GetValue(innermost) : null;
+        return !innermost.IsCompleted && timer?.GetType().Assembly == typeof(Task).Assembly;
+    }
+
     /// <summary>
     /// Call it before an asynchronous method resumes. Callers that await it with <c>ConfigureAwait(false)</c>, as <c>PipeTo</c> does, would resume
     /// on the thread pool when it returns. They now resume on the given scheduler.
@@ -44,8 +57,12 @@ internal static class TaskInternals
             return;
 
         // Callers await the method, or the task itself if ContinueWith has created it.
-        Task awaited = MethodOf(continuation.AsyncState as Action) ?? continuation;
-        object? callers = Continuations.GetValue(awaited);
+        RedirectCallers(MethodOf(continuation.AsyncState as Action) ?? continuation, scheduler);
+    }
+
+    private static void RedirectCallers(Task awaited, RuntimeTaskScheduler scheduler)
+    {
+        object? callers = Continuations!.GetValue(awaited);
         if (callers is List<object?> several)
         {
             for (int index = 0; index < several.Count; index++)
@@ -55,6 +72,15 @@ internal static class TaskInternals
         {
             Continuations.SetValue(awaited, redirected);
         }
+    }
+
+    // The compiler keeps the awaiter of a suspended method in a field of its state machine.
+    private static Task? AwaitedBy(Task method)
+    {
+        object? machine = method.GetType().GetField("StateMachine")?.GetValue(method);
+        FieldInfo[] fields = machine?.GetType().GetFields(Private) ?? [];
+        IEnumerable<object> awaiters = fields.Select(field => field.GetValue(machine)).OfType<INotifyCompletion>();
+        return awaiters.Select(awaiter => awaiter.GetType().GetField("m_task", Private)?.GetValue(awaiter)).OfType<Task>().FirstOrDefault();
     }
 
     private static Task? MethodOf(Action? resume)
@@ -69,7 +95,12 @@ internal static class TaskInternals
     {
         Action? resume = StateMachine?.IsInstanceOfType(caller) == true ? (Action?)MoveNext?.GetValue(caller) : caller as Action;
         if (resume is null)
+        {
+            // The task of Unwrap, WhenAll or WaitAsync may complete in the same instant, and has callers of its own.
+            if (caller is Task combined)
+                RedirectCallers(combined, scheduler);
             return null;
+        }
 
         // Only a task can create the object that stands for an await on a scheduler, so a task that never completes lends its own.
         Task lender = new TaskCompletionSource().Task;

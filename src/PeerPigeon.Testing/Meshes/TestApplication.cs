@@ -57,10 +57,11 @@ internal sealed class TestApplication
         return actor;
     }
 
-    public Task Begin(Func<Task> work, bool isStrict)
+    public Task Begin(Func<Task> work, bool isStartCallback)
     {
         Task task = _world.Runtime.Within(Process, work);
-        _world.Runtime.Background.Add(task, _name, isStrict, () => IsStopping);
+        string what = isStartCallback ? $"OnStart of {_name}" : $"background work of {_name}";
+        _world.Runtime.Background.Add(task, what, isStrict: isStartCallback, () => IsStopping);
         return task;
     }
 

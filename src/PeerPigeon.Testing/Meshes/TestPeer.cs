@@ -97,6 +97,13 @@ public sealed class TestPeer : IProcessMeshes
 
     internal TestProcess Process { get; }
 
+    /// <summary>The process that the faults of a scenario hit: its own, or that of the service whose room it is.</summary>
+    internal TestProcess Owner
+    {
+        get => field ?? Process;
+        init;
+    }
+
     /// <summary>What a pause has to hold back.</summary>
     internal IEnumerable<RuntimeTaskScheduler> Schedulers => [_environment.Process, Process.Application.Process];
 

@@ -18,7 +18,8 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
     public RuntimeTaskScheduler Process { get; } = new(world.Runtime) { Name = peer.Name };
 
     /// <summary>Null unless the world keeps a journal.</summary>
-    public MessageJournal? Messages { get; } = world.Journal is { } journal ? new MessageJournal(journal, peer.Name) : null;
+    public MessageJournal? Messages { get; } =
+        world.Journal is { } journal ? new MessageJournal(journal, peer.Name, peer.Owner.OnReceived) : null;
 
     public override TaskScheduler Scheduler => Process;
 

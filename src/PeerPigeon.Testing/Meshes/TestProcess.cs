@@ -18,6 +18,9 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     private readonly List<Action> _onStart = [];
     private Task _ending = Task.CompletedTask;
 
+    /// <summary>Raised in a scenario when the application is given a message from another peer.</summary>
+    public event Action? Received;
+
     public string Name => name;
 
     public IProcessMeshes Meshes => meshes;
@@ -43,7 +46,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
             Application.Run(callback);
     }
 
-    public void OnStart(Func<Task> callback) => OnStart(new Action(() => _ = Application.Begin(callback, isStrict: true)));
+    public void OnStart(Func<Task> callback) => OnStart(new Action(() => _ = Application.Begin(callback, isStartCallback: true)));
 
     public IActorRef ActorOf(Props props, string? actorName)
     {
@@ -54,7 +57,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     public Task Begin(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return RunningApplication.Begin(work, isStrict: false);
+        return RunningApplication.Begin(work, isStartCallback: false);
     }
 
     public void Start()
@@ -62,7 +65,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         if (_runtime.Thread.IsInside)
         {
             Task started = _runtime.Within(_runtime.Tasks, StartWhenEndedAsync);
-            _runtime.Background.Add(started, name, isStrict: true);
+            _runtime.Background.Add(started, $"the restart of {name}, with its OnStart,", isStrict: true);
             return;
         }
 
@@ -93,7 +96,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         if (_runtime.Thread.IsInside)
         {
             _ending = _runtime.Within(_runtime.Tasks, () => StopAndEndAsync(application));
-            _runtime.Background.Add(_ending, name, isStrict: true);
+            _runtime.Background.Add(_ending, $"the end of {name}", isStrict: true);
             return _ending;
         }
 
@@ -114,8 +117,10 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         }
 
         _ending = _runtime.Within(_runtime.Tasks, () => EndAsync(isNoticed));
-        _runtime.Background.Add(_ending, name, isStrict: true);
+        _runtime.Background.Add(_ending, $"the end of {name}", isStrict: true);
     }
+
+    public void OnReceived() => Received?.Invoke();
 
     public IDisposable Pause()
     {

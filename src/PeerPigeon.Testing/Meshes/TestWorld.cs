@@ -76,6 +76,7 @@ public sealed class TestWorld : IDisposable
         Runtime.NamePeers = Names.Replace;
         Runtime.DescribeWorld = Describe;
         _log = Logging.GetLogger(system, nameof(TestWorld));
+        UnknownSettings.Warn(system);
         _random = new(Seed);
         _keys = new(_random.Fork());
         _hubSettings = HubSettings.From(system.Settings.Config.WithFallback(HubConfig.Reference));
@@ -242,6 +243,7 @@ public sealed class TestWorld : IDisposable
         {
             State = state ?? CreateState(options, key),
             Room = name,
+            Owner = service.Process,
             ClockOffset = service.ClockOffset,
         });
     }

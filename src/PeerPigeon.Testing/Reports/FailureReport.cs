@@ -1,13 +1,15 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace PeerPigeon.TestKit;
 
 /// <summary>Explains a failed run: as the text of an exception, and as a timeline in an HTML file.</summary>
 /// <param name="command">The command that runs the test or program.</param>
-internal sealed class FailureReport(TestScenario scenario, RunResult result, string command)
+internal sealed partial class FailureReport(TestScenario scenario, RunResult result, string command)
 {
     private const int LastEvents = 25;
+    private const int MaxIds = 3;
     private const int MaxNameLength = 80;
 
     private const string NotRepeatable = "The failure did not recur when the seed ran again, so no faults were removed. Your code depends on "
@@ -21,6 +23,10 @@ internal sealed class FailureReport(TestScenario scenario, RunResult result, str
 
     private string ReplayCommand => $"{command} {new Replay(result.Seed, [.. result.Faults.Select(fault => fault.Number)])}";
 
+    // Timers tick all the time, and matter only if one has just caused the failure.
+    private IEnumerable<JournalEntry> Events =>
+        result.Journal.Entries.Where(entry => entry.At == _failure.At || (entry.At < _failure.At && entry.Kind != JournalKind.Timer));
+
     public ScenarioFailedException ToException()
     {
         string? path = TryWriteTimeline(out string? error);
@@ -33,6 +39,7 @@ internal sealed class FailureReport(TestScenario scenario, RunResult result, str
 
         text.Append(CultureInfo.InvariantCulture, $"\nFaults ({result.Faults.Length} of {result.Scheduled}):\n");
         AppendLines(text, result.Faults.Select(fault => fault.ToString()));
+        AppendMentions(text);
         AppendLastEvents(text);
         text.Append("\nReplay: ").Append(ReplayCommand).Append('\n');
         text.Append("Timeline: ").Append(path ?? $"not written ({error}); set ReportDirectory");
@@ -50,10 +57,23 @@ internal sealed class FailureReport(TestScenario scenario, RunResult result, str
             text.Append("  ").Append(line).Append('\n');
     }
 
+    // The cause of a lost order may be minutes before the failure, but its id is in the details.
+    private void AppendMentions(StringBuilder text)
+    {
+        string[] ids = [.. Ids.Matches(_failure.Details).Select(id => id.Value).Distinct(StringComparer.Ordinal).Take(MaxIds)];
+        if (ids.Length == 0 || _failure.Cause is not null || _failure.Summary == RunJournal.NotDeterministic)
+            return;
+        JournalEntry[] mentions = [.. Events.Where(entry => Ids.Matches(entry.Text).Any(id => ids.Contains(id.Value))).Take(LastEvents)];
+        if (mentions.Length == 0)
+            return;
+        text.Append(CultureInfo.InvariantCulture, $"\nFirst events that mention {string.Join(", ", ids)}:\n");
+        AppendLines(text, mentions.Select(entry => entry.ToString()));
+    }
+
     // Networks do not affect each other, so if an event of one has caused the failure, those of the others would only crowd it out.
     private void AppendLastEvents(StringBuilder text)
     {
-        JournalEntry[] entries = [.. result.Journal.Entries.Where(entry => entry.At <= _failure.At)];
+        JournalEntry[] entries = [.. Events];
         Dictionary<string, string?> homes = result.Journal.Presences.DistinctBy(presence => presence.Peer, StringComparer.Ordinal)
             .ToDictionary(presence => presence.Peer, presence => presence.Network, StringComparer.Ordinal);
         string? network = entries is [.., var last] && last.At == _failure.At ? homes.GetValueOrDefault(last.Subject) : null;
@@ -81,4 +101,8 @@ internal sealed class FailureReport(TestScenario scenario, RunResult result, str
             return null;
         }
     }
+
+    // A word with a digit in it.
+    [GeneratedRegex(@"\b(?=[\w-]*\d)[\w-]+", RegexOptions.None, matchTimeoutMilliseconds: 60_000)]
+    private static partial Regex Ids { get; }
 }

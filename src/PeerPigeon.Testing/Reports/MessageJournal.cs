@@ -6,7 +6,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.TestKit;
 
 /// <summary>Writes the messages and the network changes of one run of a peer to the <see cref="RunJournal"/>.</summary>
-internal sealed class MessageJournal(RunJournal journal, string peer) : IMessageTap
+/// <param name="onReceived">Called for each topic message, request and durable message that arrives.</param>
+internal sealed class MessageJournal(RunJournal journal, string peer, Action onReceived) : IMessageTap
 {
     private bool _hasStopped;
 
@@ -30,7 +31,11 @@ internal sealed class MessageJournal(RunJournal journal, string peer) : IMessage
 
     public void OnFailed(string topic, Exception error) => Add($"its call of '{topic}' fails: {(error as MeshException)?.Code ?? error.Message}");
 
-    public void OnReceived(string topic, object? value, PeerId from) => Add($"receives '{topic}' {RunJournal.Show(value)} from {from}");
+    public void OnReceived(string topic, object? value, PeerId from)
+    {
+        Add($"receives '{topic}' {RunJournal.Show(value)} from {from}");
+        onReceived();
+    }
 
     public void OnReply(string topic, object? value, PeerId from) => Add($"gets the reply {RunJournal.Show(value)} to '{topic}' from {from}");
 

@@ -12,6 +12,9 @@ internal enum JournalKind
     /// <summary>An actor has received a message, or the application has sent or received one through the mesh.</summary>
     Message,
 
+    /// <summary>An actor has received the message of one of its timers.</summary>
+    Timer,
+
     /// <summary>The test has done something to a process, a line or a hub.</summary>
     Fault,
 
@@ -31,7 +34,7 @@ internal readonly record struct JournalEntry(TimeSpan At, long Step, JournalKind
 }
 
 /// <summary>Records the events of one run by name and virtual time, for the report of a failure and to compare two runs.</summary>
-/// <param name="keepsAll">Whether it keeps up to a million events, instead of the last few thousand.</param>
+/// <param name="keepsAll">Whether it keeps up to 200,000 events, instead of the last few thousand.</param>
 internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
 {
     public const string NotDeterministic = "two runs of the seed differ";
@@ -40,7 +43,7 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
     private const int MaxElements = 10;
     private const int MaxPresences = 100_000;
 
-    private readonly int _capacity = keepsAll ? 1_000_000 : 5_000;
+    private readonly int _capacity = keepsAll ? 200_000 : 5_000;
     private readonly Queue<JournalEntry> _entries = new();
     private readonly List<(TimeSpan At, string Peer, string? Network)> _presences = [];
     private long _steps;
@@ -73,7 +76,7 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
                 IFormattable formattable => formattable.ToString(null, CultureInfo.InvariantCulture),
                 ICollection { Count: <= MaxElements } few => $"[{string.Join(", ", few.Cast<object?>().Select(item => $"{item}"))}]",
                 ICollection many => $"[{many.Count} elements]",
-                _ => TryShowTopicMessage(value) ?? value.ToString() ?? "",
+                _ => TryShowTopicMessage(value) ?? TryShowPersistenceMessage(value) ?? value.ToString() ?? "",
             };
         }
         catch (Exception error)
@@ -93,15 +96,20 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
         }
 
         // An actor's uid is random, and so would differ between two runs.
-        string named = world.Names.Replace(ActorUids.Replace(text, ""));
+        string named = world.Names.Replace(ActorUids.Replace(text, "")).ReplaceLineEndings(" ");
         string brief = named.Length <= MaxTextLength ? named : string.Concat(named.AsSpan(0, MaxTextLength), "…");
         _entries.Enqueue(new JournalEntry(world.Runtime.Elapsed, world.Runtime.Steps, kind, subject, Markup.Text(brief)));
     }
 
     public void AddActorMessage(string process, IActorRef actor, object message)
     {
-        string shown = TimerEnvelope.Replace(Show(message), "the timer ${message}");
-        Add(JournalKind.Message, process, $"{actor.Path.Name.Split('@')[0]} handles {shown}");
+        string shown = Show(message);
+        Match timer = TimerEnvelope.Match(shown);
+        string name = actor.Path.Name.Split('@')[0];
+        if (timer.Success)
+            Add(JournalKind.Timer, process, $"{name} handles the timer {timer.Groups["message"].Value}");
+        else
+            Add(JournalKind.Message, process, $"{name} handles {shown}");
     }
 
     /// <summary>Keeps all warnings and errors, and the other events of the user's own code. The mesh's would bury those.</summary>
@@ -111,7 +119,10 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
         if (logged.LogLevel() < LogLevel.WarningLevel && !process.IsApplication)
             return;
         string cause = logged.Cause is { } error ? $" ({error.GetType().Name}: {error.Message})" : "";
-        Add(JournalKind.Log, process.Name ?? "test", $"{VirtualTimeLogger.LevelOf(logged)} {logged.Message}{cause}");
+
+        // The supervisor logs the exception of an actor, under that actor's path.
+        string subject = process.Name ?? ActorUids.Replace(logged.LogSource, "").Replace("akka://world", "", StringComparison.Ordinal);
+        Add(JournalKind.Log, subject, $"{VirtualTimeLogger.LevelOf(logged)} {logged.Message}{cause}");
     }
 
     public void AddPresence(string peer, string? network)
@@ -157,6 +168,17 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
             return null;
         object? topic = type.GetProperty(nameof(TopicMessage<>.Topic))!.GetValue(value);
         return $"'{topic}' {Show(type.GetProperty(nameof(TopicMessage<>.Value))!.GetValue(value))}";
+    }
+
+    // These have random ids, counters of the whole process and real dates, which would differ between two runs.
+    private static string? TryShowPersistenceMessage(object value)
+    {
+        Type type = value.GetType();
+        if (type.Assembly.GetName().Name != "Akka.Persistence")
+            return null;
+        object? persistent = type.GetProperty("Persistent")?.GetValue(value);
+        object? payload = persistent?.GetType().GetProperty("Payload")?.GetValue(persistent);
+        return payload is null ? type.Name : $"{type.Name} {Show(payload)}";
     }
 
     // Akka.NET wraps the message of an actor's timer in an internal type.

@@ -7,7 +7,10 @@ namespace PeerPigeon.TestKit;
 /// <summary>Renders a failed run as one HTML page: a chart of its peers and faults, and its last events.</summary>
 internal sealed class ScenarioPage(string scenario, RunResult result, string headline, string replayCommand)
 {
-    private const int MaxEvents = 2000;
+    private const int LastEvents = 500;
+    private const int EventsNearFaults = 1500;
+
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(5);
 
     private readonly RunJournal _journal = result.Journal;
     private readonly Failure _failure = result.Failure!;
@@ -70,11 +73,18 @@ internal sealed class ScenarioPage(string scenario, RunResult result, string hea
 
     private XElement[] Events()
     {
-        long omitted = _journal.Dropped + Math.Max(0, _journal.Entries.Count - MaxEvents);
-        XElement table = Table(["time", "who", "event"], _journal.Entries.Reverse().Take(MaxEvents).Select(EventRow));
-        string note = string.Create(CultureInfo.InvariantCulture, $"{omitted:#,0} earlier events are left out.");
-        return omitted == 0 ? [table] : [table, Element("p", Class("legend"), note)];
+        JournalEntry[] all = [.. _journal.Entries.Where(entry => entry.Kind != JournalKind.Timer || entry.At == _failure.At)];
+        int firstOfLast = Math.Max(0, all.Length - LastEvents);
+        IEnumerable<JournalEntry> earlier = all.Take(firstOfLast).Where(IsNearFault).TakeLast(EventsNearFaults);
+        JournalEntry[] shown = [.. earlier, .. all.Skip(firstOfLast)];
+        long omitted = _journal.Dropped + all.Length - shown.Length;
+        XElement table = Table(["time", "who", "event"], Enumerable.Reverse(shown).Select(EventRow));
+        string note = string.Create(
+            CultureInfo.InvariantCulture, $"These are the last events, and those near a fault; {omitted:#,0} others are left out.");
+        return omitted == 0 ? [table] : [Element("p", Class("legend"), note), table];
     }
+
+    private bool IsNearFault(JournalEntry entry) => result.Faults.Any(fault => entry.At >= fault.Start - Margin && entry.At <= fault.End + Margin);
 
     private static XElement EventRow(JournalEntry entry) => Element(
         "tr",

@@ -28,6 +28,34 @@ internal sealed class FaultEffects(TestWorld world)
         return new Cleanup(() => process.Meshes.ClockOffset -= jump);
     }
 
+    /// <summary>Crashes a process in the instant in which it handles its next message, or after a time without one.</summary>
+    /// <remarks>Handlers take no virtual time, so a crash at a random moment would almost never fall between a write and its confirmation.</remarks>
+    /// <param name="turns">For how many turns of the world the handling may go on first.</param>
+    public IDisposable CrashWhileHandling(TestProcess process, bool isNoticed, int turns, TimeSpan atLatest)
+    {
+        bool hasEnded = false;
+        TaskCompletionSource due = new();
+        ITimer timer = world.Time.CreateTimer(_ => OnDue(), state: null, atLatest, Timeout.InfiniteTimeSpan);
+        process.Received += OnDue;
+        _ = world.Begin(async () =>
+        {
+            await due.Task;
+            for (int turn = 0; turn < turns; turn++)
+                await Task.Yield();
+            if (!hasEnded)
+                process.Crash(isNoticed);
+        });
+        return new Cleanup(() =>
+        {
+            hasEnded = true;
+            process.Received -= OnDue;
+            timer.Dispose();
+            process.Start();
+        });
+
+        void OnDue() => due.TrySetResult();
+    }
+
     /// <remarks>A replica that is being replaced when the fault ends still restarts.</remarks>
     public IDisposable Deploy(TestProcess[] replicas)
     {

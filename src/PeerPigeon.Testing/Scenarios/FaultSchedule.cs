@@ -12,6 +12,9 @@ internal sealed class FaultSchedule
 
     private const int MaxDraws = 20;
 
+    // About as many as a message needs from its handler, through an actor and a journal, to its confirmation.
+    private const int MaxTurnsBeforeCrash = 12;
+
     private readonly TestScenario _scenario;
     private readonly TestWorld _world;
     private readonly FaultEffects _effects;
@@ -70,7 +73,7 @@ internal sealed class FaultSchedule
         TimeSpan length = Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(40));
         Fault fault = kind switch
         {
-            FaultKinds.Crash => DrawCrash(),
+            FaultKinds.Crash => DrawCrash(length),
             FaultKinds.Deployment => DrawDeployment(out length),
             FaultKinds.Pause => OnOne("is paused", process => process.Pause()),
             FaultKinds.Partition => OnIsland("cut off from the other peers", _effects.Partition),
@@ -85,12 +88,17 @@ internal sealed class FaultSchedule
         return fault with { Kind = kind, Start = start, Length = length < left ? length : left };
     }
 
-    private Fault DrawCrash()
+    private Fault DrawCrash(TimeSpan length)
     {
         TestProcess process = Pick(_restartable);
         bool isNoticed = _random.Next(3) > 0;
         string verb = isNoticed ? "crashes" : "loses power";
-        return new Fault([process.Name], $"{process.Name} {verb}, and is down", () => FaultEffects.Crash(process, isNoticed));
+        if (_random.Next(3) == 0)
+            return new Fault([process.Name], $"{process.Name} {verb}, and is down", () => FaultEffects.Crash(process, isNoticed));
+        int turns = _random.Next(MaxTurnsBeforeCrash);
+        return new Fault(
+            [process.Name], $"{process.Name} {verb} at its next message, and is down",
+            () => _effects.CrashWhileHandling(process, isNoticed, turns, atLatest: length / 2));
     }
 
     private Fault DrawDeployment(out TimeSpan length)

@@ -87,7 +87,7 @@ public sealed class ScenarioRun
         Spared.Add(service.Process);
     }
 
-    /// <summary>Lets actors and handlers throw this type of exception. Any other that is logged as an error fails the run.</summary>
+    /// <summary>Lets actors and handlers throw this type of exception. Any other fails the run.</summary>
     public void AllowException<TException>()
         where TException : Exception => _allowedExceptions.Add(typeof(TException));
 

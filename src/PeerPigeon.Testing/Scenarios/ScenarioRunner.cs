@@ -42,7 +42,7 @@ internal sealed class ScenarioRunner(TestScenario scenario, Action<ScenarioRun> 
 
     private RunResult RunSeed(ulong seed, ImmutableArray<int>? only)
     {
-        RunResult first = SingleRun.Execute(scenario, setUp, seed, only, keepsAll: scenario.CheckDeterminism);
+        RunResult first = SingleRun.Execute(scenario, setUp, seed, only, keepsAll: scenario.CheckDeterminism || only is not null);
         if (!scenario.CheckDeterminism || first.Failure is not null)
             return first;
         RunResult second = SingleRun.Execute(scenario, setUp, seed, only, keepsAll: true);
@@ -86,7 +86,7 @@ internal sealed class ScenarioRunner(TestScenario scenario, Action<ScenarioRun> 
 
     private RunResult? Reproduce(RunResult failed, IReadOnlyCollection<int> faults)
     {
-        RunResult result = SingleRun.Execute(scenario, setUp, failed.Seed, faults, keepsAll: false);
+        RunResult result = SingleRun.Execute(scenario, setUp, failed.Seed, faults, keepsAll: true);
         return result.Failure?.Summary == failed.Failure!.Summary ? result : null;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit;
 
@@ -88,15 +89,22 @@ internal sealed class SingleRun : IDisposable
 
     private void Recover()
     {
+        if (_runtime.Background.FindRealDelay() is { } delayed)
+            Fail("background work waits in real time", delayed, cause: null);
         _run.IsRecovering = true;
         _runtime.Within(_runtime.Tasks, _active.EndAll);
         _journal.Add(JournalKind.Fault, "test", "all faults have healed");
         TimeSpan settleTime = SettleTime < _scenario.RecoveryTime ? SettleTime : _scenario.RecoveryTime;
         RunUntil(static () => false, settleTime);
-        RunUntil(() => _run.FinalConditions.TrueForAll(condition => condition.Check()), _scenario.RecoveryTime - settleTime);
+        RunUntil(HasRecovered, _scenario.RecoveryTime - settleTime);
+        if (_runtime.Awaiting.FindStuck(_runtime.Elapsed) is { } stuck)
+            Fail("an actor is stuck in an asynchronous handler", $"{stuck}; {AwaitingActors.Remedy}", cause: null);
         if (_failure is null && _run.FinalConditions.Find(condition => !condition.Check()) is { } unmet)
             Fail($"the final condition '{unmet.Name}' does not hold after the recovery time", unmet.Explain(), unmet.Error);
     }
+
+    private bool HasRecovered() =>
+        _runtime.Awaiting.FindStuck(_runtime.Elapsed) is null && _run.FinalConditions.TrueForAll(condition => condition.Check());
 
     // It returns early at the first failure.
     private void RunUntil(Func<bool> isDone, TimeSpan within)
@@ -131,19 +139,28 @@ internal sealed class SingleRun : IDisposable
         return _failure is null;
     }
 
-    // Supervision would hide an exception or a failed assertion in the user's actor.
+    // Supervision would hide an exception or a failed assertion in the user's actor, and a retry that in a handler.
     private void OnLogged(LogEvent logged)
     {
         _journal.AddLog(logged);
-        if (logged is not Error { Cause: { } thrown })
+
+        // The runtime reports a foreign thread itself, and a handler may pass on the failure of its own call.
+        if (logged.Cause is not { } thrown || thrown is SchedulerException)
+            return;
+        bool isFromHandler = thrown is not (MeshException or OperationCanceledException) && IsHandlerFailure(logged);
+        if (logged is not Error && !isFromHandler)
             return;
         Exception cause = thrown is ActorInitializationException { InnerException: { } inner } ? inner.GetBaseException() : thrown;
         if (!_run.Allows(cause))
         {
-            string remedy = $"if that is expected, call run.AllowException<{cause.GetType().Name}>()";
-            Fail($"an actor or a handler threw {cause.GetType().Name}", $"{cause.Message} (in {logged.LogSource}); {remedy}", cause);
+            string remedy = $"If that is expected, call run.AllowException<{cause.GetType().Name}>().";
+            Fail($"an actor or a handler threw {cause.GetType().Name}", $"{cause.Message}\n{remedy}", cause);
         }
     }
+
+    private static bool IsHandlerFailure(LogEvent logged) =>
+        logged.TryGetProperties(out IReadOnlyDictionary<string, object>? properties)
+        && properties?.GetValueOrDefault(LogLine.NameProperty) is nameof(MeshLog.RequestHandlerThrew);
 
     private void Try(string phase, Action action)
     {

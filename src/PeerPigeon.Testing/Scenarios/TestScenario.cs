@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using PeerPigeon.Actors;
+using PeerPigeon.Hocon;
 
 namespace PeerPigeon.TestKit;
 
@@ -82,6 +85,8 @@ public sealed class TestScenario
     {
         ArgumentNullException.ThrowIfNull(setUp);
         Validate();
+        if (setUp.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
+            throw new ArgumentException("the set-up must not be async; wait for a call with run.World.Run, or begin it in OnStart", nameof(setUp));
         ScenarioRunner runner = new(this, setUp, Replay.CommandOfCaller());
         if (Replay.Read(ReadVariable) is { } replay)
             runner.RunOne(replay);
@@ -100,6 +105,11 @@ public sealed class TestScenario
         Require(Parallelism >= 1, nameof(Parallelism), Parallelism, "at least 1");
         Require(Settings is not null, nameof(Settings), "null", "HOCON, or empty");
         Require(!string.IsNullOrWhiteSpace(ReportDirectory), nameof(ReportDirectory), "empty", "a path");
+
+        // A scenario prints no log, so a misspelt key would let it pass without having tested that setting.
+        string[] unknown = UnknownSettings.Describe(HoconConfig.Parse(Settings!));
+        if (unknown.Length > 0)
+            throw new InvalidOperationException($"Settings of the scenario '{Name}': {string.Join("; ", unknown)}");
     }
 
     private void Require(bool isValid, string setting, object value, string rule)

@@ -21,6 +21,7 @@ public sealed class TaskTests
         office.Mesh.Handle<int, int>("double", (number, _) => Task.FromResult(2 * number));
         world.Advance(5 * Second);
         IPeerPigeonMesh mesh = shop.Mesh;
+        TestService service = world.AddService();
         Func<Task>[] calls =
         [
             () => mesh.AskAsync<int>(To.Name("office"), "double", 21),
@@ -35,7 +36,13 @@ public sealed class TaskTests
             () => mesh.Storage.StoreAsync("price", 1),
             () => mesh.Storage.GetAsync("price"),
             () => mesh.WaitUntilKnownAsync(To.Name("office")),
+            () => mesh.Storage.Counter("sales").GetAsync(),
+            () => mesh.Storage.WaitUntilCaughtUpAsync(Second),
+            () => service.Registry.OpenAsync("lobby", new MeshOptions()),
+            () => service.Registry.Rooms[0].DisposeAsync().AsTask(),
             () => OwnMethodAsync(mesh),
+            () => mesh.DisconnectAsync(),
+            () => mesh.ConnectAsync(),
         ];
         List<int> threads = [];
         IActorRef actor = shop.ActorOf(Props.Create(() => new Piper(threads)));

@@ -213,7 +213,7 @@ public sealed class OwnActorTests : IDisposable
         protected override void PostStop() => _mediator.Tell(new MeshPubSub.Publish("till", "closed"));
     }
 
-    private sealed class Counter : ReceivePersistentActor
+    internal sealed class Counter : ReceivePersistentActor
     {
         private int _sum;
 

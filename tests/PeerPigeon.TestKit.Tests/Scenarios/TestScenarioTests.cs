@@ -40,7 +40,7 @@ public sealed class TestScenarioTests : IDisposable
 
         ScenarioFailedException failure = Assert.Throws<ScenarioFailedException>(() => scenario.Run(run => Orders(run, keepsState: false)));
 
-        Assert.Matches("^#. at 0.:.*: office (crashes|loses power), and is down for", Assert.Single(failure.Faults));
+        Assert.Matches("^#. at 0.:.*: office (crashes|loses power).*, and is down for", Assert.Single(failure.Faults));
         Assert.Contains("the invariant 'no booked order is forgotten' is broken at 0", failure.Message, StringComparison.Ordinal);
         Assert.Matches(@"\n  \d\d:\d\d\.\d{3} shop: enqueues 'orders' ", failure.Message);
         Assert.Contains(
@@ -154,6 +154,7 @@ public sealed class TestScenarioTests : IDisposable
 
     [Theory]
     [InlineData("actor", "an actor or a handler threw InvalidDataException")]
+    [InlineData("handler", "an actor or a handler threw InvalidDataException")]
     [InlineData("workload", "background work threw InvalidDataException")]
     [InlineData("invariant", "InvalidDataException: the stock is negative")]
     [InlineData("set-up", "the set-up threw InvalidDataException")]
@@ -162,7 +163,10 @@ public sealed class TestScenarioTests : IDisposable
         ScenarioFailedException failure = Fail(run =>
         {
             ThrowIn("set-up");
-            IActorRef actor = AddPeer(run, "shop").ActorOf(Props.Create(() => new Runner()));
+            TestPeer shop = AddPeer(run, "shop");
+            IActorRef actor = shop.ActorOf(Props.Create(() => new Runner()));
+            shop.Mesh.Handle<int, bool>("stock", (_, _) => Task.FromResult(ThrowIn("handler")));
+            run.Every(Second, () => shop.Mesh.EnqueueAsync(To.Name("shop"), "stock", 1, 60 * Second));
             run.Every(Second, () => actor.Tell(new Action(() => ThrowIn("actor"))));
             run.Every(Second, () => ThrowIn("workload"));
             run.Always("nothing breaks", () => ThrowIn("invariant"));
@@ -172,6 +176,81 @@ public sealed class TestScenarioTests : IDisposable
         Assert.IsType<InvalidDataException>(failure.InnerException);
 
         bool ThrowIn(string here) => here == place ? throw new InvalidDataException("the stock is negative") : true;
+    }
+
+    [Fact]
+    public void Actor_that_stays_in_an_asynchronous_handler_fails_the_run()
+    {
+        ScenarioFailedException failure = Fail(run =>
+        {
+            AddPeer(run, "shop").ActorOf(Props.Create(() => new Runner()), "till").Tell(Task.Delay(Timeout.Infinite, CancellationToken.None));
+            run.Always("nothing breaks", () => true);
+        });
+
+        Assert.Contains("/user/till@shop has awaited a task since 00:00.000; if it awaits a Task.Delay", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Work_that_awaits_a_real_delay_fails_the_run()
+    {
+        using CancellationTokenSource testEnded = new();
+        ScenarioFailedException failure = Fail(run =>
+        {
+            AddPeer(run, "office").OnStart(async peer => await Task.Delay(TimeSpan.FromDays(1), peer.Time));
+            AddPeer(run, "shop").OnStart(async _ => await PauseAsync());
+            run.Always("nothing breaks", () => true);
+        });
+
+        Assert.Contains("OnStart of shop awaits a Task.Delay, which runs in real time", failure.Message, StringComparison.Ordinal);
+
+        async Task PauseAsync() => await Task.Delay(TimeSpan.FromDays(1), testEnded.Token);
+    }
+
+    [Fact]
+    public void Crash_between_a_write_and_its_confirmation_shows_a_handler_that_is_not_idempotent()
+    {
+        ScenarioFailedException failure = Assert.Throws<ScenarioFailedException>(() => Scenario(FaultKinds.Crash, faults: 4, seeds: 10).Run(run =>
+        {
+            List<string> booked = [];
+            TestPeer shop = AddPeer(run, "shop");
+            AddPeer(run, "office").OnStart(office => office.Mesh.Handle<string, bool>("orders", (order, _) =>
+            {
+                booked.Add(order);
+                return Task.FromResult(true);
+            }));
+            run.World.WaitUntil(() => shop.Mesh.FindMembers(To.Name("office")).Count == 1);
+            int orders = 0;
+            run.Every(2 * Second, () => shop.Mesh.EnqueueAsync(To.Name("office"), "orders", $"o{++orders}", TimeSpan.FromHours(1)));
+            string? Twice() => booked.CountBy(order => order, StringComparer.Ordinal).FirstOrDefault(count => count.Value > 1).Key;
+            run.Eventually("each order is booked once", () => Twice() is null, () => $"{Twice()} was booked twice");
+        }));
+
+        Assert.Contains("at its next message", Assert.Single(failure.Faults), StringComparison.Ordinal);
+        Assert.Matches(@"First events that mention o\d+:\n.*shop: enqueues.*\n.*office: receives.*\n.*office: receives", failure.Message);
+    }
+
+    [Fact]
+    public void Persistent_actor_repeats_exactly()
+    {
+        int runs = 0;
+        new TestScenario("ledger") { Seeds = 1, Duration = 20 * Second, Faults = FaultKinds.Crash, CheckDeterminism = true }.Run(run =>
+        {
+            runs++;
+            AddPeer(run, "shop").OnStart(peer => peer.ActorOf(Props.Create(() => new OwnActorTests.Counter("shop"))).Tell(1));
+            run.Always("nothing breaks", () => true);
+        });
+
+        Assert.Equal(2, runs);
+    }
+
+    [Fact]
+    public void Misspelt_setting_is_refused()
+    {
+        TestScenario scenario = new("orders") { Settings = "peerpigeon.fallback.dealy = 2 s" };
+
+        InvalidOperationException error = Assert.Throws<InvalidOperationException>(() => scenario.Run(run => Orders(run, keepsState: true)));
+
+        Assert.Contains("peerpigeon.fallback.dealy", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -290,6 +369,10 @@ public sealed class TestScenarioTests : IDisposable
 
     private sealed class Runner : ReceiveActor
     {
-        public Runner() => Receive<Action>(action => action());
+        public Runner()
+        {
+            Receive<Action>(action => action());
+            ReceiveAsync<Task>(task => task);
+        }
     }
 }
