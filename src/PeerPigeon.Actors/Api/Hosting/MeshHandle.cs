@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Features.Messaging;
@@ -6,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Owns a room: a mesh that was opened at run time. Dispose it to leave the network and release the mesh.</summary>
 /// <remarks>A room also closes when its host or its actor system stops.</remarks>
-public sealed class MeshHandle : IAsyncDisposable
+public class MeshHandle : IAsyncDisposable
 {
     private readonly Room _room;
     private readonly IRoomMesh _mesh;
@@ -17,6 +18,11 @@ public sealed class MeshHandle : IAsyncDisposable
         _room = room;
         _mesh = mesh;
         _services = services;
+    }
+
+    private protected MeshHandle(MeshHandle other)
+        : this(other._room, other._mesh, other._services)
+    {
     }
 
     /// <summary>The name of the room in its registry, in logs and in health checks.</summary>
@@ -37,6 +43,9 @@ public sealed class MeshHandle : IAsyncDisposable
     /// <summary>Completes when the room has closed, for any reason, and has released its name and state directory.</summary>
     public Task Closed => _room.Released;
 
+    /// <summary>The handle that the room's opening has returned.</summary>
+    private MeshHandle Original => _room.Handle!;
+
     /// <summary>Adds a handler for the publications, requests and durable messages on a topic. Each message gets its own service scope.</summary>
     /// <remarks>Call it in the set-up callback of <c>OpenAsync</c>, so that the handler is in place before the room's first message.</remarks>
     /// <param name="pattern">A topic or a pattern.</param>
@@ -56,7 +65,7 @@ public sealed class MeshHandle : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(handler);
         ObjectDisposedException.ThrowIf(_room.IsClosing, this);
-        HandlerRegistration registration = new(Name, pattern, options, new HandlerDelegate(pattern, handler, room: this));
+        HandlerRegistration registration = new(Name, pattern, options, new HandlerDelegate(pattern, handler, Original));
         registration.Attach(_services, _mesh.Mesh);
     }
 
@@ -68,9 +77,16 @@ public sealed class MeshHandle : IAsyncDisposable
     /// <c>HostOptions.ShutdownTimeout</c> (30 s) limits the wait for handlers and messages. Inside one of the room's own request handlers, the call
     /// returns at once, and the room closes after that handler has replied. Work that the handler has started can await <see cref="Closed"/>.
     /// </remarks>
+    [SuppressMessage("Usage", "CA1816", Justification = "Only this assembly can derive from it, and has no finalizer.")]
     public ValueTask DisposeAsync()
     {
         Task closed = _room.CloseAsync();
         return RequestHandler.IsRunningIn(_mesh.Mesh.View.Endpoints) ? default : new ValueTask(closed);
     }
+
+    /// <summary>Whether the other object is a handle of the same room, such as the one that a service scope provides.</summary>
+    public override bool Equals(object? obj) => obj is MeshHandle other && other._room == _room;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => _room.GetHashCode();
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors;
@@ -89,6 +90,20 @@ public sealed partial class MeshRegistry
         return CreateRoom(name).OpenAsync(options, defaultNetwork: name, setUp, cancellationToken);
     }
 
+    /// <summary>Creates a service scope that works for a room, as a background job needs it. See <see cref="CurrentRoom"/>.</summary>
+    /// <exception cref="InvalidOperationException">No such room is open, or the registry has no host.</exception>
+    public AsyncServiceScope CreateScope(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return CreateScope(current => current.Select(name));
+    }
+
+    /// <summary>Creates a service scope that works for this room, also if it is still opening or has closed.</summary>
+    internal AsyncServiceScope CreateScope(MeshHandle room) => CreateScope(current => current.Select(room.Name, room));
+
+    /// <summary>The open room with this name, or null.</summary>
+    internal MeshHandle? FindRoom(string name) => _rooms.GetValueOrDefault(name) is { IsOpen: true } room ? room.Handle : null;
+
     /// <summary>Opens a room under its network's name and a number, because one actor system may have several peers in a network.</summary>
     internal Task<MeshHandle> OpenUnnamedAsync(MeshOptions options, CancellationToken cancellationToken)
     {
@@ -111,6 +126,23 @@ public sealed partial class MeshRegistry
             throw new ArgumentException($"the name of a room must have 1 to {MaxNameLength} characters, and has {name.Length}", nameof(name));
         if (name.Any(char.IsControl))
             throw new ArgumentException($"the room name '{Uri.EscapeDataString(name)}' has a control character; remove it", nameof(name));
+    }
+
+    private AsyncServiceScope CreateScope(Action<CurrentRoom> select)
+    {
+        IServiceProvider services = _environment?.Services
+            ?? throw new InvalidOperationException("this registry has no services; call services.AddPeerPigeon(), and inject MeshRegistry");
+        AsyncServiceScope scope = services.CreateAsyncScope();
+        try
+        {
+            select(scope.ServiceProvider.GetRequiredService<CurrentRoom>());
+            return scope;
+        }
+        catch
+        {
+            scope.Dispose();
+            throw;
+        }
     }
 
     private Room CreateRoom(string name) => new(name, this, _environment ?? throw new InvalidOperationException(

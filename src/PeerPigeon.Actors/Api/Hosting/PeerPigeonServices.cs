@@ -1,6 +1,7 @@
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -75,6 +76,8 @@ public static partial class PeerPigeonServices
         // The meshes are created with the builder of the actor system. Resolving a mesh before the host starts creates the builder early.
         services.AddSingleton<OwnedMeshes>();
         services.AddSingleton(MeshRegistry.Of);
+        services.AddScoped(provider => new CurrentRoom(provider.GetRequiredService<MeshRegistry>()));
+        services.TryAddScoped(provider => ScopedMeshHandle.Of(provider.GetRequiredService<CurrentRoom>())!);
         OwnActorSystem.Register(services);
         services.AddSingleton(provider => provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName));
         services.AddKeyedSingleton(

@@ -31,6 +31,7 @@ internal sealed class HandlerDelegate
         _parameters = Array.ConvertAll(parameters, one => new Parameter(one, room) { IsMessage = ValueTypeOf(one.ParameterType) is not null });
         if (FindFault(handler, invoke.ReturnType) is { } fault)
             throw new ArgumentException($"the handler of '{pattern}' {fault}", nameof(handler));
+        Room = room;
         _handler = handler;
         _invoker = MethodInvoker.Create(invoke);
         bool isIterator = handler.Method.IsDefined(typeof(IteratorStateMachineAttribute)) && Is(invoke.ReturnType, typeof(IEnumerable<>));
@@ -40,6 +41,9 @@ internal sealed class HandlerDelegate
 
     /// <summary>The type argument of its <see cref="TopicMessage{T}"/>.</summary>
     public Type ValueType { get; }
+
+    /// <summary>The room that it belongs to; null for a declared mesh.</summary>
+    public MeshHandle? Room { get; }
 
     /// <summary>Whether it takes a list of messages.</summary>
     public bool TakesBatch { get; }

@@ -54,8 +54,16 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
         // A third-party container may be unable to tell. IPeerPigeonMesh is registered for every key.
         bool IsRegistered(HandlerDelegate.Parameter parameter) =>
             parameter.Type == typeof(IPeerPigeonMesh) ? meshes.Options.ContainsKey(parameter.Key?.ToString() ?? MeshRegistry.DefaultName)
+            : parameter.Type == typeof(MeshHandle) && parameter.Key is null ? HasOwnHandle(services)
             : parameter.Key is null ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.Type) != false
             : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.Type, parameter.Key) != false;
+    }
+
+    // The scope of a declared mesh's handler has no room, so only the application's own registration can supply a handle.
+    private static bool HasOwnHandle(IServiceProvider services)
+    {
+        using IServiceScope scope = services.CreateScope();
+        return scope.ServiceProvider.GetService<MeshHandle>() is not null;
     }
 
     private InvalidOperationException Fault(string reason) => new($"the handler of '{Pattern}' {reason}");
@@ -71,6 +79,8 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
         try
         {
             await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+            if (Handler.Room is { } room)
+                scope.ServiceProvider.GetService<CurrentRoom>()?.Select(room.Name, room);
             return toReply(await Handler.InvokeAsync(input, scope.ServiceProvider, cancel));
         }
         finally

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -68,6 +69,8 @@ internal sealed class Room
                 await Task.WhenAny(prepared, _closing.Task);
                 ThrowIfClosing(cancellationToken);
                 await prepared;
+                foreach (IRoomParticipant participant in _environment.Services?.GetServices<IRoomParticipant>() ?? [])
+                    participant.OnOpening(Handle);
                 await _mesh.AutoConnectAsync();
             }
 

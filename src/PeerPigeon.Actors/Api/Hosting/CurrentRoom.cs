@@ -1,0 +1,76 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A scoped service that names the room, and so the tenant, for which its scope works.</summary>
+/// <remarks>
+/// The scope of a room's handler has that room. A web request calls <see cref="TrySelect"/> in a middleware, and a background job calls
+/// <see cref="MeshRegistry.CreateScope(string)"/>. Such a scope also provides the room's <see cref="MeshHandle"/>. A service that injects
+/// <see cref="IPeerPigeonMesh"/> gets the default mesh in every scope.
+/// </remarks>
+/// <example>
+/// <code>
+/// builder.Services.AddDbContext&lt;ShopDb&gt;((services, options) =>
+///     options.UseNpgsql(ConnectionOf(services.GetRequiredService&lt;CurrentRoom&gt;().Name)));
+/// </code>
+/// </example>
+public sealed class CurrentRoom
+{
+    private readonly MeshRegistry _registry;
+    private string? _name;
+    private MeshHandle? _handle;
+
+    internal CurrentRoom(MeshRegistry registry) => _registry = registry;
+
+    /// <summary>Whether the scope has a room.</summary>
+    [MemberNotNullWhen(true, nameof(_name))]
+    public bool IsSelected => _name is not null;
+
+    /// <summary>The name of the room.</summary>
+    /// <exception cref="InvalidOperationException">The scope has no room.</exception>
+    public string Name => IsSelected ? _name : throw NotSelected();
+
+    /// <summary>The room. It may have closed since it was selected, and its calls then fail.</summary>
+    /// <exception cref="InvalidOperationException">The scope has no room, or the library has created it to delete a closed room's data.</exception>
+    public MeshHandle Handle => _handle ?? throw (IsSelected ? NotOpen(_name) : NotSelected());
+
+    /// <summary>Gives the scope a room. Call it before resolving a service that depends on the room.</summary>
+    /// <remarks>It checks no rights. Take the name from the authenticated caller, and not from what a request claims.</remarks>
+    /// <exception cref="InvalidOperationException">No such room is open, or the scope already has another one.</exception>
+    public void Select(string name)
+    {
+        if (!TrySelect(name))
+            throw NotOpen(name);
+    }
+
+    /// <returns>False if no such room is open.</returns>
+    /// <exception cref="InvalidOperationException">The scope already has another room.</exception>
+    /// <inheritdoc cref="Select(string)" />
+    public bool TrySelect(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (_name == name)
+            return true;
+        if (_registry.FindRoom(name) is not { } room)
+            return false;
+        Select(name, room);
+        return true;
+    }
+
+    /// <param name="room">Null for a room that is not open.</param>
+    internal void Select(string name, MeshHandle? room)
+    {
+        // The services that the scope has already created would go on working for the first room.
+        if (IsSelected)
+            throw new InvalidOperationException($"this scope works for the room '{_name}', and cannot change to '{name}'; create another scope");
+        _name = name;
+        _handle = room;
+    }
+
+    private static InvalidOperationException NotSelected() => new(
+        "this service scope has no room; call CurrentRoom.Select(name) before resolving services that need it, "
+        + "or create the scope with MeshRegistry.CreateScope(name)");
+
+    private static InvalidOperationException NotOpen(string name) =>
+        new($"the room '{name}' is not open in this process; check its name, and MeshRegistry.GetProblems()");
+}
