@@ -49,4 +49,19 @@ internal static partial class DatabaseLog
     /// <summary>The outbox has stopped sending, and could not tell the other instances.</summary>
     [LoggerMessage(2208, LogLevel.Information, "The outbox cannot release its lease, so another instance takes over only after {Timeout}")]
     public static partial void OutboxLeaseKept(this ILogger logger, Exception error, TimeSpan timeout);
+
+    /// <summary>The outbox of a room cannot use its database or its mesh. An error that lasts is logged once.</summary>
+    /// <remarks>Follow the remedy in the error, or check that the tenant's database is up and has the tables. The outbox loses nothing.</remarks>
+    [LoggerMessage(2209, LogLevel.Warning, "The outbox of the room '{Room}' has failed, and tries again every {Delay}")]
+    public static partial void RoomOutboxFailed(this ILogger logger, Exception error, string room, TimeSpan delay);
+
+    /// <summary>The inbox cannot delete the old keys in the database of a room.</summary>
+    /// <remarks>Check that the tenant's database is up, has room and has the tables. The keys are kept until the next attempt.</remarks>
+    [LoggerMessage(2210, LogLevel.Warning, "The inbox of the room '{Room}' cannot delete its old keys")]
+    public static partial void RoomInboxCleanupFailed(this ILogger logger, Exception error, string room);
+
+    /// <summary>A scope with a room has added a message to the outbox of the default mesh. This is logged once.</summary>
+    /// <remarks>Set <c>MeshOutboxOptions.UseRooms</c>: to true to send in the room's network, or to false to confirm the default mesh.</remarks>
+    [LoggerMessage(2211, LogLevel.Warning, "The room '{Room}' has added an outbox message that is sent in '{Network}', by the default mesh")]
+    public static partial void OutboxIgnoresRoom(this ILogger logger, string room, string network);
 }

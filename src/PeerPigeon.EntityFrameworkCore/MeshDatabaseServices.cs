@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -12,6 +12,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 public static class MeshDatabaseServices
 {
     /// <summary>Adds <see cref="MeshOutbox{TContext}"/>, and the hosted service that sends its messages.</summary>
+    /// <remarks>In a host that has only rooms, each room has an outbox. See <see cref="MeshOutboxOptions.UseRooms"/>.</remarks>
     /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshOutbox"/>.</typeparam>
     public static IServiceCollection AddMeshOutbox<TContext>(this IServiceCollection services, Action<MeshOutboxOptions>? configure = null)
         where TContext : DbContext
@@ -19,14 +20,16 @@ public static class MeshDatabaseServices
         services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider =>
         {
             MeshOutboxOptions options = provider.GetRequiredService<IOptionsMonitor<MeshOutboxOptions>>().Get(NameOf<TContext>());
-            var mesh = (PeerPigeonMesh)provider.GetRequiredService<MeshRegistry>().Get(options.MeshName);
-
-            // The application may have decorated the default mesh.
-            return new MeshOutbox<TContext>(
-                options.MeshName == MeshRegistry.DefaultName ? provider.GetRequiredService<IPeerPigeonMesh>() : mesh,
-                mesh, options, TimeOf(provider), provider.GetRequiredService<IServiceScopeFactory>());
+            OutboxEnvironment environment = new(typeof(TContext), options, TimeOf(provider), LoggerOf<MeshOutbox<TContext>>(provider));
+            return new OutboxService<TContext>(provider, environment);
         });
-        return services.AddHostedService<OutboxService<TContext>>();
+
+        // A transient service learns its scope, and so its room, and singletons can still inject it.
+        services.TryAddTransient(provider => ServiceOf(provider).OutboxOf(provider));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IRoomParticipant, OutboxService<TContext>>(ServiceOf));
+        return services.AddHostedService(ServiceOf);
+
+        static OutboxService<TContext> ServiceOf(IServiceProvider provider) => provider.GetRequiredService<OutboxService<TContext>>();
     }
 
     /// <summary>Adds <see cref="MeshInbox{TContext}"/>, and the hosted service that deletes its old keys.</summary>
@@ -38,13 +41,14 @@ public static class MeshDatabaseServices
         services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider => new MeshInbox<TContext>(
             provider.GetRequiredService<IOptionsMonitor<MeshInboxOptions>>().Get(NameOf<TContext>()),
             TimeOf(provider),
-            provider.GetService<ILogger<MeshInbox<TContext>>>() ?? NullLogger<MeshInbox<TContext>>.Instance,
-            wakeOutbox: () => provider.GetService<MeshOutbox<TContext>>()?.Wake()));
+            LoggerOf<MeshInbox<TContext>>(provider),
+            wakeOutbox: network => provider.GetService<OutboxService<TContext>>()?.Wake(network)));
         return services.AddHostedService<InboxService<TContext>>();
     }
 
     /// <summary>
     /// Adds a check that is degraded while the outbox has messages that have failed, keep failing, cannot be enqueued, or belong to another network.
+    /// With rooms, it names those that have such messages, or cannot use their database.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="name">The name of the check.</param>
@@ -52,6 +56,8 @@ public static class MeshDatabaseServices
         where TContext : DbContext => builder.AddCheck<OutboxHealthCheck<TContext>>(name);
 
     private static string NameOf<TContext>() => typeof(TContext).ToString();
+
+    private static ILogger LoggerOf<T>(IServiceProvider services) => services.GetService<ILogger<T>>() ?? NullLogger<T>.Instance;
 
     private static TimeProvider TimeOf(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
 }

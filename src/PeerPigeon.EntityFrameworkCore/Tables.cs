@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -12,14 +13,35 @@ internal static class Tables
     /// <summary>The most rows that one statement changes, so that it never blocks the application's writes for long.</summary>
     public const int MaxRowsPerStatement = 1000;
 
-    /// <summary>Keeps a host from starting with a model that lacks the tables.</summary>
+    /// <summary>Keeps a host from starting with a model that lacks the tables. A context that needs a room cannot be checked yet.</summary>
     public static void RequireInModel<TContext, TRow>(IServiceScopeFactory scopes, string method)
         where TContext : DbContext
     {
         using IServiceScope scope = scopes.CreateScope();
-        TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
+        if (FindWithoutRoom<TContext>(scope.ServiceProvider) is { } db)
+            db.RequireInModel<TRow>(method);
+    }
+
+    public static void RequireInModel<TRow>(this DbContext db, string method)
+    {
         if (db.Model.FindEntityType(typeof(TRow)) is null)
             throw MissingFrom(db, method);
+    }
+
+    /// <summary>The context of a scope that has no room; null if it cannot be created without one.</summary>
+    public static TContext? FindWithoutRoom<TContext>(IServiceProvider scope)
+        where TContext : DbContext
+    {
+        try
+        {
+            TContext db = scope.GetRequiredService<TContext>();
+            _ = db.Model;      // This runs OnConfiguring, which may ask for the room too.
+            return db;
+        }
+        catch (Exception) when (scope.GetService<CurrentRoom>() is { WasAsked: true })
+        {
+            return null;
+        }
     }
 
     public static InvalidOperationException MissingFrom(DbContext db, string method) =>

@@ -32,7 +32,7 @@ public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
         Database database = await NewDatabaseAsync(provider);
         Site log = AddSite("log", database);
         MeshInbox<Store> unnamed = NewInbox(name: null);
-        MeshInbox<Store> named = NewInbox("billing", logger: log);
+        MeshInbox<Store> named = NewInbox("billing", logger: log.Warnings);
 
         Assert.True(await BookAsync(unnamed, database, Sale(1)));
         Assert.Equal([ReleasedKeyOfFirstSale], KeysOf(database));

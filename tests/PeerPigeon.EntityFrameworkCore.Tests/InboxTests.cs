@@ -15,7 +15,7 @@ public sealed class InboxTests(Postgres postgres) : InboxSpec(postgres)
     private int _retentionDays = 400;
 
     private MeshInbox<Store> Inbox =>
-        new(new MeshInboxOptions { Retention = TimeSpan.FromDays(_retentionDays) }, _clock, NullLogger.Instance, wakeOutbox: () => { });
+        new(new MeshInboxOptions { Retention = TimeSpan.FromDays(_retentionDays) }, _clock, NullLogger.Instance, wakeOutbox: _ => { });
 
     [Theory, OnSqlite, OnPostgres]
     public async Task Two_offices_on_one_database_book_a_message_once(Provider provider)

@@ -108,7 +108,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
     {
         Database database = await NewDatabaseAsync(provider);
         List<int> visibleRows = [];
-        MeshInbox<Store> inbox = new(new MeshInboxOptions(), TimeProvider.System, NullLogger.Instance, () => visibleRows.Add(database.Outbox.Length));
+        MeshInbox<Store> inbox = new(new MeshInboxOptions(), TimeProvider.System, NullLogger.Instance, _ => visibleRows.Add(database.Outbox.Length));
 
         await BookAsync(inbox, database, Sale(1));
         await BookAsync(inbox, database, Sale(2), async db => await db.AddAsync(new OutboxMessage()));

@@ -18,15 +18,16 @@ public sealed class MeshInbox<TContext>
         + "error, for example with ON CONFLICT DO NOTHING, or roll back to a savepoint after it";
 
     private readonly MeshInboxOptions _options;
-    private readonly TransactionQueue _queue;
+    private readonly SharedByKey<TransactionQueue> _queues;      // one for each database
     private readonly ILogger _logger;
-    private readonly Action _wakeOutbox;
+    private readonly Action<string> _wakeOutbox;
     private bool _hasReportedUnnamed;
 
-    internal MeshInbox(MeshInboxOptions options, TimeProvider time, ILogger logger, Action wakeOutbox)
+    /// <param name="wakeOutbox">Called with the network of each message that an effect has committed.</param>
+    internal MeshInbox(MeshInboxOptions options, TimeProvider time, ILogger logger, Action<string> wakeOutbox)
     {
         _options = options;
-        _queue = new(time);
+        _queues = new(() => new TransactionQueue(time));
         _logger = logger;
         _wakeOutbox = wakeOutbox;
         Retention = new(options.Retention, time);
@@ -136,12 +137,13 @@ public sealed class MeshInbox<TContext>
     {
         // SQLite has one writer, and blocks the thread of every other one.
         bool isExclusive = db.IsOnSqlite();
+        await using SharedByKey<TransactionQueue>.Rental queue = _queues.Rent(DatabaseIdentity.InboxAddressOf(db));
         for (var attempt = 1; ; attempt++)
         {
             InboxClaim claim = new(db, batch.Pending);
             try
             {
-                return await _queue.RunAsync(() => AttemptAsync(db, batch, claim, cancel), isExclusive, cancel);
+                return await queue.Value.RunAsync(() => AttemptAsync(db, batch, claim, cancel), isExclusive, cancel);
             }
             catch (Exception error) when (attempt < MaxAttempts && SqlErrors.IsConflict(error))
             {
@@ -189,8 +191,8 @@ public sealed class MeshInbox<TContext>
             return 0;
 
         await transaction.CommitAsync(cancel);
-        if (db.ChangeTracker.Entries<OutboxMessage>().Any())
-            _wakeOutbox();
+        foreach (string network in db.ChangeTracker.Entries<OutboxMessage>().Select(entry => entry.Entity.Network).Distinct(StringComparer.Ordinal))
+            _wakeOutbox(network);
         return claimed.Count;
     }
 

@@ -22,10 +22,11 @@ internal static class CallerKeys
     private static readonly TimeSpan Retention = TimeSpan.FromHours(24);
 
     /// <summary>Adds a message and its key to a context, unless the context or its database has the key.</summary>
+    /// <remarks>The key of a room starts with the room's <see cref="RoomRows.Tag"/>, so that it can be deleted with the room.</remarks>
     /// <returns>The id of the message that has the key.</returns>
-    public static Guid Add(DbContext db, OutboxMessage message, string key)
+    public static Guid Add(DbContext db, OutboxMessage message, string key, string? roomTag = null)
     {
-        string name = $"{Prefix}{Tables.Hash($"{message.Network}\n{message.Addressee}\n{message.Topic}\n{key}"):N}";
+        string name = $"{Prefix}{roomTag}{Tables.Hash($"{message.Network}\n{message.Addressee}\n{message.Topic}\n{key}"):N}";
         Guid? stored = db.AllRows<LeaseRow>().Where(row => row.Network == name).Select(row => (Guid?)row.Version).SingleOrDefault();
         message.TransactionId = db.Database.CurrentTransaction?.TransactionId.ToString()
             ?? System.Transactions.Transaction.Current?.TransactionInformation.LocalIdentifier;
@@ -43,6 +44,7 @@ internal static class CallerKeys
 
         if (stored is { } id)
             return id;
+        OutboxColumns.RequireRoom<LeaseRow>(db, nameof(LeaseRow.Network), name);
         db.Add(new LeaseRow { Network = name, Holder = Never, Version = message.Id });
         db.Add(message);
         return message.Id;

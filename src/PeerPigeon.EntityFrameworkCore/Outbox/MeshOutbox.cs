@@ -1,6 +1,4 @@
-using System.Threading.Channels;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
@@ -10,7 +8,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Saves durable messages in the application's database, in the same transaction as its own rows. It is thread-safe.</summary>
 /// <remarks>
 /// A hosted service sends each saved message until it is handled, and only then deletes its row. A message never expires, and can arrive twice,
-/// so receive it with <see cref="MeshInbox{TContext}"/>.
+/// so receive it with <see cref="MeshInbox{TContext}"/>. With <see cref="MeshOutboxOptions.UseRooms"/>, every call works for the
+/// <see cref="CurrentRoom"/> of the scope that has resolved the outbox or the context, and sees only that room's messages.
 /// </remarks>
 /// <typeparam name="TContext">The context that has the outbox.</typeparam>
 public sealed class MeshOutbox<TContext>
@@ -19,34 +18,14 @@ public sealed class MeshOutbox<TContext>
     // Room for the deduplication key and the creation time. The mesh would silently leave them out of full headers.
     private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
 
-    private readonly MeshView _view;
+    private readonly OutboxService<TContext> _service;
+    private readonly IServiceProvider _scope;
 
-    internal MeshOutbox(IPeerPigeonMesh mesh, PeerPigeonMesh undecorated, MeshOutboxOptions options, TimeProvider time, IServiceScopeFactory scopes)
+    internal MeshOutbox(OutboxService<TContext> service, IServiceProvider scope)
     {
-        Mesh = mesh;
-        _view = undecorated.View;
-        Options = options;
-        Time = time;
-        Networks = new(undecorated, scopes);
-        Databases = new(scopes);
-        Monitor = new(undecorated, Networks);
+        _service = service;
+        _scope = scope;
     }
-
-    internal IPeerPigeonMesh Mesh { get; }
-
-    internal MeshOutboxOptions Options { get; }
-
-    internal TimeProvider Time { get; }
-
-    internal OutboxNetworks<TContext> Networks { get; }
-
-    internal OutboxDatabases<TContext> Databases { get; }
-
-    internal OutboxMonitor<TContext> Monitor { get; }
-
-    /// <summary>Holds an item while the relay may have new work.</summary>
-    internal Channel<bool> Signal { get; } =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     /// <summary>Adds a message for the current home network to a context. The next <c>SaveChanges</c> stores it with the other changes.</summary>
     /// <param name="db">The context that has the changes which the message reports. It must use a database that a relay reads.</param>
@@ -62,7 +41,8 @@ public sealed class MeshOutbox<TContext>
     /// <exception cref="ArgumentException">The options have more than 126 headers, or 16,128 bytes of them.</exception>
     /// <exception cref="InvalidOperationException">
     /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it; or a convention
-    /// of the context has made a column too short; or no relay reads its database.
+    /// of the context has made a column too short; or no relay reads its database; or the outbox sends in rooms, and the call has
+    /// none, or one that was deleted.
     /// </exception>
     /// <example>
     /// <code>
@@ -83,6 +63,10 @@ public sealed class MeshOutbox<TContext>
     public Guid AddForAll<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
         Add(db, StoredAddressee.Format(to, isForAll: !to.IsSingle), topic, value, options);
 
+    /// <summary>A query for the messages that are not handled yet. Unlike the entity set, it has only those of the caller's room.</summary>
+    /// <param name="db">Any instance of the context.</param>
+    public IQueryable<OutboxMessage> GetMessages(TContext db) => SenderOf(db).RowsOf(db).AsNoTracking();
+
     /// <summary>Sends a failed message again. It changes the database at once, without <c>SaveChanges</c>.</summary>
     /// <param name="db">Any instance of the context.</param>
     /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
@@ -92,13 +76,13 @@ public sealed class MeshOutbox<TContext>
     /// <param name="cancellationToken">Cancels the update.</param>
     /// <returns>False if there is no such message, or it has not failed.</returns>
     public async Task<bool> RetryAsync(TContext db, Guid id, bool renew = false, CancellationToken cancellationToken = default) =>
-        await RetryAsync(RowsOf(db).Where(row => row.Id == id), renew, payload: null, cancellationToken) > 0;
+        await RetryAsync(db, GetMessages(db).Where(row => row.Id == id), renew, payload: null, cancellationToken) > 0;
 
     /// <summary>Sends all failed messages again, in their order.</summary>
     /// <returns>The number of those messages.</returns>
     /// <inheritdoc cref="RetryAsync(TContext, Guid, bool, CancellationToken)" />
     public Task<int> RetryAllAsync(TContext db, bool renew = false, CancellationToken cancellationToken = default) =>
-        RetryAsync(RowsOf(db), renew, payload: null, cancellationToken);
+        RetryAsync(db, GetMessages(db), renew, payload: null, cancellationToken);
 
     /// <summary>Sends a failed message again with a corrected value, as after a version of the sender that wrote unreadable ones.</summary>
     /// <remarks>It keeps its key, so an inbox that has handled the former value ignores it.</remarks>
@@ -112,9 +96,11 @@ public sealed class MeshOutbox<TContext>
     public async Task<bool> ReplaceAsync<T>(
         TContext db, Guid id, T value, PayloadSerializer? serializer = null, CancellationToken cancellationToken = default)
     {
-        IQueryable<OutboxMessage> message = RowsOf(db).Where(row => row.Id == id);
-        return await message.Select(row => row.Topic).SingleOrDefaultAsync(cancellationToken) is { } topic && await RetryAsync(
-            message, renew: false, Payloads.Create(topic, value, _view.Serializer.Or(serializer)).Bytes.ToArray(), cancellationToken) > 0;
+        IQueryable<OutboxMessage> message = GetMessages(db).Where(row => row.Id == id);
+        if (await message.Select(row => row.Topic).SingleOrDefaultAsync(cancellationToken) is not { } topic)
+            return false;
+        TopicPayload payload = Payloads.Create(topic, value, SenderOf(db).View.Serializer.Or(serializer));
+        return await RetryAsync(db, message, renew: false, payload.Bytes.ToArray(), cancellationToken) > 0;
     }
 
     /// <summary>Gives up a message: the outbox cancels it, and deletes its row. One that is already on its way may still be handled.</summary>
@@ -124,33 +110,35 @@ public sealed class MeshOutbox<TContext>
     /// <returns>False if there is no such message.</returns>
     public async Task<bool> DiscardAsync(TContext db, Guid id, CancellationToken cancellationToken = default)
     {
-        IQueryable<OutboxMessage> message = RowsOf(db).Where(row => row.Id == id);
-        string network = Mesh.OriginalNetworkName.WireName;
+        IQueryable<OutboxMessage> message = GetMessages(db).Where(row => row.Id == id);
+        OutboxSender sender = SenderOf(db);
+        string network = sender.Mesh.OriginalNetworkName.WireName;
 
         // No relay may ever come for a row of another network.
         bool isFound = await message.Where(row => row.Network != network).ExecuteDeleteAsync(cancellationToken) > 0
             || await message.ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Discarding), cancellationToken) > 0;
-        Wake();
+        sender.Wake();
         return isFound;
     }
 
-    internal void Wake() => Signal.Writer.TryWrite(true);
-
-    private static DbSet<OutboxMessage> RowsOf(TContext db) => (db ?? throw new ArgumentNullException(nameof(db))).Set<OutboxMessage>();
+    private OutboxSender SenderOf(TContext db) => _service.SenderOf(_scope, db ?? throw new ArgumentNullException(nameof(db))).Sender;
 
     private Guid Add(TContext db, string addressee, string topic, object? value, CallOptions? options)
     {
         ArgumentNullException.ThrowIfNull(db);
         ArgumentNullException.ThrowIfNull(topic);
         options ??= CallOptions.Default;
-        _view.IgnoredOptions.CheckDurableMessage(options);
+        (OutboxSender sender, IServiceProvider scope) = _service.SenderOf(_scope, db);
+        sender.View.IgnoredOptions.CheckDurableMessage(options);
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
 
-        NetworkName home = Mesh.OriginalNetworkName;
-        Networks.Require(home);
+        NetworkName home = sender.Mesh.OriginalNetworkName;
+        sender.RequireNetwork(home);
+        _service.WarnOfIgnoredRoom(_scope, db);
 
-        TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer));
+        TopicPayload payload = Payloads.Create(topic, value, sender.View.Serializer.Or(options.Serializer));
+        StoredOptions stored = sender.Label(StoredOptions.Of(options, payload));
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),
@@ -158,24 +146,21 @@ public sealed class MeshOutbox<TContext>
             Addressee = addressee,
             Topic = Topics.Normalize(topic),
             Payload = payload.Bytes.ToArray(),
-            CreatedAt = Time.GetUtcNow(),
-            Options = OutboxColumns.FitOptions(db, StoredOptions.Of(options, payload)),
+            CreatedAt = _service.Time.GetUtcNow(),
+            Options = OutboxColumns.FitOptions(db, stored),
         };
         OutboxColumns.RequireRoom(db, row);
-        Databases.RequireRelay(db);
-
-        // Removing the handler first subscribes it only once, however many messages the context gets.
-        db.SavedChanges -= OnSaved;
-        db.SavedChanges += OnSaved;
+        sender.RequireRelay(db, scope);
+        sender.WakeWhenSaved(db);
         if (options.DeduplicationKey is { } key)
-            return CallerKeys.Add(db, row, key);
+            return CallerKeys.Add(db, row, key, stored.Room);
         db.Add(row);
         return row.Id;
     }
 
-    private async Task<int> RetryAsync(IQueryable<OutboxMessage> rows, bool renew, byte[]? payload, CancellationToken cancel)
+    private async Task<int> RetryAsync(TContext db, IQueryable<OutboxMessage> rows, bool renew, byte[]? payload, CancellationToken cancel)
     {
-        DateTimeOffset now = Time.GetUtcNow();
+        DateTimeOffset now = _service.Time.GetUtcNow();
         int count = await rows.Where(row => row.State == OutboxState.Failed).ExecuteUpdateAsync(
             set =>
             {
@@ -187,9 +172,7 @@ public sealed class MeshOutbox<TContext>
                     set.SetProperty(row => row.Payload, payload);
             },
             cancel);
-        Wake();
+        SenderOf(db).Wake();
         return count;
     }
-
-    private void OnSaved(object? sender, SavedChangesEventArgs saved) => Wake();
 }

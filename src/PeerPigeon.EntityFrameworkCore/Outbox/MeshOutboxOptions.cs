@@ -9,6 +9,12 @@ public sealed class MeshOutboxOptions
     /// <summary>The mesh that sends the messages, if the host has several.</summary>
     public string MeshName { get; set => field = value ?? throw new ArgumentNullException(nameof(value)); } = MeshRegistry.DefaultName;
 
+    /// <summary>
+    /// Whether each room has an outbox. A message is then sent in the network of its scope's <see cref="CurrentRoom"/>, and a scope without a room
+    /// cannot add one. If it is false, <see cref="MeshName"/> sends all messages. By default it is true only in a host without a declared mesh.
+    /// </summary>
+    public bool? UseRooms { get; set; }
+
     /// <summary>How often the outbox looks for receipts, and for rows of other instances or explicit transactions. The default is 1 second.</summary>
     public TimeSpan PollInterval { get; set => field = Check(value); } = TimeSpan.FromSeconds(1);
 

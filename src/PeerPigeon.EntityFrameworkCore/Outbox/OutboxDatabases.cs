@@ -96,7 +96,7 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes)
         bool hasMarks = rows.Exists(row => row.StartsWith(Prefix, StringComparison.Ordinal));
 
         // A relay of version 0.5.0 leaves only its lease.
-        return hasMarks ? rows.Contains(MarkOf(name)) : rows.Count > 0;
+        return hasMarks ? rows.Contains(MarkOf(name)) : rows.Exists(row => !row.Contains(':', StringComparison.Ordinal));
     }
 
     private void Accept(string address)

@@ -22,8 +22,6 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     private long _seenAt;
     private bool _isHeld, _wasHeld, _isLinked;
 
-    public NetworkName Network => network;
-
     /// <summary>Whether the stored holder is this peer, perhaps from an earlier run.</summary>
     public bool NamesThisPeer => _seen?.Holder == _self || _seen?.Holder == _offer;
 
@@ -96,8 +94,8 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
 
 /// <summary>The row of an <see cref="OutboxLease"/>.</summary>
 /// <remarks>
-/// <see cref="CallerKeys"/> and <see cref="OutboxDatabases{TContext}"/> share the table, because another one would require a migration. Their
-/// rows have a colon in <see cref="Network"/>, which no network's name has.
+/// <see cref="CallerKeys"/>, <see cref="OutboxDatabases{TContext}"/> and <see cref="RoomRows"/> share the table, because another one would require
+/// a migration. Their rows have a colon in <see cref="Network"/>, which no network's name has.
 /// </remarks>
 internal class LeaseRow
 {

@@ -1,41 +1,53 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Finds what needs an operator, and reports it as a problem of the peer, so that the admins see it. It is thread-safe.</summary>
-internal sealed class OutboxMonitor<TContext>(PeerPigeonMesh mesh, OutboxNetworks<TContext> networks)
-    where TContext : DbContext
+internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
 {
     // An error of the database cannot be saved in a row.
     private volatile string? _failure;
+    private volatile OutboxReport _latest = OutboxReport.Empty;
 
-    public void OnFailed(Exception error)
+    public OutboxReport Latest => _latest;
+
+    public bool IsFailing => _failure is not null;
+
+    /// <param name="error">The failure.</param>
+    /// <param name="logEvent">The event that has its details.</param>
+    /// <returns>False if it repeats the previous failure.</returns>
+    public bool OnFailed(Exception error, int logEvent)
     {
-        string failure = _failure = $"the outbox cannot send: {error.GetBaseException().Message}; see log event 2200";
-        mesh.ReportOutbox(typeof(TContext), [failure]);
+        string failure = $"the outbox cannot send: {error.GetBaseException().Message}; see log event {logEvent}";
+        bool isNew = failure != _failure;
+        _failure = failure;
+        Publish(_latest with { Problems = [failure] });
+        return isNew;
     }
 
     public void OnSucceeded() => _failure = null;
 
-    public async Task<HealthCheckResult> CheckAsync(TContext db, CancellationToken cancellationToken)
+    public void Publish(OutboxReport report)
     {
-        string network = mesh.OriginalNetworkName.WireName;
-        IQueryable<OutboxMessage> all = db.AllRows<OutboxMessage>(), own = all.Where(row => row.Network == network);
+        _latest = report;
+        mesh.ReportOutbox(contextType, report.Problems);
+    }
+
+    /// <param name="table">The rows of the home network.</param>
+    /// <param name="foreign">The number of rows that were saved for another one.</param>
+    /// <param name="refusal">Why the outbox must not use the home network; null if it may.</param>
+    /// <param name="cancellationToken">Cancels the queries.</param>
+    public async Task<OutboxReport> CheckAsync(OutboxTable table, int foreign, string? refusal, CancellationToken cancellationToken)
+    {
+        IQueryable<OutboxMessage> own = table.Rows;
         int total = await own.CountAsync(cancellationToken);
         int failed = await own.CountAsync(row => row.State == OutboxState.Failed, cancellationToken);
         int failing = await own.CountAsync(row => row.State == OutboxState.Enqueued && row.Error != null, cancellationToken);
         int deferred = await own.CountAsync(row => row.State == OutboxState.Pending && row.Error != null, cancellationToken);
-        int foreign = await all.CountAsync(row => row.Network != network, cancellationToken);
-        Dictionary<string, object> data = new(StringComparer.Ordinal)
-        {
-            ["outbox.messages"] = total, ["outbox.failed"] = failed, ["outbox.failing"] = failing, ["outbox.deferred"] = deferred,
-            ["outbox.otherNetworks"] = foreign,
-        };
 
         List<string> problems = [];
-        if ((networks.FindRefusal(mesh.OriginalNetworkName) ?? _failure) is { } stopped)
+        if ((refusal ?? _failure) is { } stopped)
             problems.Add(stopped);
         if (failed > 0)
             problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
@@ -45,10 +57,9 @@ internal sealed class OutboxMonitor<TContext>(PeerPigeonMesh mesh, OutboxNetwork
             problems.Add($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}");
         if (foreign > 0)
             problems.Add($"{foreign} outbox messages belong to another network; return there, or discard them");
-        mesh.ReportOutbox(typeof(TContext), [.. problems]);
-        return problems.Count > 0
-            ? HealthCheckResult.Degraded(string.Join('\n', problems), data: data)
-            : HealthCheckResult.Healthy($"{total} outbox messages are waiting", data);
+        OutboxReport report = new(total, failed, failing, deferred, foreign, [.. problems]);
+        Publish(report);
+        return report;
 
         Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
             .OrderBy(row => row.Error!.EndsWith(OutboxRelay.UnknownReason)).ThenBy(row => row.Sequence)

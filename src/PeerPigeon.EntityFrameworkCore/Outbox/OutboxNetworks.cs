@@ -21,7 +21,7 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
     {
         if (home.IsGlobal && !mesh.IsNetworkConfigured)
             return NoChosenNetwork;
-        NetworkKind kind = KindOf(home);
+        NetworkKind kind = NetworkKinds.Of(mesh, home);
         if (kind == NetworkKind.Managed || _allowed == home.WireName)
             return null;
 
@@ -52,14 +52,11 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
     /// <summary>Stores the home network if it is private or managed.</summary>
     public async Task RememberAsync(TContext db, NetworkName home, CancellationToken cancel)
     {
-        (string name, NetworkKind kind) = (home.Value, KindOf(home));
+        (string name, NetworkKind kind) = (home.Value, NetworkKinds.Of(mesh, home));
         IQueryable<NetworkRow> stored = db.AllRows<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
         if (kind != NetworkKind.Open && !await stored.AnyAsync(cancel))
             await db.TryInsertAsync(new NetworkRow { Name = name, Kind = kind }, stored, cancel);
     }
-
-    private NetworkKind KindOf(NetworkName home) =>
-        !home.IsPrivate ? NetworkKind.Open : mesh.View.Managed is null ? NetworkKind.Private : NetworkKind.Managed;
 }
 
 /// <summary>A private or managed network in which the outbox has run.</summary>
@@ -78,4 +75,10 @@ internal enum NetworkKind
     Open = 0,
     Private = 1,
     Managed = 2,
+}
+
+internal static class NetworkKinds
+{
+    public static NetworkKind Of(PeerPigeonMesh mesh, NetworkName home) =>
+        !home.IsPrivate ? NetworkKind.Open : mesh.View.Managed is null ? NetworkKind.Private : NetworkKind.Managed;
 }

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Durable;
@@ -12,8 +11,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// The table is the record of what has to be sent, and the mesh's queue is only a copy. A relay starts by enqueueing every waiting row again, in
 /// order. Their keys make that harmless if the queue has them, and it repairs a queue that was lost, restored or another instance's.
 /// </remarks>
-internal sealed class OutboxRelay(
-    IPeerPigeonMesh mesh, NetworkName network, MeshOutboxOptions options, TimeProvider time, ILogger logger, Action wake) : IAsyncDisposable
+internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, OutboxEnvironment environment, Action wake) : IAsyncDisposable
 {
     /// <summary>A receiver remembers only the state of an outcome, and repeats that if its receipt has not arrived.</summary>
     public const string UnknownReason = "the reason has not reached this peer; a retry shows it again";
@@ -34,6 +32,9 @@ internal sealed class OutboxRelay(
     private bool _isReset;
     private long _checkedThrough = long.MinValue;
     private long? _checkedAt;
+
+    /// <summary>Whether the mesh's queue is in memory, so that it gets only the rows that <see cref="MemoryWindow"/> allows.</summary>
+    public bool IsInMemory { get; init; }
 
     /// <summary>Does a bounded amount of work, so that the lease is renewed in time. It can be repeated after an exception.</summary>
     /// <returns>Whether more work is ready.</returns>
@@ -59,17 +60,20 @@ internal sealed class OutboxRelay(
     {
         foreach (((string, string?) key, long since) in _deferred)
         {
-            if (time.GetElapsedTime(since) >= options.RetryDelay)
+            if (environment.Time.GetElapsedTime(since) >= environment.Options.RetryDelay)
                 _deferred.Remove(key);
         }
 
-        long room = MaxBytes - _running.Values.Sum(running => running.Batch.Bytes);
+        long room = (IsInMemory ? MemoryWindow.MaxBytes : MaxBytes) - _running.Values.Sum(running => running.Batch.Bytes);
         if (room <= 0 || _running.Count >= MaxBatches)
             return false;
 
+        List<(string Addressee, string? Topic)> waiting = [.. _deferred.Keys];
+        if (IsInMemory)
+            waiting.AddRange(await MemoryWindow.FindFullAsync(table, cancel));
         List<OutboxMessage> rows = await table.ReadPendingAsync(
-            [.. _running.Keys, .. _deferred.Keys.Where(key => key.Topic is null).Select(key => key.Addressee)],
-            [.. _deferred.Keys.Where(key => key.Topic is not null).Select(key => OutboxTable.TopicOf(key.Addressee, key.Topic!))],
+            [.. _running.Keys, .. waiting.Where(key => key.Topic is null).Select(key => key.Addressee)],
+            [.. waiting.Where(key => key.Topic is not null).Select(key => OutboxTable.TopicOf(key.Addressee, key.Topic!))],
             room, cancel);
         foreach (IGrouping<string, OutboxMessage> group in rows.GroupBy(row => row.Addressee, StringComparer.Ordinal))
         {
@@ -87,7 +91,7 @@ internal sealed class OutboxRelay(
         (string Addressee, OutboxBatch Batch)[] ended =
             [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
         await UpdateAsync(table, [.. ended.SelectMany(one => one.Batch.Changes)], cancel);
-        long now = time.GetTimestamp();
+        long now = environment.Time.GetTimestamp();
         foreach ((string addressee, OutboxBatch batch) in ended)
         {
             _running.Remove(addressee);
@@ -128,7 +132,7 @@ internal sealed class OutboxRelay(
     // One page in each interval keeps a large backlog cheap. While pages have outcomes, the next one follows at once.
     private async Task<bool> CheckOutcomesAsync(OutboxTable table, CancellationToken cancel)
     {
-        if (_checkedAt is { } last && time.GetElapsedTime(last) < options.PollInterval / 2)
+        if (_checkedAt is { } last && environment.Time.GetElapsedTime(last) < environment.Options.PollInterval / 2)
             return false;
         List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, cancel);
         (RowHead Row, QueuedMessage? Message)[] found = await Task.WhenAll(rows.Select(async row => (row, await FindAsync(row.MessageId!, cancel))));
@@ -143,7 +147,7 @@ internal sealed class OutboxRelay(
         await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
 
         bool isFull = rows.Count == OutboxTable.PageSize, continues = isFull && handled.Count > 0;
-        (_checkedThrough, _checkedAt) = (isFull ? rows[^1].Sequence : long.MinValue, continues ? null : time.GetTimestamp());
+        (_checkedThrough, _checkedAt) = (isFull ? rows[^1].Sequence : long.MinValue, continues ? null : environment.Time.GetTimestamp());
         return continues;
     }
 
@@ -183,7 +187,7 @@ internal sealed class OutboxRelay(
     {
         List<RowHead> discarded = [.. rows];
         await table.DeleteAsync(discarded.ConvertAll(row => row.Id), cancel);
-        discarded.ForEach(row => logger.OutboxMessageDiscarded(row.Id, row.Topic));
+        discarded.ForEach(row => environment.Logger.OutboxMessageDiscarded(row.Id, row.Topic));
     }
 
     private async Task UpdateAsync(OutboxTable table, RowChange[] changes, CancellationToken cancel)
@@ -193,11 +197,11 @@ internal sealed class OutboxRelay(
         foreach ((RowHead row, OutboxState state, _, string? error) in changes)
         {
             if (state == OutboxState.Failed && row.State != state)
-                logger.OutboxMessageFailed(row.Id, row.Topic, error!);
+                environment.Logger.OutboxMessageFailed(row.Id, row.Topic, error!);
             else if (error is not null && state == OutboxState.Enqueued && row.Error is null)
-                logger.OutboxMessageFailing(row.Id, row.Topic, error);
+                environment.Logger.OutboxMessageFailing(row.Id, row.Topic, error);
             else if (error is not null && state != OutboxState.Enqueued && CodeOf(error) != CodeOf(row.Error))
-                logger.OutboxMessageDeferred(row.Id, row.Topic, error);
+                environment.Logger.OutboxMessageDeferred(row.Id, row.Topic, error);
         }
     }
 }

@@ -1,147 +1,139 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
-using PeerPigeon.Protocol;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Runs an <see cref="OutboxRelay"/> for as long as this instance holds the lease of its home network.</summary>
-internal sealed class OutboxService<TContext>(MeshOutbox<TContext> outbox, IServiceScopeFactory scopes, ILogger<MeshOutbox<TContext>> logger)
-    : BackgroundService
+/// <summary>Runs the outbox of a context type, either for one declared mesh or for every room, and finds the sender of a call.</summary>
+/// <remarks>It never does both, because a call that has lost its room would then send a tenant's message in the declared mesh.</remarks>
+internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticipant
     where TContext : DbContext
 {
-    // A database that is down must not delay the host's stop for long.
-    private readonly TimeSpan _releaseTimeout = TimeSpan.FromSeconds(5);
+    private readonly IServiceProvider _root;
+    private readonly OutboxEnvironment _environment;
+    private readonly MeshRegistry _registry;
+    private readonly MeshOutbox<TContext> _unscoped;
+    private readonly RoomOutboxes? _rooms;
 
-    private OutboxLease? _lease;
-    private OutboxRelay? _relay;
-    private long _checkedAt = outbox.Time.GetTimestamp();
-    private long? _cleanedAt;
+    // MeshName can name a room, which may open after another one has created this service. A failure is not cached.
+    private readonly Lazy<DeclaredOutbox<TContext>> _declared;
+    private bool _hasWarnedOfRoom;
+
+    public OutboxService(IServiceProvider root, OutboxEnvironment environment)
+    {
+        _root = root;
+        _environment = environment;
+        _registry = root.GetRequiredService<MeshRegistry>();
+        _unscoped = new(this, root);
+        _declared = new(CreateDeclared, LazyThreadSafetyMode.PublicationOnly);
+        if (Options.UseRooms == true && IsMeshNamed)
+            throw new InvalidOperationException($"the outbox of {typeof(TContext).Name} has both UseRooms and a MeshName; remove one of them");
+        bool hasOnlyRooms = !IsMeshNamed && _registry.Options.Count == 0;
+        if (Options.UseRooms ?? hasOnlyRooms)
+            _rooms = new(_registry, environment);
+    }
+
+    public TimeProvider Time => _environment.Time;
+
+    private MeshOutboxOptions Options => _environment.Options;
+
+    private bool IsMeshNamed => Options.MeshName != MeshRegistry.DefaultName;
+
+    private IServiceScopeFactory Scopes => _root.GetRequiredService<IServiceScopeFactory>();
+
+    /// <summary>The instance for a service scope. All scopes share one, unless their room matters.</summary>
+    public MeshOutbox<TContext> OutboxOf(IServiceProvider scope) => _rooms is null && RoomOf(scope) is null ? _unscoped : new(this, scope);
+
+    /// <summary>Finds the sender of a call, and the scope that has its room: that of the outbox, or else that of the context.</summary>
+    /// <exception cref="InvalidOperationException">The call needs a room, and has none or two.</exception>
+    public (OutboxSender Sender, IServiceProvider Scope) SenderOf(IServiceProvider scope, DbContext db)
+    {
+        if (_rooms is null)
+            return (_declared.Value, scope);
+
+        IServiceProvider contextScope = ScopeOf(db);
+        return (RoomOf(scope), RoomOf(contextScope)) switch
+        {
+            ({ } own, { } other) when own.Name != other.Name => throw new InvalidOperationException(
+                $"this outbox works for the room '{own.Name}', but the {typeof(TContext).Name} for '{other.Name}'; resolve both from one scope"),
+            ({ } own, _) => (_rooms.Get(own.Handle), scope),
+            (_, { } other) => (_rooms.Get(other.Handle), contextScope),
+            _ => throw new InvalidOperationException(
+                $"the outbox of {typeof(TContext).Name} sends in rooms, and this call has none; resolve MeshOutbox in a room's handler, in a scope "
+                + "that calls CurrentRoom.Select(name), or from MeshRegistry.CreateScope(name). For a single network, declare a mesh"),
+        };
+    }
+
+    /// <summary>Warns once if a room adds a message for the default mesh, and no option has chosen that.</summary>
+    public void WarnOfIgnoredRoom(IServiceProvider scope, DbContext db)
+    {
+        bool isChosen = _rooms is not null || Options.UseRooms is not null || IsMeshNamed;
+        if (isChosen || _hasWarnedOfRoom || (RoomOf(scope) ?? RoomOf(ScopeOf(db))) is not { } room)
+            return;
+        _hasWarnedOfRoom = true;
+        _environment.Logger.OutboxIgnoresRoom(room.Name, _declared.Value.Mesh.OriginalNetworkName.Value);
+    }
+
+    /// <summary>Wakes the sender of a network, whose wire name is given.</summary>
+    public void Wake(string network)
+    {
+        if (_rooms is null)
+            _declared.Value.Wake();
+        else
+            _rooms.Wake(network);
+    }
+
+    public Task<HealthCheckResult> CheckAsync(IServiceProvider scope, CancellationToken cancel) =>
+        _rooms is null ? _declared.Value.CheckAsync(scope, cancel) : Task.FromResult(_rooms.Report().ToHealth());
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        Tables.RequireInModel<TContext, OutboxMessage>(scopes, nameof(MeshModelExtensions.AddMeshOutbox));
+        if (_rooms is null)
+            RequireDeclared();
+        Tables.RequireInModel<TContext, OutboxMessage>(Scopes, nameof(MeshModelExtensions.AddMeshOutbox));
         return base.StartAsync(cancellationToken);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    void IRoomParticipant.OnOpening(MeshHandle room) => _rooms?.Add(room);
+
+    Task IRoomParticipant.DeleteAsync(string room, IServiceProvider scope, CancellationToken cancellationToken) =>
+        _rooms?.DeleteAsync(room, scope, cancellationToken) ?? Task.CompletedTask;
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        _rooms?.RunAsync(stoppingToken) ?? _declared.Value.RunAsync(stoppingToken);
+
+    // A pooled context, or one from a factory or from the application's own code, does not know its scope.
+    private IServiceProvider ScopeOf(DbContext db) =>
+        db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider ?? _root;
+
+    private CurrentRoom? RoomOf(IServiceProvider scope) =>
+        scope != _root && scope.GetService<CurrentRoom>() is { IsSelected: true } room ? room : null;
+
+    private void RequireDeclared()
     {
-        while (!stoppingToken.IsCancellationRequested)
+        _ = _declared.Value;
+        using IServiceScope scope = Scopes.CreateScope();
+        if (Tables.FindWithoutRoom<TContext>(scope.ServiceProvider) is null)
         {
-            try
-            {
-                bool hasMore = await StepAsync(stoppingToken);
-                outbox.Monitor.OnSucceeded();
-                await CheckIfDueAsync(stoppingToken);
-                hasMore |= await CleanUpIfDueAsync(stoppingToken);
-                if (!hasMore)
-                    await WaitForWorkAsync(stoppingToken);
-            }
-            catch (Exception error)
-            {
-                if (stoppingToken.IsCancellationRequested)
-                    break;
-                outbox.Monitor.OnFailed(error);
-                logger.OutboxFailed(error, outbox.Options.RetryDelay);
-                await Task.Delay(outbox.Options.RetryDelay, outbox.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        await ReleaseLeaseAsync();
-    }
-
-    /// <returns>Whether more work is ready.</returns>
-    private async Task<bool> StepAsync(CancellationToken stop)
-    {
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
-        await outbox.Databases.MarkAsync(db, stop);
-        NetworkName home = outbox.Mesh.OriginalNetworkName;
-        if (_lease?.Network != home)
-        {
-            await ReleaseLeaseAsync();
-            outbox.Networks.Require(home);
-            await outbox.Networks.RememberAsync(db, home, stop);
-            if (await db.AllRows<OutboxMessage>().CountAsync(row => row.Network != home.WireName, stop) is > 0 and var foreign)
-                logger.OutboxOfOtherNetwork(foreign, home.Value);
-            _lease = new(home, outbox.Mesh.PeerId, outbox.Options.LeaseTimeout, outbox.Time);
-        }
-
-        MeshStatus status = outbox.Mesh.GetStatus();
-        _lease.SetLinked(!status.IsInFallbackMode && status.ConnectedCount + status.OnDemandLinkCount > 0);
-        OutboxTable table = new(db, home);
-        if (!await _lease.ObserveAsync(db, stop))
-            await EndRelayAsync();
-
-        // An empty outbox writes nothing. Its lease then lapses, which costs no repetitions.
-        if (!await table.Rows.AnyAsync(stop) || !await _lease.TryHoldAsync(db, stop))
-            return false;
-        _relay ??= new(outbox.Mesh, home, outbox.Options, outbox.Time, logger, outbox.Wake);
-        return await _relay.StepAsync(table, stop);
-    }
-
-    // The application may have no health check, or nobody may call it.
-    private async Task CheckIfDueAsync(CancellationToken stop)
-    {
-        if (outbox.Time.GetElapsedTime(_checkedAt) < outbox.Options.RetryDelay)
-            return;
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        await outbox.Monitor.CheckAsync(scope.ServiceProvider.GetRequiredService<TContext>(), stop);
-        _checkedAt = outbox.Time.GetTimestamp();
-    }
-
-    /// <returns>Whether more work is ready.</returns>
-    private async Task<bool> CleanUpIfDueAsync(CancellationToken stop)
-    {
-        if (_cleanedAt is { } last && outbox.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
-            return false;
-
-        // Set first, so that a cleanup that keeps failing does not pause every step.
-        _cleanedAt = outbox.Time.GetTimestamp();
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        bool hasMore = await CallerKeys.CleanUpSomeAsync(scope.ServiceProvider.GetRequiredService<TContext>(), outbox.Time.GetUtcNow(), stop);
-        if (hasMore)
-            _cleanedAt = null;
-        return hasMore;
-    }
-
-    private async Task WaitForWorkAsync(CancellationToken stop)
-    {
-        await using ITimer poll = outbox.Time.CreateTimer(_ => outbox.Wake(), null, outbox.Options.PollInterval, Timeout.InfiniteTimeSpan);
-        await outbox.Signal.Reader.ReadAsync(stop);
-    }
-
-    private async Task ReleaseLeaseAsync()
-    {
-        await EndRelayAsync();
-        OutboxLease? lease = _lease;
-        _lease = null;
-        if (lease is not { NamesThisPeer: true })
-            return;
-        try
-        {
-            using CancellationTokenSource limit = new(_releaseTimeout, outbox.Time);
-            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-            TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
-
-            // SQLite ignores the token while it waits for a lock.
-            db.Database.SetCommandTimeout(_releaseTimeout);
-            await lease.ReleaseAsync(db, limit.Token);
-        }
-        catch (Exception error)
-        {
-            logger.OutboxLeaseKept(error, outbox.Options.LeaseTimeout);
+            throw new InvalidOperationException(
+                $"{typeof(TContext).Name} needs a room, but its outbox belongs to a declared mesh; set MeshOutboxOptions.UseRooms to true");
         }
     }
 
-    private async Task EndRelayAsync()
+    private DeclaredOutbox<TContext> CreateDeclared()
     {
-        if (_relay is { } relay)
+        if (!IsMeshNamed && !_registry.Options.ContainsKey(MeshRegistry.DefaultName))
         {
-            _relay = null;
-            await relay.DisposeAsync();
+            throw new InvalidOperationException(
+                $"the outbox of {typeof(TContext).Name} has no default mesh; set MeshOutboxOptions.MeshName to a declared mesh, or UseRooms to true");
         }
+
+        // The application may have decorated the default mesh.
+        var mesh = (PeerPigeonMesh)_registry.Get(Options.MeshName);
+        return new(IsMeshNamed ? mesh : _root.GetRequiredService<IPeerPigeonMesh>(), mesh, _environment, Scopes);
     }
 }

@@ -11,6 +11,8 @@ internal static class StoredAddressee
         : to.MemberId is { } id ? $"id:{id.ToLowerCase()}"
         : $"any:{to.Label}";
 
+    public static bool IsWork(string text) => text.StartsWith("any:", StringComparison.Ordinal);
+
     /// <exception cref="FormatException">The text is not the result of <see cref="Format"/>.</exception>
     /// <exception cref="MeshException">It has an invalid name, tag or role.</exception>
     public static (To To, bool IsForAll) Parse(string text) => text.Split(':', 2) switch

@@ -12,6 +12,14 @@ internal sealed partial record StoredOptions(
     IReadOnlyDictionary<string, string>? Headers, int? MaxAttempts, bool StrictOrder, bool AcceptChangedId, TimeSpan? WorkTimeout,
     string? TraceParent, string? TraceState, bool? CancelOnWorkTimeout)
 {
+    /// <summary>The <see cref="RoomRows.Tag"/> of the room that has added the row. Queries expect it at the start of the JSON.</summary>
+    [JsonPropertyOrder(-2)]
+    public string? Room { get; init; }
+
+    /// <summary>Whether the room had just opened, and had not yet discarded the rows of a deleted predecessor. Queries expect it second.</summary>
+    [JsonPropertyOrder(-1)]
+    public bool Early { get; init; }
+
     public static StoredOptions Of(CallOptions options, TopicPayload payload) => new(
         options.Headers.Count > 0 ? options.Headers : null, options.MaxAttempts, options.StrictOrder, options.AcceptChangedId, options.TimeLimit,
         payload.TraceParent.Length > 0 ? payload.TraceParent : null, payload.TraceState.Length > 0 ? payload.TraceState : null,

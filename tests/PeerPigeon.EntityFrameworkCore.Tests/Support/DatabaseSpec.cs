@@ -65,10 +65,13 @@ public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFi
         }
         catch (TimeoutException)
         {
-            Assert.Fail(string.Join('\n', _sites.SelectMany(site => site.Warnings.TakeLast(10).Select(warning => warning.Text)
-                .Concat(site.Database.Outbox.Take(10).Select(row => $"{site.Machine.Name} {row.Sequence} {row.State} {row.Error}")))));
+            Assert.Fail(string.Join('\n', DescribeState()));
         }
     }
+
+    /// <summary>What explains a wait that has timed out.</summary>
+    protected virtual IEnumerable<string> DescribeState() => _sites.SelectMany(site => site.Warnings.TakeLast(10).Select(warning => warning.Text)
+        .Concat(site.Database.Outbox.Take(10).Select(row => $"{site.Machine.Name} {row.Sequence} {row.State} {row.Error}")));
 
     protected Task UntilStatesAsync(Site site, params OutboxState[] states) =>
         UntilAsync(() => site.Database.Outbox.Select(row => row.State).SequenceEqual(states));

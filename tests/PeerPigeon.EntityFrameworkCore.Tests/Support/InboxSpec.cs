@@ -14,7 +14,7 @@ public abstract class InboxSpec(Postgres postgres) : DatabaseSpec(postgres)
     private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
 
     protected static MeshInbox<Store> NewInbox(string? name, IsolationLevel level = IsolationLevel.Unspecified, ILogger? logger = null) =>
-        new(new MeshInboxOptions { ConsumerName = name, IsolationLevel = level }, TimeProvider.System, logger ?? NullLogger.Instance, () => { });
+        new(new MeshInboxOptions { ConsumerName = name, IsolationLevel = level }, TimeProvider.System, logger ?? NullLogger.Instance, _ => { });
 
     protected static async Task<bool> BookAsync(MeshInbox<Store> inbox, Database database, TopicMessage<int> sale, Func<Store, Task>? then = null)
     {

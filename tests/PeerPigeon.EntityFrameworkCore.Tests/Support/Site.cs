@@ -9,7 +9,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>A host with an outbox, and with a handler that books the numbers on <c>sales.*</c> through an inbox.</summary>
-public sealed class Site(TestMachine machine, Database database) : ILoggerProvider, ILogger
+public sealed class Site(TestMachine machine, Database database)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
@@ -33,13 +33,13 @@ public sealed class Site(TestMachine machine, Database database) : ILoggerProvid
     /// <summary>Every delivery, including repetitions.</summary>
     public ConcurrentQueue<TopicMessage<int>> Received { get; } = [];
 
-    public ConcurrentQueue<(int Id, string Text)> Warnings { get; } = [];
+    public WarningLog Warnings { get; } = [];
 
     public async Task StartAsync()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         machine.Attach(builder);
-        builder.Logging.AddProvider(this);
+        builder.Logging.AddProvider(Warnings);
         builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddScoped(_ => database.Open())
             .AddMeshInbox<Store>(inbox => inbox.ConsumerName = "bookkeeping")
             .AddMeshOutbox<Store>(outbox => (outbox.PollInterval, outbox.RetryDelay, outbox.LeaseTimeout) = (Interval, 2 * Interval, LeaseTimeout))
@@ -64,22 +64,6 @@ public sealed class Site(TestMachine machine, Database database) : ILoggerProvid
 
     public async Task<HealthReportEntry> CheckHealthAsync() =>
         (await machine.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-outbox"];
-
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-    {
-        if (logLevel >= LogLevel.Warning)
-            Warnings.Enqueue((eventId.Id, $"{formatter(state, exception)} {exception?.Message}"));
-    }
-
-    void IDisposable.Dispose()
-    {
-    }
 
     private Task<bool> BookAsync(TopicMessage<int> sale, Store db, MeshInbox<Store> inbox, CancellationToken cancel)
     {

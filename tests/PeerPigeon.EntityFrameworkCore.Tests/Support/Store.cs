@@ -33,11 +33,16 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
     public Store Open()
     {
         DbContextOptionsBuilder<Store> options = new();
+        Configure(options);
+        return NewContext?.Invoke(options.Options) ?? new Store(options.Options);
+    }
+
+    public void Configure(DbContextOptionsBuilder options)
+    {
         if (Provider == Provider.Sqlite)
             options.UseSqlite(Connection);
         else
             options.UseNpgsql(Connection, Retries ? postgres => postgres.EnableRetryOnFailure() : null);
-        return NewContext?.Invoke(options.Options) ?? new Store(options.Options);
     }
 
     public T Use<T>(Func<Store, T> action)

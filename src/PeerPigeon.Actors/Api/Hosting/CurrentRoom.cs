@@ -24,7 +24,14 @@ public sealed class CurrentRoom
 
     /// <summary>Whether the scope has a room.</summary>
     [MemberNotNullWhen(true, nameof(_name))]
-    public bool IsSelected => _name is not null;
+    public bool IsSelected
+    {
+        get
+        {
+            WasAsked = true;
+            return _name is not null;
+        }
+    }
 
     /// <summary>The name of the room.</summary>
     /// <exception cref="InvalidOperationException">The scope has no room.</exception>
@@ -33,6 +40,9 @@ public sealed class CurrentRoom
     /// <summary>The room. It may have closed since it was selected, and its calls then fail.</summary>
     /// <exception cref="InvalidOperationException">The scope has no room, or the library has created it to delete a closed room's data.</exception>
     public MeshHandle Handle => _handle ?? throw (IsSelected ? NotOpen(_name) : NotSelected());
+
+    /// <summary>Whether a service has asked for the room. In a scope without one, that explains why the service could not be created.</summary>
+    internal bool WasAsked { get; private set; }
 
     /// <summary>Gives the scope a room. Call it before resolving a service that depends on the room.</summary>
     /// <remarks>It checks no rights. Take the name from the authenticated caller, and not from what a request claims.</remarks>

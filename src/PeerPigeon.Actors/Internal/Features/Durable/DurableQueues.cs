@@ -113,7 +113,7 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
-        if (_context.Mesh.HasState)
+        if (_context.Mesh.HasState || _context.Queue.HasRoomOutbox)
             _addresses.Observe();
         _context.Members.Update();
         if (_outbox.Successions.FindStranded().Any())

@@ -72,7 +72,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
         try
         {
             if (command is Enqueue or EnqueueBatch or GetReceipt)
-                RequireState();
+                RequireState(command);
             if (IsRead(command))
                 AnswerRead(call, Read(command));
             else
@@ -91,12 +91,18 @@ internal sealed class QueueCommandHandler(QueueContext context)
         }
     }
 
-    private void RequireState()
+    private void RequireState(IQueueCommand command)
     {
         if (context.Mesh.Ports.Key is null)
             throw new MeshException(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
-        if (!context.Mesh.HasState)
+        if (!context.Mesh.HasState && !IsFromRoomOutbox(command))
             throw AddressBook.NoState("this peer");
+    }
+
+    private bool IsFromRoomOutbox(IQueueCommand command)
+    {
+        Enqueue? first = command is EnqueueBatch batch ? batch.Messages[0] : command as Enqueue;
+        return context.Queue.HasRoomOutbox && first?.Options.ReceiverKey is not null;
     }
 
     // The documents may have the key of an unknown id, or the outcome of a message that version 0.3.0 has sent.

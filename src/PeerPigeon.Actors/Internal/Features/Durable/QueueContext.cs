@@ -17,6 +17,9 @@ internal sealed class QueueContext
 {
     private const int MinQueueWindow = 64;
 
+    // A room's outbox reads an outcome within seconds. Without a state directory, a longer history would fill the memory.
+    private const long OutboxHistory = 5 * TimeSpan.MillisecondsPerMinute;
+
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
 
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
@@ -113,6 +116,14 @@ internal sealed class QueueContext
     public bool IsCatchingUp => Documents is { IsLoaded: true }
         ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
         : Clock.Now - _createdAt < Mesh.Settings.Documents.CatchUpTimeout;
+
+    private bool SendsFromMemory => Queue.HasRoomOutbox && !Mesh.HasState;
+
+    /// <summary>When the deduplication key of a finished message ends, unless the message has content.</summary>
+    public long KeyEndOf(IArchivable finished) => finished.FinishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);
+
+    /// <summary>When a finished message without content is no longer listed.</summary>
+    public long HistoryEndOf(OutgoingMessage finished) => finished.FinishedAt + (SendsFromMemory ? OutboxHistory : DurableId.Retention);
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>

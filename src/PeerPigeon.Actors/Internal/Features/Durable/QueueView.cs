@@ -19,6 +19,9 @@ internal sealed class QueueView
     /// <summary>The two actors that exchange queue packets. The mesh actor sets them.</summary>
     internal volatile IActorRef? Durable, Messaging;
 
+    /// <summary>Whether an outbox sends through this room. Its database keeps the messages, so the peer needs no state directory for them.</summary>
+    internal volatile bool HasRoomOutbox;
+
     /// <summary>
     /// Raised on the durable actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
     /// </summary>

@@ -23,7 +23,7 @@ internal sealed class KeyArchive(QueueContext context)
     public const int RowsPerBlock = 64;
 
     private const int BytesPerBlock = 32 << 10, ErasedPerCommit = 16;
-    private const long KeyLifetime = TimeSpan.MillisecondsPerDay, ReadRetry = TimeSpan.MillisecondsPerMinute;
+    private const long ReadRetry = TimeSpan.MillisecondsPerMinute;
 
     private readonly Dictionary<long, ArchiveBlock> _uncommitted = [];
     private Deadline? _erasure;
@@ -32,9 +32,6 @@ internal sealed class KeyArchive(QueueContext context)
     public long LastBlock { get; set; }
 
     private IQueueArchive Storage => context.Journal.Storage.Archive;
-
-    /// <summary>When its key ends, unless it has content.</summary>
-    public static long EndOf(IArchivable finished) => finished.FinishedAt + KeyLifetime;
 
     public static long TagOf(UInt128 keyHash) => unchecked((long)keyHash);
 
@@ -78,7 +75,7 @@ internal sealed class KeyArchive(QueueContext context)
             return null;
         foreach (IArchivable candidate in candidates)
         {
-            if (candidate.KeyHash == hash && context.Now < EndOf(candidate))
+            if (candidate.KeyHash == hash && context.Now < context.KeyEndOf(candidate))
                 return candidate;
         }
 
@@ -99,7 +96,7 @@ internal sealed class KeyArchive(QueueContext context)
                 IArchivable one = finished[next];
                 rows.Add(new ArchivedRow(one.Row, TagOf(one.MessageId), TagOf(one.KeyHash), context.Journal.Encode(one)));
                 bytes += rows[^1].Head.Length;
-                eraseAt = Math.Max(eraseAt, EndOf(one));
+                eraseAt = Math.Max(eraseAt, context.KeyEndOf(one));
                 LastBlock = Math.Max(LastBlock, one.Row);
             }
 

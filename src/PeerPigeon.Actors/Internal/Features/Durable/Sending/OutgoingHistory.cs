@@ -1,5 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
-
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Bounds the finished messages without content that stay in memory. Those with a deduplication key then move to the archive.</summary>
@@ -16,7 +14,7 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
     {
         Queue<OutgoingMessage> history = message.State == QueueState.Handled ? _handled : _others;
         history.Enqueue(message);
-        SweepAt(message.FinishedAt + DurableId.Retention);
+        SweepAt(context.HistoryEndOf(message));
         if (history.Count <= Length)
             return;
         OutgoingMessage oldest = history.Dequeue();
@@ -35,7 +33,7 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
 
         if (!_retired.Contains(finished))
             _retired.Add(finished);
-        SweepAt(KeyArchive.EndOf(finished));
+        SweepAt(context.KeyEndOf(finished));
         if (_retired.Count < KeyArchive.RowsPerBlock)
             return;
         table.Archive.Add(_retired);
@@ -70,9 +68,9 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
         _sweep = null;
         long now = context.Confirmed.Now;
         foreach (IArchivable retired in _retired.ToArray())
-            DeleteAt(retired, KeyArchive.EndOf(retired));
+            DeleteAt(retired, context.KeyEndOf(retired));
         foreach (OutgoingMessage message in _handled.Concat(_others).Where(IsCurrent))
-            DeleteAt(message, message.FinishedAt + DurableId.Retention);
+            DeleteAt(message, context.HistoryEndOf(message));
 
         void DeleteAt(IArchivable finished, long time)
         {

@@ -59,7 +59,7 @@ internal sealed class OutgoingTable
             return inMemory;
         if (Reader.FindByKey(hash) is { } indexed)
             return indexed;
-        return inMemory is not null && _context.Now < KeyArchive.EndOf(inMemory) ? inMemory : Archive.FindByKey(hash) as OutgoingMessage;
+        return inMemory is not null && _context.Now < _context.KeyEndOf(inMemory) ? inMemory : Archive.FindByKey(hash) as OutgoingMessage;
     }
 
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>

@@ -11,16 +11,11 @@ internal static class DatabaseIdentity
     private static readonly string[] Credentials = ["Password", "Pwd", "Psw", "Username", "User Name", "User ID", "UserId", "User", "Uid"];
 
     /// <summary>The table and the connection string without credentials. It needs no connection, but one database can have many addresses.</summary>
-    public static string AddressOf(DbContext db)
-    {
-        // A provider for unit tests has no connection.
-        if (!db.Database.IsRelational())
-            return "";
-        DbConnectionStringBuilder connection = new() { ConnectionString = db.Database.GetDbConnection().ConnectionString };
-        foreach (string keyword in Credentials)
-            connection.Remove(keyword);
-        return $"{db.Set<OutboxMessage>().EntityType.GetSchemaQualifiedTableName()}\n{connection.ConnectionString}";
-    }
+    public static string AddressOf(DbContext db) => AddressOf<OutboxMessage>(db);
+
+    /// <summary>The address of an inbox. A SQLite file has only one, because its writers block each other however they have spelt its path.</summary>
+    public static string InboxAddressOf(DbContext db) =>
+        db.IsOnSqlite() && db.Database.GetDbConnection().DataSource is [_, ..] path ? Path.GetFullPath(path) : AddressOf<InboxKey>(db);
 
     /// <summary>The name that the database gives itself; for SQLite, its full path. Databases on different servers can have the same one.</summary>
     public static async Task<string> ReadNameAsync(DbContext db, CancellationToken cancel)
@@ -38,6 +33,17 @@ internal static class DatabaseIdentity
             return NameOnPostgres(db).AsEnumerable().Single();
         db.Database.OpenConnection();
         return TakeNameAndClose(db);
+    }
+
+    private static string AddressOf<TRow>(DbContext db)
+    {
+        // A provider for unit tests has no connection.
+        if (!db.Database.IsRelational())
+            return "";
+        DbConnectionStringBuilder connection = new() { ConnectionString = db.Database.GetDbConnection().ConnectionString };
+        foreach (string keyword in Credentials)
+            connection.Remove(keyword);
+        return $"{db.Model.FindEntityType(typeof(TRow))?.GetSchemaQualifiedTableName()}\n{connection.ConnectionString}";
     }
 
     // A connection pooler can offer a database under other names.

@@ -1,0 +1,117 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The outbox of a declared mesh. It polls the database that a new service scope gets.</summary>
+internal sealed class DeclaredOutbox<TContext>(
+    IPeerPigeonMesh mesh, PeerPigeonMesh undecorated, OutboxEnvironment environment, IServiceScopeFactory scopes)
+    : OutboxSender(mesh, undecorated, environment)
+    where TContext : DbContext
+{
+    private readonly OutboxNetworks<TContext> _networks = new(undecorated, scopes);
+    private readonly OutboxDatabases<TContext> _databases = new(scopes);
+    private LeasedRelay? _relay;
+    private long _checkedAt = environment.Time.GetTimestamp();
+    private long? _cleanedAt;
+
+    public override void RequireNetwork(NetworkName home) => _networks.Require(home);
+
+    public override void RequireRelay(DbContext db, IServiceProvider scope) => _databases.RequireRelay(db);
+
+    public override IQueryable<OutboxMessage> RowsOf(DbContext db) => db.Set<OutboxMessage>();
+
+    public async Task<HealthCheckResult> CheckAsync(IServiceProvider scope, CancellationToken cancel)
+    {
+        TContext db = scope.GetRequiredService<TContext>();
+        NetworkName home = Mesh.OriginalNetworkName;
+        int foreign = await CountForeignAsync(db, home, cancel);
+        OutboxReport report = await Monitor.CheckAsync(new OutboxTable(db, home), foreign, _networks.FindRefusal(home), cancel);
+        return report.ToHealth();
+    }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                bool hasMore = await StepAsync(stop) == RelayProgress.Ready;
+                Monitor.OnSucceeded();
+                await CheckIfDueAsync(stop);
+                hasMore |= await CleanUpIfDueAsync(stop);
+                if (!hasMore)
+                    await WaitForWorkAsync(Environment.Options.PollInterval, stop);
+            }
+            catch (Exception error)
+            {
+                if (stop.IsCancellationRequested)
+                    break;
+                Monitor.OnFailed(error, logEvent: 2200);
+                Environment.Logger.OutboxFailed(error, Environment.Options.RetryDelay);
+                await PauseAfterFailureAsync(stop);
+            }
+        }
+
+        await ReleaseLeaseAsync();
+    }
+
+    private static Task<int> CountForeignAsync(TContext db, NetworkName home, CancellationToken cancel) =>
+        db.AllRows<OutboxMessage>().CountAsync(row => row.Network != home.WireName, cancel);
+
+    private async Task<RelayProgress> StepAsync(CancellationToken stop)
+    {
+        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+        TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
+        await _databases.MarkAsync(db, stop);
+        NetworkName home = Mesh.OriginalNetworkName;
+        if (_relay is null || _relay.Network != home)
+        {
+            await ReleaseLeaseAsync();
+            _networks.Require(home);
+            await _networks.RememberAsync(db, home, stop);
+            if (await CountForeignAsync(db, home, stop) is > 0 and var foreign)
+                Environment.Logger.OutboxOfOtherNetwork(foreign, home.Value);
+            _relay = new(this, home, Environment);
+        }
+
+        return await _relay.StepAsync(db, stop);
+    }
+
+    // The application may have no health check, or nobody may call it.
+    private async Task CheckIfDueAsync(CancellationToken stop)
+    {
+        if (Environment.Time.GetElapsedTime(_checkedAt) < Environment.Options.RetryDelay)
+            return;
+        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+        await CheckAsync(scope.ServiceProvider, stop);
+        _checkedAt = Environment.Time.GetTimestamp();
+    }
+
+    /// <returns>Whether more work is ready.</returns>
+    private async Task<bool> CleanUpIfDueAsync(CancellationToken stop)
+    {
+        if (_cleanedAt is { } last && Environment.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
+            return false;
+
+        // Set first, so that a cleanup that keeps failing does not pause every step.
+        _cleanedAt = Environment.Time.GetTimestamp();
+        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+        bool hasMore = await CallerKeys.CleanUpSomeAsync(scope.ServiceProvider.GetRequiredService<TContext>(), Environment.Time.GetUtcNow(), stop);
+        if (hasMore)
+            _cleanedAt = null;
+        return hasMore;
+    }
+
+    private async Task ReleaseLeaseAsync()
+    {
+        if (_relay is { } relay)
+        {
+            _relay = null;
+            await relay.ReleaseAsync(scopes.CreateAsyncScope);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>What a step has left to do.</summary>
+internal enum RelayProgress
+{
+    /// <summary>The network has no rows.</summary>
+    Empty,
+
+    /// <summary>Its rows wait for the mesh, or another instance sends them.</summary>
+    Waiting,
+
+    /// <summary>More work is ready.</summary>
+    Ready,
+}
+
+/// <summary>Runs an <see cref="OutboxRelay"/> for as long as this instance holds the lease of a network.</summary>
+internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, OutboxEnvironment environment)
+{
+    /// <summary>A database that is down must not delay the host's stop for long.</summary>
+    public static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly OutboxLease _lease = new(network, sender.Mesh.PeerId, environment.Options.LeaseTimeout, environment.Time);
+    private OutboxRelay? _relay;
+
+    public NetworkName Network => network;
+
+    /// <summary>Whether its queue is in memory, so that it takes only a few rows at a time.</summary>
+    public bool IsInMemory { get; init; }
+
+    public async Task<RelayProgress> StepAsync(DbContext db, CancellationToken stop)
+    {
+        MeshStatus status = sender.Mesh.GetStatus();
+        _lease.SetLinked(!status.IsInFallbackMode && status.ConnectedCount + status.OnDemandLinkCount > 0);
+        OutboxTable table = new(db, network);
+        if (!await _lease.ObserveAsync(db, stop))
+            await EndRelayAsync();
+
+        // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
+        if (!await table.Rows.AnyAsync(stop))
+            return RelayProgress.Empty;
+        if (!await _lease.TryHoldAsync(db, stop))
+            return RelayProgress.Waiting;
+        _relay ??= new(sender.Mesh, network, environment, sender.Wake) { IsInMemory = IsInMemory };
+        return await _relay.StepAsync(table, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
+    }
+
+    /// <summary>Stops sending, and lets another instance take over at once. It never fails.</summary>
+    public async Task ReleaseAsync(Func<AsyncServiceScope> createScope)
+    {
+        await EndRelayAsync();
+        if (!_lease.NamesThisPeer)
+            return;
+        try
+        {
+            using CancellationTokenSource limit = new(ReleaseTimeout, environment.Time);
+            await using AsyncServiceScope scope = createScope();
+            DbContext db = environment.ContextOf(scope.ServiceProvider);
+
+            // SQLite ignores the token while it waits for a lock.
+            db.Database.SetCommandTimeout(ReleaseTimeout);
+            await _lease.ReleaseAsync(db, limit.Token);
+        }
+        catch (Exception error)
+        {
+            environment.Logger.OutboxLeaseKept(error, environment.Options.LeaseTimeout);
+        }
+    }
+
+    private async Task EndRelayAsync()
+    {
+        if (_relay is { } relay)
+        {
+            _relay = null;
+            await relay.DisposeAsync();
+        }
+    }
+}

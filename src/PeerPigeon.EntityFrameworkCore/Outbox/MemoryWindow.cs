@@ -1,0 +1,22 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Leaves a backlog in the database if the mesh has no state directory, and would keep it in memory.</summary>
+internal static class MemoryWindow
+{
+    public const long MaxBytes = 1024 * 1024;
+
+    private const int MaxRows = 100;
+
+    /// <summary>The queues that have enough enqueued rows. Work has a queue for each topic, and other messages one for each addressee.</summary>
+    public static async Task<IEnumerable<(string Addressee, string? Topic)>> FindFullAsync(OutboxTable table, CancellationToken cancel)
+    {
+        var topics = await table.Rows.Where(row => row.State == OutboxState.Enqueued).GroupBy(row => new { row.Addressee, row.Topic })
+            .Select(rows => new { rows.Key.Addressee, rows.Key.Topic, Count = rows.Count(), Bytes = rows.Sum(row => (long)row.Payload.Length) })
+            .ToListAsync(cancel);
+        return topics.GroupBy(topic => (topic.Addressee, Topic: StoredAddressee.IsWork(topic.Addressee) ? topic.Topic : null))
+            .Where(queue => queue.Sum(topic => topic.Count) >= MaxRows || queue.Sum(topic => topic.Bytes) >= MaxBytes)
+            .Select(queue => queue.Key);
+    }
+}

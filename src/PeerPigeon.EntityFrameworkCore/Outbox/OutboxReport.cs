@@ -1,0 +1,21 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The numbers of an outbox's rows, and what needs an operator.</summary>
+internal sealed record OutboxReport(int Messages, int Failed, int Failing, int Deferred, int OtherNetworks, string[] Problems)
+{
+    public static OutboxReport Empty { get; } = new(0, 0, 0, 0, 0, []);
+
+    public HealthCheckResult ToHealth()
+    {
+        Dictionary<string, object> data = new(StringComparer.Ordinal)
+        {
+            ["outbox.messages"] = Messages, ["outbox.failed"] = Failed, ["outbox.failing"] = Failing, ["outbox.deferred"] = Deferred,
+            ["outbox.otherNetworks"] = OtherNetworks,
+        };
+        return Problems.Length > 0
+            ? HealthCheckResult.Degraded(string.Join('\n', Problems), data: data)
+            : HealthCheckResult.Healthy($"{Messages} outbox messages are waiting", data);
+    }
+}

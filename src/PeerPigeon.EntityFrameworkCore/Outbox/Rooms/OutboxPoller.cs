@@ -1,0 +1,98 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Polls one database for all of its rooms with one query, and deletes the expired keys of their callers.</summary>
+/// <remarks>The rooms lend it their contexts in turn, so it notices a room that has moved to another database, or cannot reach its own.</remarks>
+internal sealed class OutboxPoller : IAsyncDisposable
+{
+    private readonly OutboxEnvironment _environment;
+    private readonly List<RoomOutbox> _rooms = [];
+    private readonly CancellationTokenSource _ending = new();
+    private readonly Task _run;
+    private long _polls;
+    private long? _cleanedAt;
+
+    public OutboxPoller(OutboxEnvironment environment)
+    {
+        _environment = environment;
+
+        // It outlives the room that has created it, and must not keep that room's log scope.
+        using (ExecutionContext.SuppressFlow())
+            _run = Task.Run(() => RunAsync(_ending.Token));
+    }
+
+    public void Add(RoomOutbox room)
+    {
+        lock (_rooms)
+            _rooms.Add(room);
+    }
+
+    public void Remove(RoomOutbox room)
+    {
+        lock (_rooms)
+            _rooms.Remove(room);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await _run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ending.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await Task.Delay(_environment.Options.PollInterval, _environment.Time, stop);
+            RoomOutbox[] rooms;
+
+            // A room that has failed retries by itself.
+            lock (_rooms)
+                rooms = [.. _rooms.Where(room => !room.Monitor.IsFailing)];
+            if (rooms.Length == 0)
+                continue;
+
+            RoomOutbox lender = rooms[_polls++ % rooms.Length];
+            try
+            {
+                await PollAsync(lender, rooms, stop);
+            }
+            catch (Exception error) when (!stop.IsCancellationRequested)
+            {
+                lender.OnPollFailed(error);
+            }
+        }
+    }
+
+    private async Task PollAsync(RoomOutbox lender, RoomOutbox[] rooms, CancellationToken stop)
+    {
+        await using AsyncServiceScope scope = lender.CreateScope();
+        DbContext db = _environment.ContextOf(scope.ServiceProvider);
+        if (!lender.IsRegisteredAt(DatabaseIdentity.AddressOf(db)))
+        {
+            lender.Wake();
+            return;
+        }
+
+        // The index has all of these columns.
+        Dictionary<string, RowSummary> networks = await db.AllRows<OutboxMessage>().GroupBy(row => row.Network)
+            .Select(rows => new RowSummary(rows.Key, rows.Count(), rows.Max(row => row.Sequence), rows.Sum(row => (long)row.State)))
+            .ToDictionaryAsync(summary => summary.Network, StringComparer.Ordinal, stop);
+        foreach (RoomOutbox room in rooms)
+            room.OnPolled(networks.GetValueOrDefault(room.Mesh.OriginalNetworkName.WireName));
+
+        if (_cleanedAt is { } last && _environment.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
+            return;
+
+        // Set first, so that a cleanup that keeps failing does not fail every poll.
+        _cleanedAt = _environment.Time.GetTimestamp();
+        if (await CallerKeys.CleanUpSomeAsync(db, _environment.Time.GetUtcNow(), stop))
+            _cleanedAt = null;
+    }
+}
+
+/// <summary>Changes when a row of a network is added or deleted, or gets another state.</summary>
+internal sealed record RowSummary(string Network, int Count, long LastSequence, long SumOfStates);

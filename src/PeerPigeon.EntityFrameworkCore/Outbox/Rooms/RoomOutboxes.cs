@@ -1,0 +1,111 @@
+using System.Runtime.CompilerServices;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Runs a <see cref="RoomOutbox"/> for each open room, from the host's start to its stop. It is thread-safe.</summary>
+internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment environment)
+{
+    private const int MaxNamedRooms = 10;
+
+    private readonly RoomDatabases _databases = new(environment);
+
+    // A scope can outlive its room, and still add messages for the room's network.
+    private readonly ConditionalWeakTable<IPeerPigeonMesh, RoomOutbox> _outboxes = [];
+    private readonly Dictionary<RoomOutbox, Task> _running = [];
+
+    // Its result is the token of the host's stop. The application may migrate its databases until the start.
+    private readonly TaskCompletionSource<CancellationToken> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public RoomOutbox Get(MeshHandle room) => _outboxes.GetValue(room.Mesh, _ => new RoomOutbox(room, registry, _databases, environment));
+
+    public void Add(MeshHandle room)
+    {
+        RoomOutbox outbox = Get(room);
+        outbox.View.Queue.HasRoomOutbox = true;
+        lock (_running)
+        {
+            // With a state directory, a reopened room has the same peer id, so its predecessor would release its lease.
+            Task predecessor = WhenEnded(room.Name);
+            _running.Add(outbox, Task.Run(() => RunAsync(outbox, predecessor)));
+        }
+    }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        _started.SetResult(stop);
+        await Task.Delay(Timeout.InfiniteTimeSpan, environment.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(Snapshot().Select(running => running.Value));
+    }
+
+    public void Wake(string network)
+    {
+        foreach ((RoomOutbox outbox, _) in Snapshot())
+        {
+            if (outbox.Mesh.OriginalNetworkName.WireName == network)
+                outbox.Wake();
+        }
+    }
+
+    /// <summary>Adds up what the rooms have last found. It asks no database, so one that is down does not delay it.</summary>
+    public OutboxReport Report()
+    {
+        (string Room, OutboxReport Report)[] all = [.. Snapshot().Select(running => (running.Key.Name, running.Key.Monitor.Latest))];
+        (string Room, OutboxReport Report)[] troubled =
+            [.. all.Where(one => one.Report.Problems.Length > 0).OrderBy(one => one.Room, StringComparer.Ordinal)];
+        List<string> problems = [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(text => $"room '{one.Room}': {text}"))];
+        if (troubled.Length > MaxNamedRooms)
+            problems.Add($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox");
+        return new OutboxReport(
+            all.Sum(one => one.Report.Messages), all.Sum(one => one.Report.Failed), all.Sum(one => one.Report.Failing),
+            all.Sum(one => one.Report.Deferred), all.Sum(one => one.Report.OtherNetworks), [.. problems]);
+    }
+
+    /// <exception cref="InvalidOperationException">The rows may still exist.</exception>
+    public async Task DeleteAsync(string room, IServiceProvider scope, CancellationToken cancel)
+    {
+        foreach ((_, RoomOutbox outbox) in _outboxes.Where(entry => entry.Value.Name == room))
+            outbox.OnDeleted();
+        await WhenEnded(room).WaitAsync(cancel);
+        try
+        {
+            await new RoomRows(room).DeleteAsync(environment.ContextOf(scope), cancel);
+        }
+        catch (Exception error) when (!cancel.IsCancellationRequested)
+        {
+            throw new InvalidOperationException(
+                $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; repeat the call when "
+                + $"{environment.ContextType.Name} can be created for that name, and can reach its database server",
+                error);
+        }
+    }
+
+    private KeyValuePair<RoomOutbox, Task>[] Snapshot()
+    {
+        lock (_running)
+            return [.. _running];
+    }
+
+    private Task WhenEnded(string room) => Task.WhenAll(Snapshot().Where(running => running.Key.Name == room).Select(running => running.Value));
+
+    private async Task RunAsync(RoomOutbox outbox, Task predecessor)
+    {
+        CancellationToken closed = outbox.View.Ending.Ended;
+        try
+        {
+            await predecessor;
+            CancellationToken hostStopping = await _started.Task.WaitAsync(closed);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(closed, hostStopping);
+            await outbox.RunAsync(stop.Token);
+        }
+        catch (OperationCanceledException) when (closed.IsCancellationRequested)
+        {
+            // The room has closed before the host's start.
+        }
+        finally
+        {
+            lock (_running)
+                _running.Remove(outbox);
+        }
+    }
+}
