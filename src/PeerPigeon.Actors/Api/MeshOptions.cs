@@ -230,6 +230,9 @@ public sealed class MeshOptions
     /// <summary>The network of a room whose options choose none, so that rooms do not meet in "global" by mistake.</summary>
     internal string? RoomNetworkName { get; set; }
 
+    /// <summary>Whether the state directory remembers the network, and refuses another one.</summary>
+    internal NetworkPin NetworkPin { get; set; }
+
     /// <summary>Whether the network is "global" only because the room has that name.</summary>
     internal bool IsGlobalByRoomName { get; set; }
 

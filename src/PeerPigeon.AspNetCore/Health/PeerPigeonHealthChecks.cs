@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using PeerPigeon.Actors;
 
@@ -19,8 +20,9 @@ public static class PeerPigeonHealthChecks
     /// messages. Its data has the depth of the durable queues and, under <c>problems</c>, the text of any problems.
     /// </summary>
     /// <remarks>
-    /// Without a name, the checks also cover the host's rooms, and are degraded while any has trouble. In a host without a default mesh, they cover
-    /// all declared meshes in its place. In a host that has only rooms, the readiness check fails if none of them can reach a hub or a peer.
+    /// Without a name, the checks also cover the host's rooms. Readiness fails until the initial rooms have opened and caught up, or
+    /// <see cref="MeshRoomsOptions.ReadyTimeout"/> has passed. Afterwards, a room's trouble only degrades it, unless the host has only rooms and none
+    /// of them can reach a hub or a peer. In a host without a default mesh, the checks cover all declared meshes in its place.
     /// </remarks>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
@@ -28,12 +30,18 @@ public static class PeerPigeonHealthChecks
     {
         ArgumentNullException.ThrowIfNull(builder);
         string suffix = mesh.Length == 0 ? "" : $"-{mesh}";
+        builder.Services.TryAddSingleton<InitialRooms>();
         return builder
-            .Add(new($"peerpigeon-live{suffix}", services => CheckOf(services, mesh, health => new Live(health)), failureStatus: null, [LiveTag]))
-            .Add(new($"peerpigeon-ready{suffix}", services => CheckOf(services, mesh, health => new Ready(health)), failureStatus: null, [ReadyTag]));
+            .Add(new HealthCheckRegistration($"peerpigeon-live{suffix}", CreateLive, failureStatus: null, [LiveTag]))
+            .Add(new HealthCheckRegistration($"peerpigeon-ready{suffix}", CreateReady, failureStatus: null, [ReadyTag]));
+
+        IHealthCheck CreateLive(IServiceProvider services) => CheckOf(services, mesh, health => new Live(health), initial: null);
+
+        IHealthCheck CreateReady(IServiceProvider services) =>
+            CheckOf(services, mesh, health => new Ready(health), services.GetRequiredService<InitialRooms>());
     }
 
-    private static IHealthCheck CheckOf(IServiceProvider services, string name, Func<MeshHealth, IHealthCheck> create)
+    private static IHealthCheck CheckOf(IServiceProvider services, string name, Func<MeshHealth, IHealthCheck> create, InitialRooms? initial)
     {
         MeshRegistry registry = services.GetRequiredService<MeshRegistry>();
         TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
@@ -42,7 +50,7 @@ public static class PeerPigeonHealthChecks
         if (name != MeshRegistry.DefaultName)
             return Check(registry.Get(name));
         IEnumerable<string> declared = registry.Options.ContainsKey(name) ? [name] : registry.Options.Keys;
-        return new RoomsHealthCheck([.. declared.Select(registry.Get)], registry.Rooms, Check);
+        return new RoomsHealthCheck([.. declared.Select(registry.Get)], registry, Check, initial);
     }
 
     private sealed class Live(MeshHealth health) : IHealthCheck

@@ -113,8 +113,7 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
     async Task<IRoomMesh> IRoomEnvironment.StartAsync(string name, MeshOptions options)
     {
         TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
-        if (earlier is not null && _peers.Contains(earlier))
-            throw new IOException($"state directory '{options.StatePath}' is in use by the room '{earlier.Room}'; give each a directory of its own");
+        RequireUnused(options.StatePath, earlier);
 
         TestPeer peer = _world.AddRoom(this, name, options, earlier?.State);
         _peers.Add(peer);
@@ -125,6 +124,20 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
         SimulatedRoom room = new(this, peer);
         await peer.Started;
         return room;
+    }
+
+    bool IRoomEnvironment.DeleteState(string name, MeshOptions options)
+    {
+        if (options.StatePath is null || !_directories.TryGetValue(options.StatePath, out TestPeer? owner))
+            return false;
+        RequireUnused(options.StatePath, owner);
+        return _directories.Remove(options.StatePath);
+    }
+
+    private void RequireUnused(string? directory, TestPeer? owner)
+    {
+        if (owner is not null && _peers.Contains(owner))
+            throw new IOException($"state directory '{directory}' is in use by the room '{owner.Room}'; give each a directory of its own");
     }
 
     private sealed class SimulatedRoom(TestService service, TestPeer peer) : IRoomMesh

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
@@ -30,12 +29,12 @@ public sealed class NetworkCipher : IDisposable
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };
 
     private readonly Lock _gate = new();
-    private readonly ImmutableArray<MessageSecret> _secrets;
     private readonly Random _random;
     private readonly TimeProvider _time;
     private readonly byte[] _recordNameKey;
     private readonly Dictionary<UInt128, DerivedKey> _decryptionKeys = [];
     private readonly byte[] _networkSalt;
+    private volatile MessageSecret[] _secrets;      // replaced as a whole, and never changed
     private ReadOnlyMemory<byte> _current;
     private DerivedKey? _encryptionKey;
     private long _number;
@@ -56,7 +55,7 @@ public sealed class NetworkCipher : IDisposable
         ArgumentNullException.ThrowIfNull(random);
         (_random, _time) = (random, time);
         _networkSalt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
-        _secrets = [.. key.Messages.Select(message => message with { Secret = Extract(message.Secret) })];
+        _secrets = SecretsOf(key);
         // Independent of the network name, so that subscriptions survive a change of the home network.
         _recordNameKey = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
     }
@@ -77,7 +76,8 @@ public sealed class NetworkCipher : IDisposable
     {
         DateTimeOffset now = _time.GetUtcNow();
         (uint Hint, ReadOnlyMemory<byte> Secret)? managed = Ring?.Current();
-        ReadOnlyMemory<byte> secret = managed?.Secret ?? (_secrets.FirstOrDefault(one => one.From <= now) ?? _secrets[^1]).Secret;
+        MessageSecret[] secrets = _secrets;
+        ReadOnlyMemory<byte> secret = managed?.Secret ?? (Array.Find(secrets, one => one.From <= now) ?? secrets[^1]).Secret;
         byte[] result = new byte[HeadBytes + message.Length + TagBytes];
         lock (_gate)
         {
@@ -164,7 +164,7 @@ public sealed class NetworkCipher : IDisposable
     }
 
     /// <summary>The start time of the newest message key, if it is in the future.</summary>
-    internal DateTimeOffset? NewestKeyDue => _secrets.Length > 1 && _secrets[0].From > _time.GetUtcNow() ? _secrets[0].From : null;
+    internal DateTimeOffset? NewestKeyDue => _secrets is [var newest, _, ..] && newest.From > _time.GetUtcNow() ? newest.From : null;
 
     /// <summary>Whether JSON was encrypted with the newest message key, and so stays readable when the others are dropped.</summary>
     internal bool UsesNewestKey(RawJson encrypted)
@@ -184,9 +184,10 @@ public sealed class NetworkCipher : IDisposable
     /// <param name="transcript">The data that the proof is bound to.</param>
     public byte[] Prove(ReadOnlySpan<byte> transcript)
     {
-        byte[] proofs = new byte[_secrets.Length * ProofBytes];
-        for (var i = 0; i < _secrets.Length; i++)
-            Prove(_secrets[i], transcript).CopyTo(proofs.AsSpan(i * ProofBytes));
+        MessageSecret[] secrets = _secrets;
+        byte[] proofs = new byte[secrets.Length * ProofBytes];
+        for (var i = 0; i < secrets.Length; i++)
+            Prove(secrets[i], transcript).CopyTo(proofs.AsSpan(i * ProofBytes));
         return proofs;
     }
 
@@ -206,6 +207,16 @@ public sealed class NetworkCipher : IDisposable
         }
 
         return isProven;
+    }
+
+    /// <summary>Replaces the message keys with those of a rotated key of the same network.</summary>
+    internal void Rekey(NetworkKey key)
+    {
+        lock (_gate)
+        {
+            _secrets = SecretsOf(key);
+            ClearCache();
+        }
     }
 
     /// <inheritdoc />
@@ -280,6 +291,8 @@ public sealed class NetworkCipher : IDisposable
 
         return null;
     }
+
+    private MessageSecret[] SecretsOf(NetworkKey key) => [.. key.Messages.Select(message => message with { Secret = Extract(message.Secret) })];
 
     private byte[] Extract(ReadOnlyMemory<byte> secret) => HKDF.Extract(HashAlgorithmName.SHA256, secret.ToArray(), _networkSalt);
 

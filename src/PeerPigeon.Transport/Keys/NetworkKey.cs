@@ -147,6 +147,11 @@ public sealed class NetworkKey
     /// <summary>A copy for link handshakes that encrypts with the oldest message key, which members without the latest key file also have.</summary>
     internal NetworkKey ForHandshakes() => new(Meeting, [.. Messages.Reverse().Select(message => message with { From = DateTimeOffset.MinValue })]);
 
+    /// <summary>Whether both keys derive the same network names, as a key does before and after a rotation.</summary>
+    internal bool HasSameNetworks(NetworkKey other) => CryptographicOperations.FixedTimeEquals(Meeting, other.Meeting);
+
+    internal bool Has(MessageSecret message) => Messages.Any(own => CryptographicOperations.FixedTimeEquals(own.Secret, message.Secret));
+
     /// <summary>The text form of the key. Keep it secret: it grants membership.</summary>
     public string ToText() => $"{Lines()}check {Checksum()}\n";
 

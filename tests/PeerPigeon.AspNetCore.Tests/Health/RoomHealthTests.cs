@@ -35,13 +35,13 @@ public sealed class RoomHealthTests
     }
 
     [Fact]
-    public async Task Host_is_not_ready_while_none_of_its_rooms_reaches_a_hub()
+    public async Task Host_that_does_not_wait_for_its_rooms_is_not_ready_while_none_reaches_a_hub()
     {
         await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
         using var unused = new Socket(SocketType.Stream, ProtocolType.Tcp);
         unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var mistyped = new Uri($"ws://127.0.0.1:{((IPEndPoint)unused.LocalEndPoint!).Port}");
-        using IHost host = await StartHostAsync();
+        using IHost host = await StartHostAsync(rooms => rooms.ReadyTimeout = TimeSpan.Zero);
         MeshRegistry registry = host.Services.GetRequiredService<MeshRegistry>();
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
 
@@ -59,10 +59,11 @@ public sealed class RoomHealthTests
         Assert.Equal(HealthStatus.Degraded, connected.Status);
     }
 
-    private static async Task<IHost> StartHostAsync()
+    private static async Task<IHost> StartHostAsync(Action<MeshRoomsOptions>? configure = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddPeerPigeon().AddHealthChecks().AddPeerPigeon();
+        builder.Services.Configure(configure ?? (_ => { }));
         IHost host = builder.Build();
         await host.StartAsync();
         return host;

@@ -26,6 +26,9 @@ public sealed partial class MeshRegistry
     public IReadOnlyList<MeshHandle> Rooms =>
         [.. _rooms.Values.Where(room => room.IsOpen).Select(room => room.Handle!).OrderBy(room => room.Name, StringComparer.Ordinal)];
 
+    /// <summary>The names of the rooms that are opening now.</summary>
+    internal IEnumerable<string> Opening => _rooms.Values.Where(room => room is { IsOpen: false, IsClosing: false }).Select(room => room.Name);
+
     /// <summary>The configuration that was passed to <c>WithPeerPigeonRooms</c>.</summary>
     internal MeshConfiguration? RoomConfiguration { get; set; }
 

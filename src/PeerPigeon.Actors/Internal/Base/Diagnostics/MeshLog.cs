@@ -68,6 +68,42 @@ public static class MeshLog
         new EventId(1027, nameof(RoomCloseTimedOut)), LogLevel.WarningLevel,
         "Closed after {Timeout} (HostOptions.ShutdownTimeout); handlers or queued messages may be unfinished");
 
+    /// <summary>The application's list of rooms cannot be read.</summary>
+    /// <remarks>Repair the source. It is read again by itself.</remarks>
+    public static readonly LogLine RoomSourceFailed = new(
+        new EventId(1040, nameof(RoomSourceFailed)), LogLevel.WarningLevel, "The list of rooms cannot be read, so no room opens or closes: {Reason}");
+
+    /// <summary>The list of rooms has been read after a failure.</summary>
+    /// <remarks>None.</remarks>
+    public static readonly LogLine RoomSourceRecovered = new(
+        new EventId(1041, nameof(RoomSourceRecovered)), LogLevel.InfoLevel, "The list of rooms can be read again");
+
+    /// <summary>A listed room has failed to open. It is tried again, and logged again if the reason changes.</summary>
+    /// <remarks>Follow the advice in the message.</remarks>
+    public static readonly LogLine RoomNotOpened = new(new EventId(1042, nameof(RoomNotOpened)), LogLevel.ErrorLevel, "Not open: {Problem}");
+
+    /// <summary>A listed room has opened after a failure.</summary>
+    /// <remarks>None.</remarks>
+    public static readonly LogLine RoomRecovered = new(new EventId(1043, nameof(RoomRecovered)), LogLevel.InfoLevel, "Opened after a failure");
+
+    /// <summary>The listed key of a room is invalid, or selects another network. The room keeps its network and key.</summary>
+    /// <remarks>Correct the list, or move the room with <c>MeshRegistry.ReopenAsync</c>.</remarks>
+    public static readonly LogLine RoomOptionsRefused = new(
+        new EventId(1044, nameof(RoomOptionsRefused)), LogLevel.WarningLevel, "The room keeps its network and key: {Problem}");
+
+    /// <summary>An open room has taken a rotated key from the list.</summary>
+    /// <remarks>None.</remarks>
+    public static readonly LogLine RoomKeyRotated = new(
+        new EventId(1045, nameof(RoomKeyRotated)), LogLevel.InfoLevel, "Using the rotated network key");
+
+    /// <summary>The readiness check has begun to pass, although some of the initial rooms have not opened or caught up.</summary>
+    /// <remarks>
+    /// Keep the former replica running until they have. If they only needed more time, raise <c>MeshRoomsOptions.ReadyTimeout</c>.
+    /// </remarks>
+    public static readonly LogLine RoomsNotReady = new(
+        new EventId(1046, nameof(RoomsNotReady)), LogLevel.WarningLevel,
+        "This host reports itself ready, although {Count} rooms have not opened or caught up in time: {Rooms}");
+
     /// <summary>Another program had the record file open at the start. The peer opens it as soon as it is free.</summary>
     /// <remarks>Exclude the state directory from file backups and virus scans, and use <c>pigeon backup</c>.</remarks>
     public static readonly LogLine RecordsInUse = new(
@@ -531,6 +567,7 @@ public static class MeshLog
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
         RoomInGlobal, NetworkNameNull,
+        RoomSourceFailed, RoomSourceRecovered, RoomNotOpened, RoomRecovered, RoomOptionsRefused, RoomKeyRotated, RoomsNotReady,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,

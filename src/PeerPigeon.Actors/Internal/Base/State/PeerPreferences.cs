@@ -46,6 +46,9 @@ public sealed record PeerPreferences
     /// <summary>Whether a run has created the record file, so that its absence is a loss.</summary>
     internal bool HasRecords { get; init; }
 
+    /// <summary>For a room from the application's list, the name by which hubs know its network.</summary>
+    internal string? RoomNetwork { get; init; }
+
     /// <summary>Records the id that the directory is used with from now on.</summary>
     public PeerPreferences WithId(PeerId id) => this with { Ids = Newest(id, Ids.Where(old => !old.SameBytes(id)), MostFormerIds + 1) };
 
@@ -84,6 +87,8 @@ public sealed record PeerPreferences
         };
         if (HasRecords)
             file["hasRecords"] = true;
+        if (RoomNetwork is not null)
+            file["roomNetwork"] = RoomNetwork;
         if (AllowGlobalFallback is { } allow)
             file["allowGlobalFallback"] = allow;
         return RawJson.From(file).Utf8;
@@ -106,6 +111,7 @@ public sealed record PeerPreferences
             Networks = List(file, "networks", MostNetworks, ReadNetwork),
             Hubs = List(file, "hubs", MostHubs, ReadHub),
             HasRecords = file["hasRecords"] is JValue { Value: true },
+            RoomNetwork = (file["roomNetwork"] as JValue)?.Value as string,
             AllowGlobalFallback = file["allowGlobalFallback"] switch
             {
                 // A changed byte in the field's name leaves valid JSON, which must not enable fallback.

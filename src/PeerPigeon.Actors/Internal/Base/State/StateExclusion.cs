@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// <summary>Keeps the keys in a state directory out of git, and finds the cases in which git or a build could still copy them.</summary>
 internal static class StateExclusion
 {
-    private const string GitIgnoreName = ".gitignore";
+    public const string GitIgnoreName = ".gitignore";
+
     private const string Everything = "*";
 
     // The same files as in build/StateDirectories.targets, and the subdirectories of a restore.

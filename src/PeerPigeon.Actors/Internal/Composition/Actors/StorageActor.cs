@@ -36,6 +36,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private readonly RequestRateLimiter _rateLimiter;
     private readonly V040Visitors _visitors;
     private readonly RosterWatch? _watch;
+    private readonly KeyWatch _keyWatch;
     private readonly bool _startedAsNewcomer;
     private int? _keysAtStart;       // null once the roster has been compared
     private Phase _phase;
@@ -55,6 +56,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             mesh.LogOf(Context));
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
+        _keyWatch = new KeyWatch(mesh.Ports.Networks, Self);
         _keysAtStart = mesh.Ports.Managed?.KeyCount;
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
         Documents = new(_context, memory.Home);
@@ -68,7 +70,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         Running,
 
-        /// <summary>All messages wait for the commits of the former home network.</summary>
+        /// <summary>All messages wait for the running commits, after which the documents are loaded again.</summary>
         Switching,
     }
 
@@ -111,6 +113,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     protected override void PostStop()
     {
         _watch?.Stop();
+        _keyWatch.Stop();
         if (HasFailed || _context.Mesh.Fault.IsSet)
             End("the call was interrupted by an internal error", error: null);
         else
@@ -141,6 +144,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case CommitDocuments: _awaitingCommits = Sender; break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
+            case KeyWatch.Rotated m: OnKeyRotated(m); break;
             case Connecting: IfLoaded(Documents.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m); break;
@@ -292,8 +296,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         if (IsCommitting)
         {
-            _phase = Phase.Switching;
-            Stash.Stash();
+            StashUntilCommitted();
             return;
         }
 
@@ -331,6 +334,29 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
 
         Documents.RetryRefused();
+    }
+
+    // Whether an entry is readable was determined when it arrived or was loaded.
+    private void OnKeyRotated(KeyWatch.Rotated rotated)
+    {
+        if (!IsLoaded)
+        {
+            Stash.Stash();
+            return;
+        }
+
+        if (!rotated.HasDroppedKey && !HasUnreadable())
+            return;
+        if (IsCommitting)
+            StashUntilCommitted();
+        else
+            Reload(Documents.Network, "the network key has been rotated");
+    }
+
+    private void StashUntilCommitted()
+    {
+        _phase = Phase.Switching;
+        Stash.Stash();
     }
 
     private bool HasUnreadable() => Documents.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0);

@@ -42,6 +42,21 @@ internal sealed class MemberNotices(
             Penalize(via, DropReason.InvalidContent, Misbehaviour.Malformed);
     }
 
+    /// <summary>Decrypts the profiles that arrived before this peer had their key.</summary>
+    public void ReadMissingProfiles()
+    {
+        foreach (MemberEntry member in members.View.Entries)
+        {
+            if (member.Announcement is not { IsProven: true, Profile: null } announcement)
+                continue;
+            if (profiles.Read(announcement.Notice.Profile, announcement.Id) is not { } profile)
+                continue;
+            member.SetProfile(profile);
+            members.Invalidate();
+            leaves.OnAlive(member.Announcement);
+        }
+    }
+
     private bool TryReceive(HandedAnnouncement handed, PeerId via, NetworkName here)
     {
         if (!DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _))

@@ -51,6 +51,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly MembersTimer _timer;
     private readonly MemberNotices _notices;
     private readonly RosterWatch? _watch;
+    private readonly KeyWatch _keyWatch;
     private LinkTable _links = LinkTable.Empty;
     private IReadOnlyList<string> _serverNames = [];
 
@@ -93,6 +94,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, _takeovers, profiles, managed, _queues, router,
             Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
+        _keyWatch = new KeyWatch(network.IsPrivate ? mesh.Ports.Networks : null, Self);
         _members.Changed += _sync.OnChanged;
         _progress.Completed += _leaves.OnDirectoryComplete;
         _rollCalls.Started += _leaves.OnRollCall;
@@ -121,6 +123,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case ProfileProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
             case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
+            case KeyWatch.Rotated: OnKeyRotated(); break;
             case Terminated m: _members.Unsubscribe(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -152,7 +155,17 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => _watch?.Stop();
+    protected override void PostStop()
+    {
+        _watch?.Stop();
+        _keyWatch.Stop();
+    }
+
+    private void OnKeyRotated()
+    {
+        _notices.ReadMissingProfiles();
+        _own.AnnounceWithNewKey();
+    }
 
     // Every member learns of a removal from the roster, so none has to suspect the removed one.
     private void OnRosterChanged(ManagedNetwork managed)

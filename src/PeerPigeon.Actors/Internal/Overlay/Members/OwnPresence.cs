@@ -113,6 +113,14 @@ internal sealed class OwnPresence(
             clock.Once("profile", _profileChanges.Wait(clock.Now) + TimeSpan.FromMilliseconds(10), AnnounceProfile);
     }
 
+    /// <summary>Encrypts the profile again, because members that join after a rotation may lack the former key.</summary>
+    public void AnnounceWithNewKey()
+    {
+        _announcedProfile = null;
+        if (_profile is not null)
+            SetProfile(_profile);
+    }
+
     private void AnnounceProfile()
     {
         if (_plan.Due is null || _sequence == 0 || _profile == _announcedProfile)

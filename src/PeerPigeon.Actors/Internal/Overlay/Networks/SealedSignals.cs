@@ -12,7 +12,8 @@ internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
 {
     private readonly NetworkCipher? _cipher = CipherOf(mesh, network);
 
-    private readonly NetworkCipher? _older = mesh.ManagedIn(network) is null ? mesh.Ports.Networks?.FindForHandshakes(network) : null;
+    // A rotation can add a second message key while the mesh runs.
+    private NetworkCipher? Older => mesh.ManagedIn(network) is null ? mesh.Ports.Networks?.FindForHandshakes(network) : null;
 
     /// <summary>A managed network uses only its key for handshakes, which a member has however many message keys it has missed.</summary>
     /// <returns>Null unless the network is private.</returns>
@@ -26,11 +27,11 @@ internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
             return data;
         string associatedData = AssociatedData(kind, mesh.Self, to);
         RawJson current = _cipher.Seal(data, associatedData);
-        if (_older is null)
+        if (Older is not { } older)
             return current;
         // The recipient may still have the key file from before the last change, so encrypt with the older key too.
         var both = (JObject)current.ToToken();
-        both["older"] = _older.Seal(data, associatedData).ToToken();
+        both["older"] = older.Seal(data, associatedData).ToToken();
         return RawJson.From(both);
     }
 

@@ -76,6 +76,7 @@ internal sealed class PeerSetup
         try
         {
             PeerSetup peer = new(options, state, environment);
+            peer.PinNetwork();
             peer.SaveId();
             return peer;
         }
@@ -104,6 +105,17 @@ internal sealed class PeerSetup
         EncryptsDirectMessages = Key is not null,
         Hub = new(Connected: false, hub, HomeCount: null),
     };
+
+    // A managed network's directory has its own record of the network.
+    private void PinNetwork()
+    {
+        string network = Choices.Network.WireName;
+        if (Options.NetworkPin == NetworkPin.None || Managed is not null || Saved.RoomNetwork == network)
+            return;
+        if (Options.NetworkPin == NetworkPin.Keep && Saved.RoomNetwork is not null)
+            throw new OtherNetworkException();
+        State?.Preferences.Save(Saved.WithId(Id) with { RoomNetwork = network });
+    }
 
     // The id is saved before any other peer learns it.
     private void SaveId()

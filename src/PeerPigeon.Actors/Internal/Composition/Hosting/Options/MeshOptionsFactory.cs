@@ -43,14 +43,17 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     /// <exception cref="ValidationException">The room would be open, while a secret is set for a default mesh that does not exist.</exception>
     public MeshOptions ForRoom(string name, MeshOptions given, MeshConfiguration? section)
     {
-        Action<MeshOptions>? bindSection = section is null ? null : options => RoomOptions.Bind(section, name, options);
-        MeshOptions room = _steps.Build(name, bindSection, overrides: options => RoomOptions.Apply(given, options));
+        MeshOptions room = _steps.Build(name, DefaultsOf(name, section), overrides: options => RoomOptions.Apply(given, options));
 
         bool hasDefaultMesh = _declared.ContainsKey(MeshRegistry.DefaultName);
         if (IsOpenNetwork(room) && !hasDefaultMesh)
             UnusedSecrets.CheckRoom(_steps, name, room);
         return room;
     }
+
+    /// <summary>Like <see cref="ForRoom"/>, but without validation, because the key of a deleted tenant is no longer known.</summary>
+    public MeshOptions ForClosedRoom(string name, MeshOptions given, MeshConfiguration? section) =>
+        _steps.BuildUnused(name, DefaultsOf(name, section), overrides: options => RoomOptions.Apply(given, options));
 
     /// <summary>Refuses to start a mesh that has missed its options, or that is open while a configured secret protects no mesh.</summary>
     /// <param name="name">The mesh that is about to start.</param>
@@ -73,6 +76,9 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
         UnusedSecrets.CheckMesh(services, _steps, name, meshes);
         return warnings;
     }
+
+    private static Action<MeshOptions>? DefaultsOf(string room, MeshConfiguration? section) =>
+        section is null ? null : options => RoomOptions.Bind(section, room, options);
 
     private static bool IsOpenNetwork(MeshOptions options) => options.NetworkKey is null && !options.IsManaged;
 

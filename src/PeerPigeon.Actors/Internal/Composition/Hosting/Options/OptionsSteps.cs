@@ -41,7 +41,8 @@ internal sealed class OptionsSteps(IServiceProvider services)
         Run(name, configure, overrides, Validations);
 
     /// <summary>Builds options that no mesh uses, and which therefore need not be valid.</summary>
-    public MeshOptions BuildUnused(string name) => Run(name, configure: null, overrides: null, validations: []);
+    public MeshOptions BuildUnused(string name, Action<MeshOptions>? configure = null, Action<MeshOptions>? overrides = null) =>
+        Run(name, configure, overrides, validations: []);
 
     private MeshOptions Run(
         string name, Action<MeshOptions>? configure, Action<MeshOptions>? overrides, IEnumerable<IValidateOptions<MeshOptions>> validations)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
@@ -22,7 +23,10 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     public IServiceProvider? Services => services;
 
     public static HostedRooms Of(IServiceProvider services, MeshConfiguration? configuration) =>
-        new(() => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services), services, configuration);
+        new(() => SystemOf(services), services, configuration);
+
+    /// <summary>The actor system in which the rooms of a host run.</summary>
+    public static ActorSystem SystemOf(IServiceProvider services) => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services);
 
     public async Task<IRoomMesh> StartAsync(string name, MeshOptions options)
     {
@@ -47,6 +51,13 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         }
 
         return new HostedRoom(name, host, system, limits.ShutdownTimeout);
+    }
+
+    public bool DeleteState(string name, MeshOptions options)
+    {
+        MeshOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
+        StateLocation.Resolve(effective, services);
+        return !string.IsNullOrWhiteSpace(effective.StatePath) && StateDeletion.Delete(effective.StatePath);
     }
 
     // The runtime needs descriptors to start a thread or load an assembly, and without one it ends the process.

@@ -13,6 +13,10 @@ internal interface IRoomEnvironment
 
     /// <summary>Starts a mesh without connecting it. If that fails, it releases what it has acquired.</summary>
     Task<IRoomMesh> StartAsync(string name, MeshOptions options);
+
+    /// <summary>Deletes the state directory that a room of this name and these options would open.</summary>
+    /// <returns>False if there is none.</returns>
+    bool DeleteState(string name, MeshOptions options);
 }
 
 /// <summary>The running mesh of a room.</summary>

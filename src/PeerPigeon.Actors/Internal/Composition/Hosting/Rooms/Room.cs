@@ -18,10 +18,13 @@ internal sealed class Room
         Name = name;
         _registry = registry;
         _environment = environment;
-        _closed = new(() => Detach(ReleaseAsync).Unwrap());
+        _closed = new(() => Detached.Run(ReleaseAsync, environment.Scheduler));
     }
 
     public string Name { get; }
+
+    /// <summary>The options that it was opened with; null before that.</summary>
+    public MeshOptions? Options { get; private set; }
 
     /// <summary>Null until the mesh has started.</summary>
     public MeshHandle? Handle { get; private set; }
@@ -33,24 +36,28 @@ internal sealed class Room
 
     public bool IsOpen => _hasOpened && !IsClosing;
 
+    private IEnumerable<IRoomParticipant> Participants => _environment.Services?.GetServices<IRoomParticipant>() ?? [];
+
     public Task<MeshHandle> OpenAsync(MeshOptions options, string? defaultNetwork, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
     {
         MeshOptions copy = new() { RoomNetworkName = defaultNetwork };
         RoomOptions.Apply(options, copy);
-        return Detach(() => StartAsync(copy, setUp, cancellationToken)).Unwrap();
+        Options = copy;
+        return Detached.Run(() => StartAsync(copy, setUp, cancellationToken), _environment.Scheduler);
+    }
+
+    /// <summary>Instead of opening, closes the room that has the name, and holds the name until everything that it has stored is deleted.</summary>
+    /// <returns>Whether it had a state directory.</returns>
+    public Task<bool> DeleteAsync(MeshOptions options, CancellationToken cancellationToken)
+    {
+        _closing.SetResult();      // an opening waits for a room that is closing
+        return Detached.Run(() => DeleteStoredAsync(options, cancellationToken), _environment.Scheduler);
     }
 
     public Task CloseAsync()
     {
         _closing.TrySetResult();
         return _closed.Value;
-    }
-
-    // The room outlives its caller. It must neither keep a request's async-local values, nor continue on the scheduler of an actor that may stop.
-    private Task<T> Detach<T>(Func<T> work)
-    {
-        using (ExecutionContext.SuppressFlow())
-            return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _environment.Scheduler);
     }
 
     private async Task<MeshHandle> StartAsync(MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
@@ -69,13 +76,14 @@ internal sealed class Room
                 await Task.WhenAny(prepared, _closing.Task);
                 ThrowIfClosing(cancellationToken);
                 await prepared;
-                foreach (IRoomParticipant participant in _environment.Services?.GetServices<IRoomParticipant>() ?? [])
+                foreach (IRoomParticipant participant in Participants)
                     participant.OnOpening(Handle);
                 await _mesh.AutoConnectAsync();
             }
 
+            // In this order, so that either this check or BeginClosing sees the other's write.
+            Interlocked.Exchange(ref _hasOpened, true);
             ThrowIfClosing(cancellationToken);
-            _hasOpened = true;
             return Handle;
         }
         catch
@@ -95,6 +103,40 @@ internal sealed class Room
                 throw new InvalidOperationException($"a room '{Name}' is already open; use its handle, close it first, or choose another name");
             await owner.Released.WaitAsync(cancellationToken);
         }
+    }
+
+    private async Task<bool> DeleteStoredAsync(MeshOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            for (Room owner = _registry.Reserve(this); owner != this; owner = _registry.Reserve(this))
+            {
+                owner.BeginClosing();
+                await owner.Released.WaitAsync(cancellationToken);
+            }
+
+            bool hadState = _environment.DeleteState(Name, options);
+            foreach (IRoomParticipant participant in Participants)
+            {
+                await using AsyncServiceScope scope = _registry.CreateScopeOfClosed(Name);
+                await participant.DeleteAsync(Name, scope.ServiceProvider, cancellationToken);
+            }
+
+            return hadState;
+        }
+        finally
+        {
+            await CloseAsync();
+        }
+    }
+
+    // A room that is still opening closes itself when it sees the signal, and one that is being deleted has no mesh.
+    private void BeginClosing()
+    {
+        _closing.TrySetResult();
+        if (_hasOpened)
+            _ = CloseAsync();
     }
 
     private async Task PrepareAsync(IRoomMesh mesh, Func<MeshHandle, Task> setUp)

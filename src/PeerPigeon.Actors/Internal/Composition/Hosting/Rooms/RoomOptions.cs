@@ -40,6 +40,7 @@ internal static class RoomOptions
         if (given.MinPeers != Unset.MinPeers)
             target.MinPeers = given.MinPeers;
         target.RoomNetworkName = given.RoomNetworkName ?? target.RoomNetworkName;
+        target.NetworkPin = given.NetworkPin;
         target.IsRoom = true;
         foreach ((string key, string value) in given.Tags)
             target.Tags[key] = value;

@@ -24,6 +24,8 @@ internal sealed class StandaloneRooms : IRoomEnvironment
         }
     }
 
+    public bool DeleteState(string name, MeshOptions options) => throw new NotSupportedException("no registry has these rooms");
+
     private sealed class StandaloneRoom(IRoomMesh room) : IRoomMesh
     {
         public PeerPigeonMesh Mesh => room.Mesh;

@@ -1,0 +1,117 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+[Trait("Tier", "Commit")]
+public sealed class RoomScopeTests : IAsyncLifetime
+{
+    private readonly RealTimeWorld _world = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _world.DisposeAsync();
+
+    [Fact]
+    public async Task Services_of_a_handler_get_its_room_and_the_scopes_end_leaves_it_open()
+    {
+        TenantTable tenants = TenantTable.Of("acme", "globex");
+        tenants.BeforeSetUp = room =>
+        {
+            room.AddHandler("who", (TopicMessage<int> _, Ledger ledger) => ledger.Room.Name);
+            return Task.CompletedTask;
+        };
+        TenantReplica replica = await StartAsync(tenants);
+
+        foreach (string tenant in (string[])["acme", "globex", "acme"])
+        {
+            IPeerPigeonMesh mesh = replica.Registry.Get(tenant);
+            Assert.Equal(tenant, await mesh.AskAsync<string>(mesh.PeerId, "who", 0));
+        }
+
+        Assert.Equal(["acme", "globex"], replica.OpenRooms);
+    }
+
+    [Fact]
+    public async Task Scope_of_a_job_has_its_room_and_may_be_disposed_synchronously()
+    {
+        TenantReplica replica = await StartAsync(TenantTable.Of("acme"));
+        MeshHandle room = replica.Registry.Rooms[0];
+
+        using (IServiceScope scope = replica.Registry.CreateScope("acme"))
+            Assert.Equal(room, scope.ServiceProvider.GetRequiredService<Ledger>().Room);
+
+        Assert.Same(room, Assert.Single(replica.Registry.Rooms));
+    }
+
+    [Fact]
+    public async Task Application_closes_a_room_through_the_handle_of_its_scope()
+    {
+        TenantReplica replica = await StartAsync(tenants: null);
+        MeshHandle room = await replica.Registry.OpenAsync("game", new MeshOptions());
+        await using AsyncServiceScope scope = replica.Registry.CreateScope("game");
+
+        await scope.ServiceProvider.GetRequiredService<MeshHandle>().DisposeAsync();
+
+        Assert.True(room.Closed.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Scope_selects_one_open_room_once()
+    {
+        TenantReplica replica = await StartAsync(TenantTable.Of("acme", "globex"));
+        await using AsyncServiceScope scope = replica.Host.Services.CreateAsyncScope();
+        CurrentRoom current = scope.ServiceProvider.GetRequiredService<CurrentRoom>();
+
+        Assert.Contains("CurrentRoom.Select", Assert.Throws<InvalidOperationException>(() => current.Name).Message);
+        Assert.False(current.TrySelect("acmee"));
+        Assert.Contains("'acmee' is not open", Assert.Throws<InvalidOperationException>(() => replica.Registry.CreateScope("acmee")).Message);
+        current.Select("acme");
+        current.Select("acme");
+        Assert.Contains("cannot change to 'globex'", Assert.Throws<InvalidOperationException>(() => current.Select("globex")).Message);
+        Assert.Equal("acme", current.Handle.Name);
+    }
+
+    [Fact]
+    public async Task Service_that_injects_the_mesh_gets_the_default_one_in_a_rooms_scope()
+    {
+        using IHost host = BuildWithDefaultMesh(_ => { });
+        await host.StartAsync();
+        MeshRegistry registry = host.Services.GetRequiredService<MeshRegistry>();
+        await registry.OpenAsync("acme", new MeshOptions());
+
+        await using AsyncServiceScope ofRoom = registry.CreateScope("acme");
+        await using AsyncServiceScope plain = host.Services.CreateAsyncScope();
+
+        Assert.Same(registry.Get(MeshRegistry.DefaultName), ofRoom.ServiceProvider.GetRequiredService<IPeerPigeonMesh>());
+        Assert.Null(plain.ServiceProvider.GetService<MeshHandle>());
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Handler_of_a_declared_mesh_that_takes_a_handle_stops_the_start()
+    {
+        using IHost host = BuildWithDefaultMesh(services => services.AddMeshHandler("who", (TopicMessage<int> _, MeshHandle room) => room.Name));
+
+        InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("has the parameter 'room'", error.Message);
+    }
+
+    private static IHost BuildWithDefaultMesh(Action<IServiceCollection> configure)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddPeerPigeon(options => options.NetworkName = "office");
+        configure(builder.Services);
+        return builder.Build();
+    }
+
+    private Task<TenantReplica> StartAsync(TenantTable? tenants) =>
+        TenantReplica.StartAsync(TenantReplica.WithoutVolume(_world, "replica"), tenants, services => services.AddScoped(Ledger.Create));
+
+    private sealed record Ledger(MeshHandle Room)
+    {
+        public static Ledger Create(IServiceProvider scope) => new(scope.GetRequiredService<MeshHandle>());
+    }
+}
