@@ -58,6 +58,7 @@ public sealed record SendOptions(bool Carry = false)
 /// <summary>The result of a broadcast that a link has accepted.</summary>
 /// <param name="MessageId">The id of the message: 32 lower-case hexadecimal characters.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentMessage(string MessageId, NetworkName NetworkName) : IDeadLetterSuppression
 {
     /// <summary>The delivery confirmations if <see cref="SendOptions.Track"/> was set; otherwise null.</summary>
@@ -84,4 +85,5 @@ public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCa
 /// <param name="MessageId">The id of the message.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
 /// <param name="Acknowledged">Whether the recipient acknowledged it. Always false for a PeerPigeon 1.1.3 peer, which cannot acknowledge.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentDirectMessage(string MessageId, NetworkName NetworkName, bool Acknowledged) : IDeadLetterSuppression;

@@ -32,7 +32,7 @@ internal sealed class RoomsHealthCheck(
         HealthCheckResult own = results.Take(declared.Length)
             .DefaultIfEmpty(HealthCheckResult.Healthy($"open rooms: {rooms.Count}"))
             .MinBy(result => result.Status);
-        IReadOnlyList<RoomProblem> problems = initial is null ? [] : registry.GetProblems();
+        IReadOnlyList<MeshRegistry.Problem> problems = initial is null ? [] : registry.GetProblems();
         if (rooms.Count == 0 && problems.Count == 0)
             return own;
 
@@ -57,7 +57,7 @@ internal sealed class RoomsHealthCheck(
     }
 
     /// <returns>One for each troubled room, the most urgent first.</returns>
-    private Trouble[] FindTroubles(IReadOnlyList<MeshHandle> rooms, HealthCheckResult[] results, IReadOnlyList<RoomProblem> problems)
+    private Trouble[] FindTroubles(IReadOnlyList<MeshHandle> rooms, HealthCheckResult[] results, IReadOnlyList<MeshRegistry.Problem> problems)
     {
         IEnumerable<Trouble> listed = problems.Where(problem => problem.Room is not null)
             .Select(problem => new Trouble(problem.Room!, HealthStatus.Unhealthy, problem.ToString()));

@@ -80,9 +80,9 @@ public sealed class RoomKeyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("another", RoomProblem.OtherNetwork)]
-    [InlineData(null, RoomProblem.OtherNetwork)]
-    [InlineData("hunter2", RoomProblem.InvalidKey)]
+    [InlineData("another", MeshRegistry.Problem.OtherNetwork)]
+    [InlineData(null, MeshRegistry.Problem.OtherNetwork)]
+    [InlineData("hunter2", MeshRegistry.Problem.InvalidKey)]
     public async Task Wrong_key_is_reported_and_the_room_stays_in_its_network(string? wrong, string code)
     {
         TenantReplica replica = await TenantReplica.StartAsync(TenantReplica.WithoutVolume(_world, "replica"), _tenants);
@@ -126,7 +126,7 @@ public sealed class RoomKeyTests : IAsyncLifetime
 
         TenantReplica restarted = await TenantReplica.StartAsync(machine, _tenants);
         Assert.Empty(restarted.OpenRooms);
-        Assert.Equal(RoomProblem.OtherNetwork, Assert.Single(restarted.Registry.GetProblems()).Code);
+        Assert.Equal(MeshRegistry.Problem.OtherNetwork, Assert.Single(restarted.Registry.GetProblems()).Code);
 
         await restarted.Registry.ReopenAsync("acme");
         await restarted.StopAsync();

@@ -51,8 +51,8 @@ public sealed class RoomSourceTests : IAsyncLifetime
         await Assert.ThrowsAsync<IOException>(() => replica.Registry.RefreshAsync());
 
         Assert.Equal(["acme", "globex"], replica.OpenRooms);
-        RoomProblem problem = Assert.Single(replica.Registry.GetProblems());
-        Assert.Equal((null, RoomProblem.SourceFailed), (problem.Room, problem.Code));
+        MeshRegistry.Problem problem = Assert.Single(replica.Registry.GetProblems());
+        Assert.Equal((null, MeshRegistry.Problem.SourceFailed), (problem.Room, problem.Code));
         Assert.Contains("the database is down", problem.Detail);
 
         _tenants.BeforeList = _ => Task.CompletedTask;
@@ -71,7 +71,7 @@ public sealed class RoomSourceTests : IAsyncLifetime
 
         Assert.Equal(["acme"], replica.OpenRooms);
         Assert.Equal(["bad\nname", "bad-key", "globex"], replica.Registry.GetProblems().Select(problem => problem.Room));
-        Assert.All(replica.Registry.GetProblems(), problem => Assert.Equal(RoomProblem.NotOpen, problem.Code));
+        Assert.All(replica.Registry.GetProblems(), problem => Assert.Equal(MeshRegistry.Problem.NotOpen, problem.Code));
         await _world.WaitUntilAsync(() => replica.HasLogged("[globex] Not open: it cannot open: its database is down"));
         await _world.WaitUntilAsync(() => replica.HasLogged("[bad%0Aname] Not open"));
         Assert.False(replica.HasLogged("hunter2"));

@@ -11,7 +11,7 @@ public sealed partial class MeshRegistry
     internal RoomList? Listed => _environment?.Services?.GetService<RoomList>();
 
     /// <summary>Why the open rooms differ from the list of the <see cref="IRoomSource"/>. An open room's mesh has its own problems.</summary>
-    public IReadOnlyList<RoomProblem> GetProblems() => Listed?.GetProblems() ?? [];
+    public IReadOnlyList<Problem> GetProblems() => Listed?.GetProblems() ?? [];
 
     /// <summary>Reads the <see cref="IRoomSource"/> now. Call it after a tenant was added, changed or removed.</summary>
     /// <remarks>

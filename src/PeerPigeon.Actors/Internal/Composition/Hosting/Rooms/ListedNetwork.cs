@@ -10,7 +10,7 @@ internal static class ListedNetwork
         former.GivenNetworkName == listed.GivenNetworkName && former.NetworkKey == listed.NetworkKey;
 
     /// <returns>Null if the listed options select the network of the former ones, with the same key or a rotated one.</returns>
-    public static RoomProblem? FindProblem(string room, MeshOptions former, MeshOptions listed)
+    public static MeshRegistry.Problem? FindProblem(string room, MeshOptions former, MeshOptions listed)
     {
         if (IsUnchanged(former, listed))
             return null;
@@ -21,13 +21,13 @@ internal static class ListedNetwork
         return hasSameName && HaveSameNetworks(KeyOf(former), KeyOf(listed)) ? null : OtherNetwork(room);
     }
 
-    public static RoomProblem? FindInvalidKey(string room, MeshOptions listed) =>
+    public static MeshRegistry.Problem? FindInvalidKey(string room, MeshOptions listed) =>
         listed.NetworkKey is null || NetworkKey.TryParse(listed.NetworkKey, out _, out string? error)
             ? null
-            : new RoomProblem(room, RoomProblem.InvalidKey, $"the listed key is invalid: {error}", "correct it in the source");
+            : new MeshRegistry.Problem(room, MeshRegistry.Problem.InvalidKey, $"the listed key is invalid: {error}", "correct it in the source");
 
-    public static RoomProblem OtherNetwork(string room) => new(
-        room, RoomProblem.OtherNetwork, "the listed key or network name selects another network than the one that the room has used",
+    public static MeshRegistry.Problem OtherNetwork(string room) => new(
+        room, MeshRegistry.Problem.OtherNetwork, "the listed key or network name selects another network than the one that the room has used",
         "restore them in the source, or call MeshRegistry.ReopenAsync on each replica to move the room");
 
     /// <returns>Null unless the options have a valid key.</returns>

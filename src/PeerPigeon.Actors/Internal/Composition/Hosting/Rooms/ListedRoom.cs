@@ -32,8 +32,8 @@ internal sealed class ListedRoom
     private long? _openingSince;
     private TaskCompletionSource _attempted = NewSignal();      // by an attempt that has used the listed network and key
     private TaskCompletionSource<Exception?>? _reopening;
-    private RoomProblem? _failure;
-    private RoomProblem? _conflict;
+    private MeshRegistry.Problem? _failure;
+    private MeshRegistry.Problem? _conflict;
     private bool _isRemoved;
 
     private ListedRoom(string name, MeshOptions listed, RoomOpener opener)
@@ -48,7 +48,7 @@ internal sealed class ListedRoom
     /// <summary>Whether the last attempt has failed because of the name or the options, so that only a change of the list can help.</summary>
     public bool IsMisconfigured { get; private set; }
 
-    public RoomProblem? Problem
+    public MeshRegistry.Problem? Problem
     {
         get
         {
@@ -207,9 +207,9 @@ internal sealed class ListedRoom
         {
             _openingSince = null;
             IsMisconfigured = error is ValidationException or ArgumentException;
-            RoomProblem problem = error is OtherNetworkException
+            MeshRegistry.Problem problem = error is OtherNetworkException
                 ? ListedNetwork.OtherNetwork(Name)
-                : new RoomProblem(Name, RoomProblem.NotOpen, $"it cannot open: {error.Message}", RetryRemedy);
+                : new MeshRegistry.Problem(Name, MeshRegistry.Problem.NotOpen, $"it cannot open: {error.Message}", RetryRemedy);
             if (problem != _failure && !_ended.IsCancellationRequested)
                 MeshLog.RoomNotOpened.To(Log, IsMisconfigured ? null : error, problem.ToString());
             _failure = problem;
@@ -250,7 +250,7 @@ internal sealed class ListedRoom
         if (_accepted is null || view?.Managed is not null)
             return;
 
-        RoomProblem? conflict = ListedNetwork.FindProblem(Name, _accepted, _listed);
+        MeshRegistry.Problem? conflict = ListedNetwork.FindProblem(Name, _accepted, _listed);
         if (conflict is not null && conflict != _conflict)
             MeshLog.RoomOptionsRefused.To(Log, conflict.ToString());
         _conflict = conflict;
@@ -263,8 +263,9 @@ internal sealed class ListedRoom
         _accepted = _listed;
     }
 
-    private RoomProblem StillOpening() => new(
-        Name, RoomProblem.NotOpen, $"it has been opening for more than {SlowOpening.TotalSeconds} s", "check what SetUpAsync is waiting for");
+    private MeshRegistry.Problem StillOpening() => new(
+        Name, MeshRegistry.Problem.NotOpen, $"it has been opening for more than {SlowOpening.TotalSeconds} s",
+        "check what SetUpAsync is waiting for");
 
     private InvalidOperationException HasEnded() =>
         _isRemoved ? new InvalidOperationException($"the source no longer lists the room '{Name}'") : RoomOpener.HostIsStopping();

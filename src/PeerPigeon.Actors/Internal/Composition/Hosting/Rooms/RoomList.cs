@@ -20,7 +20,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, ListedRoom> _rooms = new(StringComparer.Ordinal);
     private TaskCompletionSource<ExceptionDispatchInfo?> _nextRead = NewRead();
-    private volatile RoomProblem? _failure;
+    private volatile MeshRegistry.Problem? _failure;
     private volatile bool _hasBeenRead;
     private bool _hasStarted;
 
@@ -52,7 +52,8 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
             return _rooms.GetValueOrDefault(name);
     }
 
-    public IReadOnlyList<RoomProblem> GetProblems() => [.. Rooms.Select(room => room.Problem).Prepend(_failure).OfType<RoomProblem>()];
+    public IReadOnlyList<MeshRegistry.Problem> GetProblems() =>
+        [.. Rooms.Select(room => room.Problem).Prepend(_failure).OfType<MeshRegistry.Problem>()];
 
     /// <inheritdoc cref="MeshRegistry.RefreshAsync" />
     public async Task RefreshAsync(CancellationToken cancellationToken)
@@ -208,8 +209,8 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
     {
         if (_stopping.IsCancellationRequested)
             return;
-        RoomProblem problem = new(
-            Room: null, RoomProblem.SourceFailed, $"the list of rooms cannot be read: {error.Message}",
+        MeshRegistry.Problem problem = new(
+            Room: null, MeshRegistry.Problem.SourceFailed, $"the list of rooms cannot be read: {error.Message}",
             "repair the source, which is read again by itself; no room closes meanwhile");
         if (problem != _failure)
             MeshLog.RoomSourceFailed.To(_opener.Log, error, error.Message);
