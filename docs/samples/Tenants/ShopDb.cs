@@ -1,0 +1,34 @@
+using Microsoft.EntityFrameworkCore;
+using PeerPigeon.Actors;
+using PeerPigeon.EntityFrameworkCore;
+
+namespace Tenants;
+
+/// <summary>The database of all tenants. A query for bookings sees only those of the scope's room, and fails without one.</summary>
+internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room) : DbContext(options)
+{
+    public DbSet<Tenant> Tenants => Set<Tenant>();
+
+    public DbSet<Booking> Bookings => Set<Booking>();
+
+    private string TenantName => room.Name;
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        modelBuilder.Entity<Tenant>().HasKey(tenant => tenant.Name);
+        modelBuilder.Entity<Booking>().HasQueryFilter(booking => booking.Tenant == TenantName);
+        modelBuilder.Entity<Booking>().HasOne<Tenant>().WithMany().HasForeignKey(booking => booking.Tenant);
+        modelBuilder.AddMeshInbox();
+        modelBuilder.AddMeshOutbox();
+    }
+}
+
+internal sealed record Tenant(string Name, string NetworkKey);
+
+internal sealed record Booking(string Tenant, string OrderId, int Cents, long Id = 0);
+
+/// <summary>Work from a till, on the topic "orders".</summary>
+internal sealed record Order(string Id, int Cents);
+
+/// <summary>The durable answer to that till, on the topic "receipts".</summary>
+internal sealed record Receipt(string Tenant, string OrderId);
