@@ -42,6 +42,35 @@ internal sealed class DiskReserve(string path)
         }
     }
 
+    /// <summary>Returns all its space to the disk. The empty file stays, because it proves that the database has existed.</summary>
+    public void Release()
+    {
+        _isFullyAllocated = false;
+        try
+        {
+            using FileStream file = new(path, FileMode.Truncate, FileAccess.Write);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A database that was never written has no reserve, and one that stays costs only space.
+        }
+    }
+
+    /// <summary>Allocates a released reserve again, before the disk can fill up.</summary>
+    /// <inheritdoc cref="Fill" path="/param" />
+    public void Restore(Func<long> credit)
+    {
+        try
+        {
+            if (File.Exists(path))
+                Fill(credit);
+        }
+        catch (IOException)
+        {
+            // The database must open on a full disk. The next write tries again, and reports the error.
+        }
+    }
+
     /// <returns>False if the reserve is empty.</returns>
     public bool ReleasePiece()
     {

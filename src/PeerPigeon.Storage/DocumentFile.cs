@@ -82,6 +82,9 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
+    /// <inheritdoc cref="DiskReserve.Restore" path="/summary" />
+    public void RestoreReserve() => _reserve.Restore(credit: () => _shrinker.FreeBytes);
+
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>
         Write(() => Commit(network, changes), mayUseReserve: changes.All(change => change.IsDeletion));

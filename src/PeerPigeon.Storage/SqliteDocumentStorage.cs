@@ -45,6 +45,9 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     /// <summary>Returns why an index with this many entries cannot be loaded, or null if it can.</summary>
     internal Func<long, string?>? RefuseIndex { get; set; }
 
+    /// <summary>Whether the disk reserve exists only while the file is open. A room may never be opened again.</summary>
+    internal bool ReleasesReserve { get; set; }
+
     IQueueArchive IQueueStorage.Archive => this;
 
     string? IQueueArchive.KeyShortage =>
@@ -157,11 +160,14 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         {
             lock (_fileLock)
             {
+                bool releasesReserve = ReleasesReserve && !_isClosed;
                 _isClosed = true;
                 _idle.Dispose();
                 Losses.Flush();
                 _file?.Dispose();
                 _file = null;
+                if (releasesReserve)
+                    new DiskReserve(DiskReserve.PathOf(_path)).Release();
             }
         }
         finally
@@ -345,6 +351,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         {
             _file = DocumentFile.Open(_path, _options, Losses);
             _fault = null;
+            if (ReleasesReserve)
+                _file.RestoreReserve();
             return _file;
         }
         catch (RecordStorageException error)

@@ -11,17 +11,16 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 internal sealed class DiskStateDirectory : IStateDirectory
 {
     private readonly string _path;
-    private readonly bool _mayBeTakenOver;
+    private readonly bool _isRoom;
     private readonly PeerState _state;
     private readonly RosterFiles _roster;
 
-    /// <param name="mayBeTakenOver">Whether it is one of the <see cref="UnstartedStateDirectories"/> until its mesh starts.</param>
-    public DiskStateDirectory(string path, bool mayBeTakenOver)
+    public DiskStateDirectory(string path, bool isRoom)
     {
         _path = path;
-        _mayBeTakenOver = mayBeTakenOver;
+        _isRoom = isRoom;
         _roster = new RosterFiles(path);
-        _state = mayBeTakenOver ? UnstartedStateDirectories.Open(path) : PeerState.Open(path);
+        _state = MayBeTakenOver ? UnstartedStateDirectories.Open(path) : PeerState.Open(path);
     }
 
     public IPeerKey Key => _state.Key;
@@ -30,9 +29,12 @@ internal sealed class DiskStateDirectory : IStateDirectory
 
     public IRosterStore Roster => _roster;
 
+    // Whether it is one of the UnstartedStateDirectories until its mesh starts. A room starts at once.
+    private bool MayBeTakenOver => !_isRoom;
+
     public void OnStarting(ILoggingAdapter log)
     {
-        if (_mayBeTakenOver)
+        if (MayBeTakenOver)
             UnstartedStateDirectories.Start(_path, _state);
         if (_state.Warning is not null)
             MeshLog.StateDamaged.To(log, _state.Warning);
@@ -96,6 +98,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
         SqliteDocumentStorage documents = SqliteDocumentStorage.Of(
             Path.Combine(_path, SqliteDocumentStorage.FileName), options, warning => MeshLog.RecordsDamaged.To(log, warning));
         documents.RefuseIndex = heap is null ? null : heap.RefuseIndex;
+        documents.ReleasesReserve = _isRoom;
         return documents;
     }
 }

@@ -44,9 +44,8 @@ internal class MachineEnvironment : MeshEnvironment
 
     public sealed override bool HasPendingRestore(string statePath) => StateRestore.IsPendingIn(statePath);
 
-    // A room starts at once, so it neither takes a directory over nor gives one up.
     public sealed override IStateDirectory? OpenState(MeshOptions options, bool isRoom) =>
-        options.StatePath is { } path ? new DiskStateDirectory(path, mayBeTakenOver: !isRoom) : null;
+        options.StatePath is { } path ? new DiskStateDirectory(path, isRoom) : null;
 
     public override async Task<MeshConnectors> OpenConnectorsAsync(
         ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
