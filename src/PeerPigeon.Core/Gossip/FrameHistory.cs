@@ -36,6 +36,9 @@ public sealed class FrameHistory
     /// <summary>Called with each frame that is evicted early.</summary>
     internal Action<KeptFrame>? Evicted { get; init; }
 
+    /// <summary>Returns whether so many bytes are too many at present, although they are within the limit.</summary>
+    internal Func<long, bool>? MustShrink { get; init; }
+
     /// <summary>The frames, newest first.</summary>
     public IEnumerable<KeptFrame> Newest
     {
@@ -55,7 +58,7 @@ public sealed class FrameHistory
             return;
         _byTime.AddLast(frame);
         Bytes += frame.Utf8.Length;
-        while (_byId.Count > _frames || Bytes > _bytes)
+        while (_byId.Count > _frames || Bytes > _bytes || MustShrink?.Invoke(Bytes) == true)
         {
             ForgottenEarly++;
             LinkedListNode<KeptFrame> oldest = _byTime.First!;

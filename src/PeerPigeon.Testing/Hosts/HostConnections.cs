@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
@@ -18,6 +19,8 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
     public override Func<DateTimeOffset> WallClock => machine.Time.GetUtcNow;
 
     public override long MemoryBytes => MemoryBudget.AmpleBytes;
+
+    public override ProcessMemory? SharedMemory => null;
 
     public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
     {

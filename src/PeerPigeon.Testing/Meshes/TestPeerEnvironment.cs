@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -25,9 +27,13 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
 
     public override Uri? DefaultHub => peer.UsesHub ? peer.Hub.Address : null;
 
+    public override ProcessMemory? SharedMemory => peer.Owner.SharedMemory;
+
     protected override TimeSpan ClockOffset => peer.ClockOffset;
 
     public override IHandlers CreateHandlers() => new ProcessHandlers(Process);
+
+    public override HandlerTurns GetTurns(ActorSystem system, int limit) => peer.Owner.Turns ??= new(limit);
 
     public override Random NewRandom() => world.NewRandom();
 

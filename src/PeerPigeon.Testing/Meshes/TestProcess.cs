@@ -1,6 +1,8 @@
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.TestKit;
 
@@ -24,6 +26,12 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     public string Name => name;
 
     public IProcessMeshes Meshes => meshes;
+
+    /// <summary>The budget of its rooms, which only our own tests set, with a simulated heap.</summary>
+    public ProcessMemory? SharedMemory { get; set; }
+
+    /// <summary>The limit on running handlers that its meshes share; null until one has started with such a limit.</summary>
+    public HandlerTurns? Turns { get; set; }
 
     /// <summary>The current or latest run.</summary>
     public TestApplication Application { get; private set; } = null!;

@@ -30,6 +30,15 @@ if (builder.Configuration["Rooms"] is { } directory)
     return;
 }
 
+if (builder.Configuration.GetValue<Uri>("TenantsAt") is { } hub)
+{
+    await host.StartAsync();
+    await TenantReplica.OpenAsync(host.Services.GetRequiredService<MeshRegistry>(), hub, builder.Configuration.GetValue<int>("Count"));
+    await Task.Factory.StartNew(Console.In.ReadToEnd, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    await host.StopAsync();
+    return;
+}
+
 // The low concurrency keeps requests queued, and each running one depends on a call of its own.
 mesh.Handle<int, int>(
     "job",

@@ -4,6 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Core;
@@ -65,6 +66,9 @@ public sealed record MeshPorts
 
     /// <summary>Null in simulations, and in a process with ample memory.</summary>
     internal HeapGuard? Heap { get; init; }
+
+    /// <summary>What a room draws from the budget of its process. Null for a declared mesh, and in simulations.</summary>
+    internal RoomMemory? Memory { get; init; }
 
     /// <summary>Set only in simulations of an upgrade.</summary>
     internal StandIn? StandIn { get; init; }

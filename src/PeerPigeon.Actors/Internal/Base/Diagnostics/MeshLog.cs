@@ -302,6 +302,11 @@ public static class MeshLog
         new EventId(1525, nameof(RecordsReleased)), LogLevel.WarningLevel,
         "Leaving releases {Count} records of network '{Network}', and no linked member has a copy; set StatePath to keep records");
 
+    /// <summary>The memory budget of the process has begun to refuse a room's new documents, records or durable messages.</summary>
+    /// <remarks>Delete data or close rooms, keep fewer buckets, set <c>StatePath</c>, or give the process more memory.</remarks>
+    public static readonly LogLine RoomShortOfMemory = new(
+        new EventId(1530, nameof(RoomShortOfMemory)), LogLevel.WarningLevel, "New data is refused: {Reason}");
+
     /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     /// <remarks>Ask the hub's operator for access.</remarks>
     public static readonly LogLine HubRefused = new(
@@ -572,7 +577,7 @@ public static class MeshLog
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
-        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
+        RoomShortOfMemory, BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed, TooManyTopics,

@@ -34,7 +34,7 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     private static readonly TimeSpan SurvivorsLifetime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly long _usable = limit - Math.Min(limit / 4, 64 << 20);
+    private readonly long _usable = UsableOf(limit);
     private (long At, long Used, long Bytes)? _refusal;
     private (long Index, long SeenAt) _lastCollection;
 
@@ -69,6 +69,18 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     public static HeapGuard? Of(long processBytes) => processBytes < MemoryBudget.AmpleBytes
         ? new(processBytes, Measure, TimeProvider.System) { LastCollection = OwnsProcess ? null : FindLastCollection }
         : null;
+
+    /// <summary>The usage beyond which a heap is nearly full.</summary>
+    public static long UsableOf(long limit) => limit - Math.Min(limit / 4, 64 << 20);
+
+    /// <summary>Returns the number of the runtime's last full collection, and the bytes that survived it.</summary>
+    public static (long Index, long Survivors) FindLastCollection()
+    {
+        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+        GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background);
+        GCMemoryInfo last = blocking.Index > background.Index ? blocking : background;
+        return (last.Index, Math.Min(last.PromotedBytes, GC.GetTotalMemory(forceFullCollection: false)));
+    }
 
     /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: there is no room for a value of this size.</exception>
     public void Require(long bytes)
@@ -139,14 +151,6 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
                 _lastCollection = (index, time.GetTimestamp());
             return time.GetElapsedTime(_lastCollection.SeenAt) < SurvivorsLifetime ? survivors : 0;
         }
-    }
-
-    private static (long Index, long Survivors) FindLastCollection()
-    {
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
-        GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background);
-        GCMemoryInfo last = blocking.Index > background.Index ? blocking : background;
-        return (last.Index, Math.Min(last.PromotedBytes, GC.GetTotalMemory(forceFullCollection: false)));
     }
 
     // The heap's limit applies to committed memory. The runtime keeps empty regions committed, and can then fail to allocate a large object

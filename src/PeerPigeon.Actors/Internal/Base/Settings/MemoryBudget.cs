@@ -15,11 +15,11 @@ internal sealed record MemoryBudget(long Bytes)
 
     public const string Remedy = "give the process more memory, or raise peerpigeon.memory if it is set";
 
+    /// <summary>The memory of a document entry and of a waiting durable message, without their values.</summary>
+    public const int EntryBytes = 768, MessageBytes = 1024;
+
     // Below it, a share would not hold the largest message.
     private const long MinBytes = 64 << 20;
-
-    // The memory of a document entry and of a waiting durable message, without their values.
-    private const int EntryBytes = 768, MessageBytes = 1024;
 
     public static MemoryBudget Ample { get; } = new(AmpleBytes);
 

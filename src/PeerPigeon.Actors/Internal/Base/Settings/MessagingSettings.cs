@@ -4,9 +4,13 @@ namespace PeerPigeon.Actors.Internal.Base.Settings;
 internal sealed record MessagingSettings(
     long BacklogBytes, TimeSpan BacklogAge, long ReceiveBytes, int PendingRequests, int Sessions, int Links, TimeSpan LinkIdle)
 {
-    private const long MinBytes = 2 * Protocol.TopicPayload.MaxBytes;
+    /// <summary>The smallest limit of a buffer, which still holds the largest message.</summary>
+    public const long MinBytes = 2 * Protocol.TopicPayload.MaxBytes;
 
     public bool Compresses { get; init; } = true;
+
+    /// <summary>The limit of running handlers in all meshes of a host; 0 if there is none.</summary>
+    public int HostHandlers { get; init; }
 
     public static MessagingSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(Read);
 
@@ -20,5 +24,6 @@ internal sealed record MessagingSettings(
         read.Time("messaging.link-idle"))
     {
         Compresses = read.Switch("messaging.compression"),
+        HostHandlers = read.Count("messaging.host-handlers", 0, 1_000_000),
     };
 }

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Features.Documents;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -35,6 +36,8 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
 
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 
+    private bool MayHaveRefusedIt => storage.State is { LacksMemory: true } && view.Status.ConnectedCount > 0;
+
     /// <exception cref="MeshException">The read is refused, the host is stopping, or the peer has found nothing and is still catching up.</exception>
     public async Task<T> ReadAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
     {
@@ -57,6 +60,8 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
             bool wasPending = IsPending;
             T result = await home.AskAsync<T>(command, stop);
             Finding finding = judge(result);
+            if (finding == Finding.Nothing && MayHaveRefusedIt)
+                throw ShortOfMemory();
             bool mayBeIncomplete = finding != Finding.Complete && (wasPending || IsPending);
             if (!mayBeIncomplete || !MayWait(finding))
                 return result;
@@ -85,6 +90,10 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     {
         IsCatchingUp = true,
     };
+
+    private MeshException ShortOfMemory() => new(
+        MeshErrors.Busy,
+        $"nothing was found, but this room has refused documents of bucket '{storage.Scope}' for lack of memory; {RoomMemory.Remedy}");
 
     private bool MayWait(Finding finding) => IsConnecting && !(finding == Finding.Partial && storage.State?.IsSlow == true);
 }

@@ -347,6 +347,7 @@ internal sealed class MessagingCalls
 
     private async ValueTask<MemberReply<T>> ReadReplyAsync<T>(OutgoingCall call, CancellationToken cancellationToken)
     {
+        using IDisposable? loan = RequestHandler.CurrentTurn?.Lend(call.Payload.Topic);
         try
         {
             Answer answer = await WaitAsync(call.Result, call, cancellationToken);

@@ -1,6 +1,7 @@
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
@@ -23,6 +24,7 @@ public sealed partial class PeerPigeonMesh
     {
         ArgumentNullException.ThrowIfNull(messageId);
         using MeshShutdown.CallScope scope = _view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
+        using IDisposable? loan = RequestHandler.CurrentTurn?.Lend(HandlerTurns.Receipts);
         while (await AskQueuesAsync<ReceiptState>(new GetReceipt(messageId), cancellationToken) is { Changed: { } changed })
         {
             try

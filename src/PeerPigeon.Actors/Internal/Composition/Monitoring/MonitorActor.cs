@@ -46,6 +46,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         IActorRef self = Self;
         mesh.Ports.Heap?.ShortageBegan = () => self.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
+        mesh.Ports.Memory?.ShortageBegan = () => _clock.Next(OnRoomRefused);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -100,6 +101,12 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
         bool isFirst = _problems.HubFailures.Record(probe.Hub, probe.Reason);
         if (isFirst)
             MeshLog.HubLost.To(_log, HubAddress.Redact(probe.Hub), probe.Reason);
+    }
+
+    private void OnRoomRefused()
+    {
+        MeshLog.RoomShortOfMemory.To(_log, _mesh.Ports.Memory!.Shortage);
+        Review();
     }
 
     private void OnRoleUnmanaged(string role)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Features.Documents;
@@ -83,6 +84,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
                 Problem.Memory, $"documents nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);
         }
 
+        if (mesh.Ports.Memory is { IsRefused: true } room)
+            yield return new(Problem.Memory, room.Shortage, RoomMemory.Remedy);
         if (mesh.Ports.Heap?.Shortage is { } shortage)
             yield return ProblemCodes.From(Problem.Memory, shortage);
     }

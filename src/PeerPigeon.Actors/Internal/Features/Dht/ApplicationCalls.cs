@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using static PeerPigeon.Actors.MeshProtocol;
@@ -26,9 +27,13 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     public Refused NotStored => new(
         MeshErrors.StoreFull,
         "the record store is full or cannot be written to disk"
-        + (DiskFault is { } fault ? $": {fault}" : "; check the disk and the memory, or raise dht.store.records and dht.store.bytes"));
+        + (DiskFault is { } fault ? $": {fault}" : ExplainFullStore()));
 
     private string? DiskFault => (mesh.Ports.Records as SqliteRecordStorage)?.Fault;
+
+    private string ExplainFullStore() => mesh.Ports.Memory is { IsRefused: true } room
+        ? $": {room.Shortage}; {RoomMemory.Remedy}"
+        : "; check the disk and the memory, or raise dht.store.records and dht.store.bytes";
 
     /// <summary>Starts a call.</summary>
     /// <param name="replyTo">Receives the reply.</param>

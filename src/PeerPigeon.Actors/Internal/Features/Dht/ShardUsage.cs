@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors.Internal.Features.Dht;
@@ -11,12 +12,15 @@ internal sealed class ShardUsage(MeshContext mesh, int slice)
 
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private int _held;
+    private long _bytes;
     private bool _isShortOfMemory;
 
     public void Count(IRecordStore store)
     {
         mesh.Counters.Dht.AddHeld(store.Count - _held, slice, _settings.Shards);
         _held = store.Count;
+        mesh.Ports.Memory?.Add(MemoryUse.Records, store.Bytes - _bytes);
+        _bytes = store.Bytes;
 
         bool isShortOfMemory = mesh.Settings.Memory.LimitsRecords && store.Bytes >= _settings.Store.MaxBytes * NearlyFull;
         if (isShortOfMemory == _isShortOfMemory)
@@ -30,6 +34,7 @@ internal sealed class ShardUsage(MeshContext mesh, int slice)
     public void Clear()
     {
         mesh.Counters.Dht.AddHeld(-_held, slice, _settings.Shards);
+        mesh.Ports.Memory?.Add(MemoryUse.Records, -_bytes);
         if (_isShortOfMemory)
             mesh.Counters.Dht.AddShardsShortOfMemory(-1);
     }

@@ -26,7 +26,7 @@ internal sealed class ShardWrites(ShardRecords records, ShardReplication replica
         if (before is not null && records.IsHidden(before) && incoming.Proof.Level == ProofLevel.Verified)
             records.Store.Remove(before.Record.Key);
         bool exceedsHeap = before is null && _mesh.Ports.Heap?.Admits(write.Record.Value.Utf8.Length) == false;
-        RecordVerdict verdict = exceedsHeap ? RecordVerdict.Full : Put(incoming, now);
+        RecordVerdict verdict = exceedsHeap || !FitsInMemory(incoming, before) ? RecordVerdict.Full : Put(incoming, now);
         Written reply = new(write.Number, verdict, records.Find(key, now));
         if (!verdict.IsHeld())
         {
@@ -50,6 +50,16 @@ internal sealed class ShardWrites(ShardRecords records, ShardReplication replica
         if (held is not null && held.Record.Fingerprint == record.Fingerprint && held.Record.Signature == record.Signature)
             return held;
         return new(record, _mesh.Ports.Verifier.Prove(record));
+    }
+
+    // A deletion or a renewal does not grow, and a record that loses to the stored one is refused for that reason.
+    private bool FitsInMemory(ProvenRecord incoming, ProvenRecord? held)
+    {
+        if (_mesh.Ports.Memory is not { } memory || incoming.Record.IsTombstone)
+            return true;
+        if (held is null)
+            return memory.Admits(MemoryRecordStore.SizeOf(incoming));
+        return RecordOrder.Compare(incoming, held) <= 0 || memory.Admits(MemoryRecordStore.SizeOf(incoming) - MemoryRecordStore.SizeOf(held));
     }
 
     private RecordVerdict Put(ProvenRecord incoming, DateTimeOffset now)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Overlay.Datagrams;
@@ -42,8 +43,10 @@ internal sealed class HomeDocuments
         DocumentSettings settings = context.Mesh.Settings.Documents;
         _run = new(context.Clock, context.Random);
         context.Documents.Former = context.Documents.Former.MoveTo(network, context.Mesh.Ports.Documents);
-        _capacity = new(settings.Store, context.Mesh.Self) { Former = context.Documents.Former };
-        SharedByBuckets shared = new(_run, _capacity, new CacheBudget(settings.CacheBytes), PublishCounts, () => _areCountsCurrent = false);
+        RoomMemory? room = context.Mesh.Ports.Memory;
+        DocumentMemory? memory = room is null ? null : new(room, context.Mesh.HasState, context.Documents.Former);
+        _capacity = new(settings.Store, context.Mesh.Self) { Former = context.Documents.Former, Memory = memory };
+        SharedByBuckets shared = new(_run, _capacity, new CacheBudget(settings.CacheBytes, room), PublishCounts, () => _areCountsCurrent = false);
         Buckets = new(context, network, shared);
         _keepers = new(context with { Clock = _clock }, network);
         _lists = settings.Buckets.KeepsAll ? new(context with { Clock = _clock }, _keepers, id => Buckets.Offer(id) is not null) : null;

@@ -26,6 +26,9 @@ internal sealed class MessagingContext(MeshContext mesh, IMeshClock clock, ISche
 
     public Task DelayAsync(TimeSpan delay, CancellationToken stop) => scheduler.DelayAsync(delay, stop);
 
+    /// <summary>Whether a buffer holds more than its limit, or than the memory of a room allows at present.</summary>
+    public bool Exceeds(long bytes, long limit) => bytes > limit || mesh.Ports.Memory?.MustShrink(bytes) == true;
+
     public void Count(MessagingEvent what, long count = 1) => mesh.Counters.Messaging.Add(what, count);
 
     /// <summary>Counts messages that a local subscription skipped, and logs them at a limited rate.</summary>

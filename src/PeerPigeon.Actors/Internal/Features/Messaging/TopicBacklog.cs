@@ -60,7 +60,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         }
 
         // Messages that no other member has taken are bounded by the publish window, and the publisher is waiting for them.
-        while (_bytes > Context.Settings.BacklogBytes && _queue.Peek() is { IsHeld: false } or { Publication.IsReleased: true })
+        while (Context.Exceeds(_bytes, Context.Settings.BacklogBytes) && _queue.Peek() is { IsHeld: false } or { Publication.IsReleased: true })
             SkipOldest("its backlog exceeds messaging.backlog-bytes");
     }
 

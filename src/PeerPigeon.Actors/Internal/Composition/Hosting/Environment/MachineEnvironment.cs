@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
@@ -27,9 +29,13 @@ internal class MachineEnvironment : MeshEnvironment
 
     public override long MemoryBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
+    public override ProcessMemory? SharedMemory => ProcessMemory.Current;
+
     public sealed override bool ForwardsPorts => true;
 
     public sealed override IHandlers CreateHandlers() => new HandlerQueue();
+
+    public sealed override HandlerTurns GetTurns(ActorSystem system, int limit) => SystemMeshes.Of(system).GetTurns(limit);
 
     public sealed override Random NewRandom() => new SecureRandom();
 

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -24,6 +26,9 @@ internal abstract class MeshEnvironment
     /// <summary>The memory that the process may use.</summary>
     public abstract long MemoryBytes { get; }
 
+    /// <summary>The budget that the rooms of the process share; null where a run must not depend on the heap.</summary>
+    public virtual ProcessMemory? SharedMemory => null;
+
     /// <summary>Whether the settings may expose and forward TCP ports, which needs real sockets and threads.</summary>
     public abstract bool ForwardsPorts { get; }
 
@@ -38,6 +43,9 @@ internal abstract class MeshEnvironment
 
     /// <summary>Creates the runner of the application's event handlers.</summary>
     public abstract IHandlers CreateHandlers();
+
+    /// <summary>Returns the limit on running handlers that the meshes of one host share.</summary>
+    public virtual HandlerTurns GetTurns(ActorSystem system, int limit) => new(limit);
 
     /// <inheritdoc cref="MeshPorts.NewRandom" />
     public abstract Random NewRandom();

@@ -11,6 +11,7 @@ using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -124,6 +125,8 @@ internal sealed partial class MeshHost
         {
             EnterSystem(system, shutdown);
             MeshSettings settings = ApplySettings(system);
+            if (settings.Messaging.HostHandlers > 0)
+                JoinTurns(_environment.GetTurns(system, settings.Messaging.HostHandlers));
             NetworkWarnings.Watch(_peer, Mesh, _log);
             // The name of a stopped actor is not free at once, and a room may reopen with the same id.
             PubSub = new MeshPubSub(system, Mesh, _room is null ? $"pigeon-mediator-{Mesh.PeerId}" : null, _room);
@@ -208,10 +211,17 @@ internal sealed partial class MeshHost
         return settings;
     }
 
+    private void JoinTurns(HandlerTurns ofHost)
+    {
+        MeshTurns turns = new(ofHost);
+        _view.Endpoints.Turns = turns;
+        _view.Ending.Ended.UnsafeRegister(_ => turns.Close(), null);
+    }
+
     private async Task<MeshContext> OpenResourcesAsync(ActorSystem system, MeshSettings settings)
     {
         _resources = new MeshResources(_peer, Mesh, _environment, _clock!, _log);
-        MeshPorts ports = await _resources.OpenAsync(system, settings);
+        MeshPorts ports = await _resources.OpenAsync(system, settings, _room);
         if (_preferences is not null)
             await _preferences.SaveHasRecordsAsync();
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Ports;
@@ -21,10 +22,14 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     private MeshConnectors? _connectors;
     private MessageCipher? _cipher;
     private ITimer? _keyExpiry;
+    private RoomMemory? _memory;
 
+    /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
     /// <returns>The dependencies of the mesh's actors.</returns>
-    public async Task<MeshPorts> OpenAsync(ActorSystem system, MeshSettings settings)
+    public async Task<MeshPorts> OpenAsync(ActorSystem system, MeshSettings settings, string? room)
     {
+        if (room is not null)
+            _memory = environment.SharedMemory?.Open(room);
         if (environment.ForwardsPorts)
             BindForwardedPorts(settings);
         _connectors = await environment.OpenConnectorsAsync(system, mesh, peer.Options, settings);
@@ -43,6 +48,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
             Networks = _view.Networks,
             Managed = _view.Managed,
             Heap = _view.Heap,
+            Memory = _memory,
             NewRandom = environment.NewRandom,
             WallClock = environment.WallClock,
         };
@@ -54,6 +60,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     /// <summary>Closes everything but the connectors. The actors may still be running.</summary>
     public async Task CloseAsync()
     {
+        _memory?.Close();
         _view.Ports?.Dispose();
         if (_view.Stores is not null)
             await CloseStoresAsync(_view.Stores);

@@ -3,6 +3,7 @@ using Akka.DependencyInjection;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -12,6 +13,7 @@ internal sealed class SystemMeshes(ExtendedActorSystem system) : IExtension
     private readonly Lock _gate = new();
     private (IActorRef Supervisor, ShutdownSequence Shutdown)? _shared;
     private MeshRegistry? _registry;
+    private HandlerTurns? _turns;
 
     /// <summary>The registry of the system's host, or else one of its own. A simulation replaces it.</summary>
     public MeshRegistry Registry
@@ -21,6 +23,9 @@ internal sealed class SystemMeshes(ExtendedActorSystem system) : IExtension
     }
 
     public static SystemMeshes Of(ActorSystem system) => (SystemMeshes)system.RegisterExtension(new Provider());
+
+    /// <param name="limit">The same for all meshes, because they share the system's settings.</param>
+    public HandlerTurns GetTurns(int limit) => LazyInitializer.EnsureInitialized(ref _turns, () => new HandlerTurns(limit));
 
     /// <summary>Starts a mesh, and releases it if that fails.</summary>
     /// <param name="name">Its name in the registry.</param>

@@ -66,4 +66,7 @@ internal sealed class BucketState
 
     /// <summary>Set by the first read that has waited in vain for the bucket to catch up. Later reads return what has arrived.</summary>
     internal volatile bool IsSlow;
+
+    /// <summary>Set from when a room has refused documents for lack of memory, until a comparison has found none missing.</summary>
+    internal volatile bool LacksMemory;
 }

@@ -22,6 +22,13 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
     /// <summary>The entries of former networks that count against these limits. A bucket's quota has none.</summary>
     public FormerNetworks Former { get; init; } = FormerNetworks.None;
 
+    /// <summary>Null unless the mesh is a room that draws from the budget of its process.</summary>
+    public DocumentMemory? Memory
+    {
+        get => field ?? store?.Memory;
+        init;
+    }
+
     /// <summary>The capacity of the whole store.</summary>
     public Capacity Whole => store ?? this;
 
@@ -55,19 +62,9 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
     /// <summary>Counts an entry that was added (1) or removed (-1).</summary>
     public void Count(EntryHead head, int sign)
     {
-        if (head.IsQueued)
-            return;
-        int entries = head.IsDeletion ? 0 : sign;
-        long bytes = sign * head.Size;
-        Entries += entries;
-        Bytes += bytes;
-        if (self?.SameBytes(head.Writer) != true)
-        {
-            _othersEntries += entries;
-            _othersBytes += bytes;
-        }
-
-        store?.Count(head, sign);
+        Memory?.Count(head, sign);
+        if (!head.IsQueued)
+            CountAgainstLimits(head, sign);
     }
 
     /// <summary>Whether the usage may grow by these amounts.</summary>
@@ -95,5 +92,20 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
         return $"documents in memory use {UsedBytes} of {bounds.MaxBytes} bytes and {UsedEntries} of {bounds.MaxRecords} entries "
             + $"(storage.bytes, storage.documents), of which former networks keep {Former.Bytes} bytes and {Former.Entries} entries, "
             + $"the most in {Former.Largest}";
+    }
+
+    private void CountAgainstLimits(EntryHead head, int sign)
+    {
+        int entries = head.IsDeletion ? 0 : sign;
+        long bytes = sign * head.Size;
+        Entries += entries;
+        Bytes += bytes;
+        if (self?.SameBytes(head.Writer) != true)
+        {
+            _othersEntries += entries;
+            _othersBytes += bytes;
+        }
+
+        store?.CountAgainstLimits(head, sign);
     }
 }

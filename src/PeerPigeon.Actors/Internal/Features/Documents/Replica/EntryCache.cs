@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -52,7 +53,8 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
 }
 
 /// <summary>Evicts the oldest cached entries beyond a size limit, and releases replaced ones.</summary>
-internal sealed class CacheBudget(long maxBytes)
+/// <param name="room">Lowers the limit of a room while the caches of its process are full.</param>
+internal sealed class CacheBudget(long maxBytes, RoomMemory? room = null)
 {
     private const int MinSweepCount = 64;
 
@@ -72,12 +74,15 @@ internal sealed class CacheBudget(long maxBytes)
 
         _cached.Enqueue(head);
         _bytes += head.Size;
-        while (_bytes > maxBytes && _cached.Count > 1)
+        long limit = Math.Min(maxBytes, room?.Process.CacheAllowance ?? long.MaxValue);
+        while (_bytes > limit && _cached.Count > 1)
         {
             EntryHead oldest = _cached.Dequeue();
             _bytes -= oldest.Size;
             if (oldest.IsOnDisk)
                 oldest.Entry = null;
         }
+
+        room?.Set(MemoryUse.Cache, _bytes);
     }
 }

@@ -76,7 +76,7 @@ internal sealed class DocumentIntake(
         if (VersionsAt(version.Place).Any(head => head.Id == version.Id) || refused.Contains(version.Place, version.Id, from)
             || IsRefusedByDisk(version.IsExempt))
             return false;
-        if (refused.MayFit(version))
+        if (refused.MayFit(version) && refused.MayFitInMemory(version))
             return true;
         OnRefused(RecordVerdict.Full);
         return false;
@@ -159,6 +159,8 @@ internal sealed class DocumentIntake(
         RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.UtcNow);
         if (verdict == RecordVerdict.Accept && !IsPermitted(from, head))
             verdict = RecordVerdict.NotOwner;
+        if (verdict == RecordVerdict.Accept && !refused.FitsInMemory(head))
+            return OnOutOfMemory(head);
         if (verdict == RecordVerdict.Accept)
             verdict = table.Take(head, Clock.Now);
         if (verdict == RecordVerdict.Accept && head.Parts > 0)
@@ -203,10 +205,23 @@ internal sealed class DocumentIntake(
         return RecordVerdict.Older;
     }
 
-    // The other parts of its document would be refused too.
     private void OnFull(EntryHead head)
     {
         refused.OnFull(head);
+        RefuseDocumentOf(head);
+    }
+
+    private RecordVerdict OnOutOfMemory(EntryHead head)
+    {
+        refused.Add(head.Place, head.Kind == DocumentKind.Part ? 0 : head.Id);
+        RefuseDocumentOf(head);
+        OnRefused(RecordVerdict.Full);
+        return RecordVerdict.Full;
+    }
+
+    // The other parts of its document would be refused too.
+    private void RefuseDocumentOf(EntryHead head)
+    {
         if (table.ArrivingWith(head) is { } document)
             refused.Add(document.Place, document.Id);
     }
@@ -214,7 +229,8 @@ internal sealed class DocumentIntake(
     private void OnRefused(RecordVerdict verdict)
     {
         context.Mesh.Counters.Documents.Refuse(verdict);
-        if (verdict != RecordVerdict.Full || Clock.Now - _lastFullWarning < FullWarningInterval)
+        bool isStoreFull = verdict == RecordVerdict.Full && !refused.IsWaitingForMemory;      // a shortage of memory has its own warning
+        if (!isStoreFull || Clock.Now - _lastFullWarning < FullWarningInterval)
             return;
         _lastFullWarning = Clock.Now;
         MeshLog.DocumentsFull.To(context.Log);

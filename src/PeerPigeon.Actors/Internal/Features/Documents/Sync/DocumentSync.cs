@@ -82,6 +82,7 @@ internal sealed class DocumentSync : ISyncHost
 
         table.Replica.Changed += OnChanged;
         table.Replica.Changed += copies.OnChanged;
+        _refused.MemoryRefused += () => context.Bucket.State.LacksMemory = true;
         table.Replica.Changed += _refused.OnChanged;
         _custody.Changed += ReviewSoon;
         _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
@@ -313,9 +314,10 @@ internal sealed class DocumentSync : ISyncHost
 
     void ISyncHost.OnCompared(PeerId member, DocumentMessage firstAnswer)
     {
-        // Entries were refused until the disk has caught up, and then this peer compares again.
-        if (_refused.IsWaitingForDisk)
+        // Entries were refused until the disk has caught up or memory is free, and then this peer compares again.
+        if (_refused.IsWaitingForDisk || _refused.IsWaitingForMemory)
             return;
+        _context.Bucket.State.LacksMemory = false;
         _sources.OnCompared(member, firstAnswer, _refused.IsFull);
         Compared?.Invoke(member);
         if (CatchUp.HasCompared)

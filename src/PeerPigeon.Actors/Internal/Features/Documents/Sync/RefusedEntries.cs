@@ -20,6 +20,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     private TwoGenerationDictionary<(ulong Place, ulong Id, ulong Member), bool> _versions = new(MaxVersions);
     private readonly HashSet<ulong> _outranked = [];      // places where a refused version may be needed again
     private long? _bytesNeeded, _queueBytes;
+    private long? _memoryNeeded;
     private TimeSpan _pause;
     private MonotonicTime _retriedAt;
 
@@ -29,10 +30,16 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     /// <summary>Raised when a refused version may now be accepted.</summary>
     public event Action? RoomAppeared;
 
+    /// <summary>Raised for each version that the budget of the process refuses.</summary>
+    public event Action? MemoryRefused;
+
     /// <summary>Whether this peer lacks versions that it would accept with more room.</summary>
     public bool IsPartial => IsFull || _queueBytes is not null || IsWaitingForDisk;
 
-    public bool IsFull => _bytesNeeded is not null;
+    public bool IsFull => _bytesNeeded is not null || IsWaitingForMemory;
+
+    /// <summary>Whether the budget of the process has refused versions that fit into this room's own limits.</summary>
+    public bool IsWaitingForMemory => _memoryNeeded is not null;
 
     public bool IsWaitingForDisk { get; private set; }
 
@@ -76,7 +83,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     public bool MayFit(VersionNotice version)
     {
         IReadOnlyList<EntryHead> held = table.Entries.At(version.Place);
-        long bytes = version.Size - held.Sum(head => (long)head.Size + table.PartsOf(head).Sum(part => part.Size));
+        long bytes = version.Size - SizeWithParts(held);
         bool bytesFit = bytes <= 0 || bytes <= Capacity.FreeBytes;
         bool entryFits = held.Count > 0 || Capacity.FreeEntries > 0;
         if (version.IsExempt || (bytesFit && entryFits))
@@ -84,6 +91,19 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
         Note(() => _bytesNeeded = Math.Min(bytes, _bytesNeeded ?? long.MaxValue));
         return false;
     }
+
+    /// <summary>Whether the process has memory for an announced version. If not, this peer waits for it.</summary>
+    public bool MayFitInMemory(VersionNotice version)
+    {
+        if (version.IsExempt || Capacity.Memory is not { } memory)
+            return true;
+        IReadOnlyList<EntryHead> held = table.Entries.At(version.Place);
+        return AdmitsGrowth(memory, memory.CostOf(held.Count > 0 ? 0 : 1, version.Size - SizeWithParts(held)));
+    }
+
+    /// <summary>Whether the process has memory for a version that has arrived. If not, this peer waits for it.</summary>
+    public bool FitsInMemory(EntryHead head) =>
+        Capacity.Memory is not { } memory || AdmitsGrowth(memory, memory.GrowthOf([head], table.Replica.Replaces(head) ?? []));
 
     public void OnFull(EntryHead head) => Note(() =>
     {
@@ -108,6 +128,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
         _versions = new(MaxVersions);
         _bytesNeeded = null;
         _queueBytes = null;
+        _memoryNeeded = null;
         IsWaitingForDisk = false;
         _outranked.Clear();
         clock.Cancel(this);
@@ -115,6 +136,18 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     }
 
     private static ulong NumberOf(PeerId? member) => member is { } id ? OwnerPrefix.Of(id) : 0;
+
+    private long SizeWithParts(IReadOnlyList<EntryHead> versions) =>
+        versions.Sum(head => (long)head.Size + table.PartsOf(head).Sum(part => part.Size));
+
+    private bool AdmitsGrowth(DocumentMemory memory, long growth)
+    {
+        if (memory.Room.Admits(growth))
+            return true;
+        Note(() => _memoryNeeded = Math.Min(growth, _memoryNeeded ?? long.MaxValue));
+        MemoryRefused?.Invoke();
+        return false;
+    }
 
     private void Note(Action change)
     {
@@ -132,6 +165,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     {
         TimeSpan since = clock.Now - _retriedAt;
         bool hasRoom = (_bytesNeeded <= Capacity.FreeBytes && Capacity.FreeEntries > 0) || table.Entries.QueueBytes < _queueBytes;
+        hasRoom |= _memoryNeeded is { } needed && Capacity.Memory!.Room.Admits(needed);
         if (!IsWaitingForDisk && !hasRoom)
             return;
         if (isDiskBehind() || (!IsWaitingForDisk && since < _pause))

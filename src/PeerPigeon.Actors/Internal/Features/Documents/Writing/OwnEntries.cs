@@ -81,6 +81,9 @@ internal sealed class OwnEntries(
                     $"there is no room for document '{name}': {table.Replica.Capacity.Describe()}; {RemedyForFullStore()}");
         }
 
+        if (table.Replica.Capacity.Memory is { } memory && !memory.Room.Admits(memory.GrowthOf(entries, replaced)))
+            throw memory.Room.NoRoomFor($"document '{name}'");
+
         commits.Write(entries, replaced, refused =>
         {
             try

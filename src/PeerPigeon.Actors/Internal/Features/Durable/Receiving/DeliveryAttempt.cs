@@ -16,18 +16,20 @@ internal sealed class DeliveryAttempt
     private readonly Receivers _receivers;
     private readonly List<DeliveryItem> _items = [];
     private readonly CancellationTokenSource _cancel = new();
+    private readonly Turn? _turn;
     private Deadline? _longTimer, _limitTimer;
     private string? _interruption;
     private long? _graceEndsAt;
     private int _pending, _bytes;
 
-    /// <summary>Takes a slot of the receiver.</summary>
+    /// <summary>Takes a slot of the receiver, and its turn.</summary>
     public DeliveryAttempt(QueueContext context, Receivers receivers, Endpoint endpoint)
     {
         _context = context;
         _receivers = receivers;
         Endpoint = endpoint;
         receivers.Slots.Take(endpoint);
+        _turn = receivers.Slots.Turns.Take(endpoint);
     }
 
     public Endpoint Endpoint { get; }
@@ -80,7 +82,7 @@ internal sealed class DeliveryAttempt
         _longTimer = After(RetryPolicy.LongRun, OnLongRun);
         if (_items[0].Content.TimeLimit is { } limit)
             _limitTimer = After(limit, () => Interrupt(RetryPolicy.TimeLimitReason(limit)));
-        _ = _receivers.DeliverAsync(Endpoint, [.. _items], OnReturned, _cancel.Token);
+        _ = _receivers.DeliverAsync(Endpoint, [.. _items], _turn, OnReturned, _cancel.Token);
     }
 
     /// <summary>Ends an attempt that has not started.</summary>
@@ -133,6 +135,7 @@ internal sealed class DeliveryAttempt
     private void OnReturned(AttemptResult[] results)
     {
         HasReturned = true;
+        _receivers.Slots.Turns.Release(_turn);
         _receivers.OnReturned(this);
         _context.SteadyDeadlines.Cancel(_longTimer);
         _context.SteadyDeadlines.Cancel(_limitTimer);
@@ -165,6 +168,9 @@ internal sealed class DeliveryAttempt
     // The slot is released first, so that other senders get their turn before this one continues.
     private void End()
     {
+        if (!HasStarted)
+            _receivers.Slots.Turns.Release(_turn);
+
         if (!HasStarted)
             _context.Clock.Next(() => _receivers.Slots.Release(Endpoint, wasLong: false));      // its owner may be in the middle of a change
         else if (HasReturned)

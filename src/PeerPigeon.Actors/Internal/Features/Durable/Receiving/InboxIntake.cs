@@ -105,7 +105,7 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
         if (!Sources.TryBecomeSource(member, sender, size))
             return OfferAnswer.Later;
 
-        return HasRoom(offer, size, isAwaited: false) ? null : OfferAnswer.Full;
+        return HasRoom(offer, size, isAwaited: false) && table.Memory.Admits() ? null : OfferAnswer.Full;
     }
 
     /// <returns>Null if the content may be stored.</returns>

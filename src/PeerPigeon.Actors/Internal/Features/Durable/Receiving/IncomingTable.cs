@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -21,6 +22,8 @@ internal sealed class IncomingTable(
     public QueueQuota DeferredQuota { get; } = new(context.Settings, describe);
 
     public DepthCounter Depths { get; } = new();
+
+    public BacklogMemory Memory { get; } = new(context, MemoryUse.Inbox);
 
     /// <summary>The bytes that are stored in the reserve of a full disk.</summary>
     public long ReserveBytes { get; private set; }
@@ -144,5 +147,6 @@ internal sealed class IncomingTable(
         if (message.IsDeferred)
             _senders[message.Key.From].Requests.Deferred += sign;
         Depths.Count(message.Key.From, sign * message.Size);
+        Memory.Count(sign);
     }
 }

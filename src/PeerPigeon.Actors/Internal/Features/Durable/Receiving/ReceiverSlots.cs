@@ -13,18 +13,20 @@ internal sealed class ReceiverSlots(QueueContext context)
     /// <summary>Raised when a run has become long, or a long one has ended.</summary>
     public event Action? LongRunsChanged;
 
+    public ReceiverTurns Turns => field ??= new(context, Wake);
+
     public static int CapacityOf(Endpoint endpoint) => endpoint is RequestHandler ? endpoint.Options.MaxConcurrency : 1;
 
     /// <summary>Whether long runs occupy all slots of a receiver.</summary>
     public bool IsStuck(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint)?.Long >= CapacityOf(endpoint);
 
-    /// <summary>Whether a message of this sender would start at once.</summary>
+    /// <summary>Whether a message of this sender would start at once. If it lacks only a turn, that is requested.</summary>
     public bool HasRoom(Endpoint endpoint, PeerId sender)
     {
         if (IsFull(endpoint))
             return false;
         bool isOnHold = endpoint is RequestHandler && sender != context.Self && context.Endpoints.Hold is { IsCompleted: false };
-        return !isOnHold;
+        return !isOnHold && Turns.TryGet(endpoint);
     }
 
     public bool IsFull(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint)?.Used >= CapacityOf(endpoint);
@@ -81,6 +83,9 @@ internal sealed class ReceiverSlots(QueueContext context)
         // A callback may queue itself again, so each gets at most one turn.
         for (int turns = Of(endpoint).Waiting.Count; turns > 0 && !IsFull(endpoint) && Of(endpoint).Waiting is [var next, ..] waiting; turns--)
         {
+            // Without a turn of the host, the callback would only lose its place.
+            if (!Turns.TryGet(endpoint))
+                break;
             waiting.RemoveAt(0);
             next();
         }

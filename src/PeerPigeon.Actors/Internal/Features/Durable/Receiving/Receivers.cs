@@ -79,13 +79,13 @@ internal sealed class Receivers
     }
 
     /// <summary>Passes one message, or a batch from one sender on one topic, to the application, and calls back on the actor.</summary>
-    public async Task DeliverAsync(Endpoint endpoint, DeliveryItem[] items, Action<AttemptResult[]> then, CancellationToken cancel)
+    public async Task DeliverAsync(Endpoint endpoint, DeliveryItem[] items, Turn? turn, Action<AttemptResult[]> then, CancellationToken cancel)
     {
         PeerId sender = items[0].Key.From;
         Delivery[] batch = Array.ConvertAll(items, item =>
             new Delivery(item.Content.Payload, sender, item.Content.FromName, _context.Network, Registry.Context!)
             {
-                MessageId = item.Content.MessageId.ToString(), Attempt = item.Attempt,
+                MessageId = item.Content.MessageId.ToString(), Attempt = item.Attempt, Turn = turn,
             });
         batch[0].Batch = batch.Length > 1 ? batch : null;
         MeshException? denied = _context.Managed?.Access.DenyStored(sender, items[0].Topic);
@@ -116,7 +116,11 @@ internal sealed class Receivers
 
     public void OnBlocksChanged() => BlocksChanged?.Invoke();
 
-    public void End() => Registry.Changed -= OnChanged;
+    public void End()
+    {
+        Registry.Changed -= OnChanged;
+        Slots.Turns.End();
+    }
 
     private static bool TakesWork(Endpoint endpoint) => endpoint.Options.AcceptDurable && endpoint.SharesWork;
 

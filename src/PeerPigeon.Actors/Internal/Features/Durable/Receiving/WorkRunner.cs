@@ -57,7 +57,8 @@ internal sealed class WorkRunner
         }
 
         MessageContent? content = MessageContent.Read(_context.Cipher.Open(key, assign.Body));
-        bool hasRoom = _jobs.Count < MaxJobs && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes;
+        bool isShortOfMemory = _context.Mesh.Ports.Memory?.MustShrink(_bytes) == true;
+        bool hasRoom = _jobs.Count < MaxJobs && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes && !isShortOfMemory;
         QueuePacket.WorkReport declined = new(assign.Id, assign.Attempt, WorkStatus.Declined);
         if (content is null || assign.TimeLeft <= age || !hasRoom)
         {

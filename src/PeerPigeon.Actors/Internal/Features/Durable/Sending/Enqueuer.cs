@@ -38,6 +38,7 @@ internal sealed class Enqueuer
     private void MakeRoom(PlannedMessage[] messages)
     {
         _outbox.RequireRoom(messages[0].To, size: 0);      // only checks the disk
+        _outbox.Table.Memory.Require(messages.Count(planned => !planned.IsDuplicate));
         if (CheckInTurn(messages, static (table, planned) => planned.Growth <= 0 || table.HasFreeRoom(planned.To, planned.Growth)))
             return;
 

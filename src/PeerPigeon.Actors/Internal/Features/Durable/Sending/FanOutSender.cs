@@ -83,6 +83,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         MessageContent content = outbox.ContentOf(fanOut.Id, call);
         byte[] body = Seal(fanOut, content);
         fanOut.Size = body.Length + QueueQuota.Overhead;
+        Table.Memory.Require(allowed.Length);
         outbox.RequireRoom(fanOut.To, fanOut.Size + ((long)allowed.Length * QueueQuota.Overhead));
 
         context.Journal.Add(fanOut, body, error =>

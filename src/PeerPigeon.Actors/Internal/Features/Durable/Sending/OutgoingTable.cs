@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 
@@ -25,6 +26,7 @@ internal sealed class OutgoingTable
         _context = context;
         _pinned = new(context.Settings, describe);
         Quota = new(context.Settings, describe);
+        Memory = new(context, MemoryUse.Outbox);
         FanOuts = new(context, _index);
         Reader = new(context.Journal, _index, FanOuts);
         History = new(context, this);
@@ -33,6 +35,8 @@ internal sealed class OutgoingTable
 
     /// <summary>Counts all stored content, also that of failed messages.</summary>
     public QueueQuota Quota { get; }
+
+    public BacklogMemory Memory { get; }
 
     public FanOutTable FanOuts { get; }
 
@@ -333,6 +337,7 @@ internal sealed class OutgoingTable
         if (!message.HasBody)
             return;
         Quota.Count(message.From, message.To, sign * message.Size);
+        Memory.Count(sign);
         if (!message.IsEvictable)
             _pinned.Count(message.From, message.To, sign * message.Size);
         if (message.Parent is not { } parent)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
@@ -20,6 +21,7 @@ internal sealed class HeldItems
     private readonly Dictionary<PeerIdentity, int> _bySender = [];
     private readonly Dictionary<PeerIdentity, int> _ownReceipts = [];      // by their addressee
     private readonly QueueQuota _notices;
+    private readonly BacklogMemory _memory;
 
     public HeldItems(QueueContext context, Forwarder forwarder, Func<To, string> describe)
     {
@@ -27,6 +29,7 @@ internal sealed class HeldItems
         _forwarder = forwarder;
         Quota = new(context.Settings, describe) { IsShared = true };
         _notices = new(context.Settings, describe);
+        _memory = new(context, MemoryUse.Custody);
         forwarder.Done += (item, _) => Remove(item as Held);
         forwarder.HandedOver += item => Remove(item as Held);
         forwarder.Damaged += item => Remove(item as Held);
@@ -84,6 +87,8 @@ internal sealed class HeldItems
         bool mayBeCustodian = _context.Mesh.HasState && !_context.Members.IsLeaf && key.From != _context.Self;
         bool isOversizedNotice = key.IsNotice && size > MaxNoticeBytes;
         if (!mayBeCustodian || isOversizedNotice || !QuotaOf(key).Allows(key.From, key.To, size))
+            return OfferAnswer.Full;
+        if (!key.IsNotice && !_memory.Admits())
             return OfferAnswer.Full;
         if (offer.Body.IsEmpty)
             return OfferAnswer.Wanted;
@@ -304,6 +309,7 @@ internal sealed class HeldItems
         if (!key.IsNotice)
         {
             Depths.Count(key.To, sign * item.Size);
+            _memory.Count(sign);
             Count(_bySender, key.From, sign);
         }
         else if (key.Kind == ItemKind.Receipt && key.From == _context.Self)

@@ -29,6 +29,9 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>Whether its return confirms all messages of a call, however many it has looked at.</summary>
     public virtual bool IsBatchHandler => false;
 
+    /// <summary>Whether it runs a handler of the application, which counts against the limit of the host.</summary>
+    public virtual bool TakesTurns => false;
+
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
     public MonotonicTime? StartedAt { get; set; }
 
@@ -57,6 +60,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
 
     /// <inheritdoc cref="TopicMessage{T}.Missed" />
     public long Missed { get; init; }
+
+    /// <summary>The turn of a durable message, which it gets before its attempt begins.</summary>
+    public Turn? Turn { get; init; }
 
     /// <summary>Set by the application before it completes a request or a durable message.</summary>
     public Decline? Decline { get; set; }

@@ -49,6 +49,9 @@ internal sealed class EndpointRegistry
     /// <summary>The handlers that are running, including those of disposed endpoints.</summary>
     public WorkCounter Running { get; } = new();
 
+    /// <summary>Null unless the host limits its running handlers. It is set before the mesh starts.</summary>
+    public MeshTurns? Turns { get; set; }
+
     /// <summary>Whether the host is stopping, so that the draining is final.</summary>
     public bool IsStopping => _isStopping;
 

@@ -30,6 +30,9 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
     /// <summary>Its place in the handler's queue, if it had to wait.</summary>
     public LinkedListNode<HandlerRun>? Node { get; set; }
 
+    /// <summary>Its turn under the limit of the host, once it has one.</summary>
+    public Turn? Turn { get; set; } = delivery.Turn;
+
     /// <summary>Whether it was admitted, and has no outcome yet.</summary>
     public bool IsPending { get; set; }
 

@@ -9,6 +9,8 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 internal abstract class RequestHandler<TRequest>(MessagingView view, string pattern, ReceiveOptions options)
     : RequestHandler(view.Endpoints, pattern, options)
 {
+    public override bool TakesTurns => true;
+
     protected PayloadSerializer Serializer => view.Serializer.Or(Options.Serializer);
 
     /// <summary>Runs the application's code.</summary>

@@ -19,11 +19,16 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     private readonly WorkCounter _pending = new();
     private long _admittedBytes;
     private int _usedSlots;
-    private bool _isDisposed;
+    private bool _isDisposed, _awaitsTurn;
 
     public override bool SharesWork => true;
 
+    /// <summary>The turn of the handler that the calling code belongs to, if any.</summary>
+    public static Turn? CurrentTurn => CurrentRun.Value?.Turn;
+
     private EndpointRegistry Registry => registry;
+
+    private bool HasSlot => _usedSlots < Options.MaxConcurrency;
 
     /// <summary>Whether the calling code is a running handler of a mesh, which a drain of that mesh would wait for.</summary>
     public static bool IsRunningIn(EndpointRegistry endpoints) => CurrentRun.Value is { IsPending: true } run && run.Handler.Registry == endpoints;
@@ -33,8 +38,8 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     {
         lock (_gate)
         {
-            bool hasSlot = _usedSlots < Options.MaxConcurrency;
-            if (_isDisposed || !(hasSlot || MayWait(run)))
+            bool mayLaunch = !_isDisposed && HasSlot && TryGetTurn(run);
+            if (_isDisposed || !(mayLaunch || MayWait(run)))
             {
                 run.Complete(new SessionMessage.Reply(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
                 return;
@@ -44,8 +49,10 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             _admittedBytes += run.Delivery.Payload.Cost;
             _pending.Enter();
             registry.Running.Enter();
-            if (hasSlot)
+            if (mayLaunch)
                 Launch(run);
+            else if (run.Turn is not null)
+                run.Node = _waiting.AddFirst(run);      // the others may be waiting for the turn that it holds
             else
                 run.Node = _waiting.AddLast(run);
         }
@@ -111,11 +118,53 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         if (run.Delivery.IsPublication)
             return true;
 
-        bool hasRoom = _waiting.Count < Options.Capacity && _admittedBytes < run.Delivery.Context.Settings.ReceiveBytes;
+        MessagingContext context = run.Delivery.Context;
+        bool hasRoom = _waiting.Count < Options.Capacity && !context.Exceeds(_admittedBytes, context.Settings.ReceiveBytes);
         if (!hasRoom)
             return false;
 
         return run.TimeLeft is not { } timeLeft || _shedder.TryQueue((_waiting.Count + 1.0) / Options.MaxConcurrency, timeLeft);
+    }
+
+    // While the host starts, other members' messages hold their turns without running, and the program may be waiting for its own request.
+    private bool NeedsTurn(HandlerRun run)
+    {
+        if (registry.Turns is null || !TakesTurns || run.Turn is not null)
+            return false;
+        bool passesHold = registry.Hold is { IsCompleted: false } && run.Delivery.From == run.Delivery.Context.Mesh.Self;
+        return !passesHold;
+    }
+
+    // Without a free turn, the handler joins the host's line, and the run has to wait in the queue.
+    private bool TryGetTurn(HandlerRun run)
+    {
+        if (!NeedsTurn(run))
+            return true;
+        if (_awaitsTurn)
+            return false;
+        Turn turn = registry.Turns!.Request(Pattern);
+        if (turn.IsGranted)
+        {
+            run.Turn = turn;
+            return true;
+        }
+
+        _awaitsTurn = true;
+        _ = turn.WhenGrantedAsync(() => OnTurn(turn));
+        return false;
+    }
+
+    private void OnTurn(Turn turn)
+    {
+        lock (_gate)
+        {
+            _awaitsTurn = false;
+            if (HasSlot && FindNext() is { Turn: null } next)
+                next.Turn = turn;
+            else
+                turn.Release();
+            LaunchWaiting();
+        }
     }
 
     private void Launch(HandlerRun run)
@@ -165,6 +214,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         SessionMessage.Reply reply = mayRun && run.IsPending
             ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token)
             : new(0, ReplyStatus.NoHandler);
+        run.Turn?.Release();
         lock (_gate)
         {
             _shedder.OnFinished(context.Now - start, wasCancelled: !run.IsPending);
@@ -174,25 +224,31 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
                 Finish(run, reply);
             else
                 run.CompleteLate(reply);
-            LaunchNext();
+            LaunchWaiting();
         }
     }
 
-    private void LaunchNext()
+    private void LaunchWaiting()
+    {
+        while (HasSlot && FindNext() is { } next && TryGetTurn(next))
+        {
+            _waiting.RemoveFirst();
+            Launch(next);
+        }
+    }
+
+    // Refuses the runs at the head of the queue that could no longer finish in time.
+    private HandlerRun? FindNext()
     {
         while (_waiting.First?.Value is { } next)
         {
             if (next.TimeLeft is not { } timeLeft || _shedder.MayStart(timeLeft, next.Timeout))
-            {
-                _waiting.RemoveFirst();
-                Launch(next);
-                return;
-            }
-
+                return next;
             Refuse(next, ReplyStatus.Busy);
         }
 
         _shedder.OnQueueEmpty();
+        return null;
     }
 
     private void Refuse(HandlerRun run, ReplyStatus status)
@@ -200,6 +256,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         if (run.Node?.List is null)
             return;
         _waiting.Remove(run.Node);
+        run.Turn?.Release();
         _admittedBytes -= run.Delivery.Payload.Cost;
         Finish(run, new SessionMessage.Reply(0, status));
     }

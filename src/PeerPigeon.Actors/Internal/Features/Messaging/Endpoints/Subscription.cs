@@ -58,7 +58,8 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             _missedAtTail = 0;
 
             // The publisher of a group's message observes the capacity itself, unless it is leaving.
-            for (; (_queue.Count > Options.Capacity && delivery.Settle is null) || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
+            MessagingContext context = delivery.Context;
+            for (; (_queue.Count > Options.Capacity && delivery.Settle is null) || context.Exceeds(_bytes, context.Settings.ReceiveBytes); dropped++)
                 Dequeue();
             _missedAtHead += dropped;
             WakeReader();

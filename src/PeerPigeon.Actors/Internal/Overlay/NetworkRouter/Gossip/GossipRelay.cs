@@ -68,7 +68,7 @@ internal sealed class GossipRelay
         _advertisesAll = _mesh.Settings.Topology.RequiresRelaying;
         _missed = new(_mesh, context.Network, _neighbours, context.MeshActor, _clock);
         _trees = new(_rules.Origins);
-        _kept = new(_mesh.Settings, _neighbours, _counts);
+        _kept = new(_mesh.Settings, _neighbours, _counts, _mesh.Ports.Memory);
         _ids = new(_rules, _advertisesAll, _neighbours, _kept, _counts, _clock);
         _leaves = new(_rules, _kept, _seen, _ids);
         _pulls = new(_rules, _neighbours, _mesh.Sending.Queues, _counts, _clock, _network, _ids.Resync);

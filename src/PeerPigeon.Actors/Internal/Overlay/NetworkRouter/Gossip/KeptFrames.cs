@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -17,13 +18,16 @@ internal sealed class KeptFrames
     private readonly GossipCounters _counts;
     private readonly FrameHistory _unconfirmed;
 
-    public KeptFrames(MeshSettings settings, Neighbours neighbours, GossipCounters counts)
+    public KeptFrames(MeshSettings settings, Neighbours neighbours, GossipCounters counts, RoomMemory? memory)
     {
         GossipRules rules = settings.Gossip;
         _neighbours = neighbours;
         _counts = counts;
         _unconfirmed = new(4 * Math.Min(rules.HistoryFrames, int.MaxValue / 4), settings.Link.BacklogBytes, rules.HistoryAge);
-        Messages = new(rules.HistoryFrames, rules.HistoryBytes, rules.HistoryAge) { Evicted = RetainIfUnconfirmed };
+        Messages = new(rules.HistoryFrames, rules.HistoryBytes, rules.HistoryAge)
+        {
+            Evicted = RetainIfUnconfirmed, MustShrink = memory is null ? null : memory.MustShrink,
+        };
         Services = new(rules.ServiceFrames, rules.HistoryBytes, rules.ServiceAge);
     }
 
