@@ -21,7 +21,7 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
 
     // MeshName can name a room, which may open after another one has created this service. A failure is not cached.
     private readonly Lazy<DeclaredOutbox<TContext>> _declared;
-    private bool _hasWarnedOfRoom;
+    private volatile bool _hasRooms, _hasWarnedOfRoom;
 
     public OutboxService(IServiceProvider root, OutboxEnvironment environment)
     {
@@ -72,7 +72,9 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
     public void WarnOfIgnoredRoom(IServiceProvider scope, DbContext db)
     {
         bool isChosen = _rooms is not null || Options.UseRooms is not null || IsMeshNamed;
-        if (isChosen || _hasWarnedOfRoom || (RoomOf(scope) ?? RoomOf(ScopeOf(db))) is not { } room)
+        if (isChosen || !_hasRooms || _hasWarnedOfRoom)
+            return;
+        if ((RoomOf(scope) ?? RoomOf(ScopeOf(db))) is not { } room)
             return;
         _hasWarnedOfRoom = true;
         _environment.Logger.OutboxIgnoresRoom(room.Name, _declared.Value.Mesh.OriginalNetworkName.Value);
@@ -98,7 +100,11 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         return base.StartAsync(cancellationToken);
     }
 
-    void IRoomParticipant.OnOpening(MeshHandle room) => _rooms?.Add(room);
+    void IRoomParticipant.OnOpening(MeshHandle room)
+    {
+        _hasRooms = true;
+        _rooms?.Add(room);
+    }
 
     Task IRoomParticipant.DeleteAsync(string room, IServiceProvider scope, CancellationToken cancellationToken) =>
         _rooms?.DeleteAsync(room, scope, cancellationToken) ?? Task.CompletedTask;
@@ -110,8 +116,18 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
     private IServiceProvider ScopeOf(DbContext db) =>
         db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider ?? _root;
 
-    private CurrentRoom? RoomOf(IServiceProvider scope) =>
-        scope != _root && scope.GetService<CurrentRoom>() is { IsSelected: true } room ? room : null;
+    private CurrentRoom? RoomOf(IServiceProvider scope)
+    {
+        try
+        {
+            return scope != _root && scope.GetService<CurrentRoom>() is { IsSelected: true } room ? room : null;
+        }
+        catch (ObjectDisposedException)
+        {
+            // The outbox of a declared mesh may be kept beyond its scope, and so may the options of a context.
+            return null;
+        }
+    }
 
     private void RequireDeclared()
     {

@@ -70,6 +70,24 @@ public sealed class RoomChoiceTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     [Fact]
+    public async Task Outbox_of_a_default_mesh_outlives_the_scope_of_a_room()
+    {
+        Tenant acme = AddTenant("acme", await NewDatabaseAsync());
+        Backend backend = AddBackendWithDefaultMesh();
+        backend.Configure = services => services.AddDbContext<Store>(acme.Database.Configure);
+        await backend.StartAsync();
+        await backend.OpenAsync(acme);
+        MeshOutbox<Store> kept;
+        await using (AsyncServiceScope scope = backend.Rooms.CreateScope("acme"))
+            kept = scope.ServiceProvider.GetRequiredService<MeshOutbox<Store>>();
+
+        await using Store db = acme.Database.Open();
+        kept.Add(db, To.Any, "sales.a", 1);
+
+        Assert.Equal("headquarters", Assert.Single(db.Set<OutboxMessage>().Local).Network);
+    }
+
+    [Fact]
     public async Task Context_that_needs_a_room_cannot_have_the_outbox_of_a_default_mesh()
     {
         var error = await Assert.ThrowsAsync<InvalidOperationException>(AddBackendWithDefaultMesh().StartAsync);

@@ -31,7 +31,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         await UntilPolledAsync(backend, 40);
         (int All, int Polls) after = backend.Commands.Counts;
 
-        // A poll can be under way at either end, and a late room may still read its record back.
+        // A poll can be under way at either end.
         int polls = after.Polls - before.Polls;
         output.WriteLine($"{after.All - before.All} commands in {polls} polls");
         Assert.InRange(after.All - before.All, polls - 1, polls + 1);
@@ -89,7 +89,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
     }
 
     [Theory, OnPostgres]
-    public async Task Database_that_hangs_delays_neither_other_rooms_nor_the_health_check(Provider provider)
+    public async Task Database_that_hangs_is_reported_with_its_rooms_and_delays_no_other(Provider provider)
     {
         Database locked = await NewDatabaseAsync(provider) with { Retries = false };
         Database patient = locked with { Connection = $"{locked.Connection};Command Timeout=0" };
@@ -105,7 +105,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         await UntilSentAsync(globex);
 
         Assert.Equal([1], till.Database.Booked);
-        await backend.CheckHealthAsync().WaitAsync(HangGuard);
+        Assert.StartsWith("room 'stuck-0': the outbox has waited", await UntilHealthAsync(backend, HealthStatus.Degraded), StringComparison.Ordinal);
     }
 
     [Fact]

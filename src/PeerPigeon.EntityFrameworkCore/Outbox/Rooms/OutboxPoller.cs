@@ -10,6 +10,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
     private readonly OutboxEnvironment _environment;
     private readonly List<RoomOutbox> _rooms = [];
     private readonly CancellationTokenSource _ending = new();
+    private readonly StallWatch _stall;
     private readonly Task _run;
     private long _polls;
     private long? _cleanedAt;
@@ -17,11 +18,14 @@ internal sealed class OutboxPoller : IAsyncDisposable
     public OutboxPoller(OutboxEnvironment environment)
     {
         _environment = environment;
+        _stall = new(environment.Time);
 
         // It outlives the room that has created it, and must not keep that room's log scope.
         using (ExecutionContext.SuppressFlow())
             _run = Task.Run(() => RunAsync(_ending.Token));
     }
+
+    public bool IsStalled => _stall.IsStalled;
 
     public void Add(RoomOutbox room)
     {
@@ -69,6 +73,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
 
     private async Task PollAsync(RoomOutbox lender, RoomOutbox[] rooms, CancellationToken stop)
     {
+        using IDisposable watch = _stall.Start();
         await using AsyncServiceScope scope = lender.CreateScope();
         DbContext db = _environment.ContextOf(scope.ServiceProvider);
         if (!lender.IsRegisteredAt(DatabaseIdentity.AddressOf(db)))

@@ -12,11 +12,12 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     : OutboxSender(room.Mesh, (PeerPigeonMesh)room.Mesh, environment)
 {
     private readonly RoomRows _rows = new(room.Name);
+    private readonly StallWatch _stall = new(environment.Time);
     private volatile Registration? _registration;
+    private volatile SharedByKey<OutboxPoller>.Rental? _poller;
     private volatile Exception? _pollError;
     private volatile bool _isDeleted, _isIdle = true;
     private RowSummary? _summary;
-    private SharedByKey<OutboxPoller>.Rental? _poller;
     private LeasedRelay? _relay;
     private long? _checkedAt;
 
@@ -55,6 +56,16 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     public AsyncServiceScope CreateScope() => registry.CreateScope(room);
 
     public bool IsRegisteredAt(string address) => _registration is { } known && known.Address == address && known.Home == Mesh.OriginalNetworkName;
+
+    /// <summary>What the room has last found, without a query.</summary>
+    public OutboxReport Report()
+    {
+        bool isStalled = _stall.IsStalled || _poller?.Value.IsStalled == true;
+        if (!isStalled || Monitor.IsFailing)
+            return Monitor.Latest;
+        string problem = $"the outbox has waited more than {StallWatch.Limit.TotalSeconds} s for its database; check that it is up and reachable";
+        return Monitor.Latest with { Problems = [problem] };
+    }
 
     public void OnDeleted() => _isDeleted = true;
 
@@ -125,6 +136,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
         if (Interlocked.Exchange(ref _pollError, null) is { } error)
             ExceptionDispatchInfo.Throw(error);
 
+        using IDisposable watch = _stall.Start();
         await using AsyncServiceScope scope = CreateScope();
         DbContext db = Environment.ContextOf(scope.ServiceProvider);
         string address = DatabaseIdentity.AddressOf(db);

@@ -50,7 +50,7 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
     /// <summary>Adds up what the rooms have last found. It asks no database, so one that is down does not delay it.</summary>
     public OutboxReport Report()
     {
-        (string Room, OutboxReport Report)[] all = [.. Snapshot().Select(running => (running.Key.Name, running.Key.Monitor.Latest))];
+        (string Room, OutboxReport Report)[] all = [.. Snapshot().Select(running => (running.Key.Name, running.Key.Report()))];
         (string Room, OutboxReport Report)[] troubled =
             [.. all.Where(one => one.Report.Problems.Length > 0).OrderBy(one => one.Room, StringComparer.Ordinal)];
         List<string> problems = [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(text => $"room '{one.Room}': {text}"))];
