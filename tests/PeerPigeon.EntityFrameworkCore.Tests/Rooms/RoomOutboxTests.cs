@@ -83,7 +83,7 @@ public sealed class RoomOutboxTests(Postgres postgres) : RoomSpec(postgres)
         await first.SendAsync(acme, [1, 2], To.Any);
         await UntilAsync(() => acme.Database.Outbox.All(row => row.State == OutboxState.Enqueued));
 
-        await first.Machine.CrashAsync();
+        await CrashAsync(first, acme.Database);
         Backend second = AddBackend();
         second.LeaseTimeout = TimeSpan.FromMilliseconds(500);
         await second.StartAsync();

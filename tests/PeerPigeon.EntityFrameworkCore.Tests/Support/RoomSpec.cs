@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
@@ -47,6 +48,17 @@ public abstract class RoomSpec(Postgres postgres) : DatabaseSpec(postgres)
         till.Machine.Settings["PeerPigeon:AllowGlobalFallback"] = $"{tenant.MayFallBack}";
         await till.StartAsync();
         return till;
+    }
+
+    /// <summary>Ends a replica, and leaves its leases. A simulated crash runs cancellation callbacks, which would release them.</summary>
+    protected static async Task CrashAsync(Backend backend, Database database)
+    {
+        await using Store db = database.Open();
+        LeaseRow[] leases = [.. db.Set<LeaseRow>().AsNoTracking().AsEnumerable().Where(row => !row.Network.Contains(':', StringComparison.Ordinal))];
+        Assert.NotEmpty(leases);
+        await backend.Machine.StopAsync();
+        db.AddRange(leases);
+        await db.SaveChangesAsync();
     }
 
     protected Task UntilSentAsync(params Tenant[] tenants) => UntilAsync(() => tenants.All(tenant => tenant.Database.Outbox.Length == 0));
