@@ -218,6 +218,27 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
+    public void Outbox_of_a_room_sends_without_a_disk_and_keeps_a_key_only_for_minutes()
+    {
+        TestPeer replica = Add("replica");
+        ((PeerPigeonMesh)replica.Mesh).View.Queue.HasRoomOutbox = true;
+        List<int> received = ServeIgnoringToken(Edge, seconds: 0);
+        Pass(10);
+        CallOptions ofRow = new() { DeduplicationKey = "row/0", ReceiverKey = "row" };
+
+        string first = Send();
+        Pass(4 * 60);
+        Assert.Equal(first, Send());
+        Assert.Equal([1], received);
+
+        Pass(2 * 60);
+        Fails(MeshErrors.NoState, () => World.Run(() => replica.Mesh.EnqueueAsync(Edge.Id, "work", 2, Timeout.InfiniteTimeSpan)));
+        Assert.NotEqual(first, Send(), StringComparer.Ordinal);
+
+        string Send() => World.Run(() => replica.Mesh.EnqueueAsync(Edge.Id, "work", 1, Timeout.InfiniteTimeSpan, ofRow)).MessageId;
+    }
+
+    [Fact]
     public void Invalid_calls_fail_with_their_cause()
     {
         TestPeer diskless = Add("diskless"), unnamed = World.AddPeer("fleet");
