@@ -106,7 +106,12 @@ internal sealed class NetworkMessaging
 
     public void OnEndpointsChanged() => _endpoints.Refresh(mustAnnounce: false);
 
-    public void OnMembers(MembersProtocol.MembersChanged changed) => _directory.Update(changed);
+    public void OnMembers(MembersProtocol.MembersChanged changed)
+    {
+        foreach (PeerId member in changed.Stopped)
+            Sessions.OnStopped(member);
+        _directory.Update(changed);
+    }
 
     public void OnCounted(MembersProtocol.Expect expected)
     {

@@ -25,7 +25,9 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private (bool IsReachable, long? Run) _presence;
     private int _departures;        // how often the client has left or restarted; subscriptions read it from their own threads
 
-    public bool IsIdle => _running.Count + _unread.Count == 0 && !AwaitsConfirmation;
+    public bool HasWork => _running.Count + _unread.Count > 0;
+
+    public bool IsIdle => !HasWork && !AwaitsConfirmation;
 
     public long QueuedBytes => _replies.Bytes;
 

@@ -54,6 +54,7 @@ internal sealed class LeafDirectory(
         _unconfirmed = null;
         members.SetCoverage(confirmed, end.Members);
         progress.OnReceived();
+        members.PublishSoon();      // calls are waiting for these members
         SendIfChanged();
     }
 

@@ -47,7 +47,10 @@ internal sealed class MemberDigests(
     {
         MemberView view = members.View;
         MonotonicTime now = clock.Now;
-        link.AnsweredAt = now;
+        link.Answers++;
+        bool isEarlyAnswer = link is { HasAskedEarly: true, Answers: 1 };
+        if (!isEarlyAnswer)
+            link.AnsweredAt = now;
         if (link.IsQuiet && view.HasManyDeparted(digest.Known))
             rollCalls.Schedule();
         else

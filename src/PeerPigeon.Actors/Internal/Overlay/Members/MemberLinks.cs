@@ -55,6 +55,15 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
     /// <summary>When its digest was last answered.</summary>
     public MonotonicTime AnsweredAt { get; set; } = MonotonicTime.MinValue;
 
+    /// <summary>Whether this peer, as a newcomer, has asked for the neighbour's members and has not fetched them yet.</summary>
+    public bool IsAskedEarly { get; set; }
+
+    /// <summary>Whether the neighbour, as a newcomer, has asked for the members. The first answer then does not delay the second.</summary>
+    public bool HasAskedEarly { get; set; }
+
+    /// <summary>How many of its digests were answered.</summary>
+    public long Answers { get; set; }
+
     /// <summary>The parts of its digest that have arrived so far.</summary>
     public List<KnownMember> Digest { get; } = [];
 

@@ -16,6 +16,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     private long _publishedVersion;
     private int _reportedEstimate;
     private MembersChanged? _published;
+    private bool _isPublishingSoon;
 
     public MemberView View { get; private set; } = new(mesh.Self, mesh.Settings.Members.Rules, random);
 
@@ -46,6 +47,9 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
                 Invalidate();
         }
     }
+
+    /// <inheritdoc cref="Expect.IsSmall" />
+    public bool IsSmall { get; set; }
 
     /// <summary>For a leaf with an uplink, the members that the list is complete for; otherwise null.</summary>
     public MemberInterests? Coverage { get; private set; }
@@ -136,10 +140,27 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     public void RemoveGone(PeerId peer) => _gone.Remove(peer);
 
     /// <summary>Schedules a notification if the view has changed. The delay coalesces a burst of changes.</summary>
+    /// <remarks>In a small network, the first member and the departure of the last are not delayed, because calls and a stop wait for them.</remarks>
     public void SchedulePublish()
     {
-        if (View.Version != _publishedVersion && !clock.IsRunning("tell"))
+        if (View.Version == _publishedVersion)
+            return;
+        bool wasEmpty = _published is not { Members.IsEmpty: false };
+        bool hasFirstArrived = wasEmpty && View.Count > 0;
+        bool hasLastStopped = !wasEmpty && View.Count == 0 && _stopped.Count > 0;
+        if (IsSmall && (hasFirstArrived || hasLastStopped))
+            PublishSoon();
+        else if (!clock.IsRunning("tell"))
             clock.Once("tell", _settings.TellAfter, Publish);
+    }
+
+    /// <summary>Notifies the listeners of any change after the messages that are already in the mailbox.</summary>
+    public void PublishSoon()
+    {
+        if (_isPublishingSoon || View.Version == _publishedVersion)
+            return;
+        _isPublishingSoon = true;
+        clock.Next(Publish);
     }
 
     /// <summary>Schedules a notification for a change that the view does not count.</summary>
@@ -151,6 +172,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 
     private void Publish()
     {
+        _isPublishingSoon = false;
+        clock.Cancel("tell");
         Changed?.Invoke();
         _published = Describe();
         _gone.Clear();

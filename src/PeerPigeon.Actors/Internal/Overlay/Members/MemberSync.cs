@@ -10,7 +10,10 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// Membership anti-entropy in the overlay. Neighbours compare a hash of their member lists when their link opens and after changes. If the hashes
 /// differ, each fetches what it lacks, from one neighbour at a time so that a slow line carries each announcement once.
 /// </summary>
-/// <remarks>A neighbour without <see cref="Capabilities.Quiet"/> gets a whole digest wherever another would get the hash.</remarks>
+/// <remarks>
+/// The first comparison waits for further links, and for the announcements of both ends. A newcomer's calls wait for the members, so it asks its
+/// first neighbour at once. A neighbour without <see cref="Capabilities.Quiet"/> gets a whole digest wherever another would get the hash.
+/// </remarks>
 internal sealed class MemberSync(
     MembersSettings settings, MemberList members, MemberLinks links, OwnPresence own, MemberDigests digests, DirectoryProgress progress,
     LinkQueues queues, Random random, IActorClock clock)
@@ -20,6 +23,9 @@ internal sealed class MemberSync(
     // Long enough for a flood to reach both ends of a link, so that an announcement in flight is not taken for a difference.
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(15), MaxInterval = TimeSpan.FromHours(1);
+
+    // What a newcomer sends to ask for its neighbour's hash. Earlier versions take it for the hash of an empty list, which it is.
+    private static readonly LinkControl.MembersHash EmptyHash = new(Directory: 0, All: 0, IsComplete: false, IsReply: false);
 
     private readonly List<MemberLink> _new = [];
     private readonly List<(MemberLink Link, LinkControl.MembersHash Hash)> _differing = [];
@@ -34,6 +40,11 @@ internal sealed class MemberSync(
         _new.Add(link);
         clock.Once("gathered", settings.Gather, CompareWithNew);
         OnChanged();
+        bool isNewcomer = links.Count == 1 && members.View.Count == 0 && own.IsProven;
+        if (!isNewcomer || !link.IsQuiet)
+            return;
+        link.IsAskedEarly = true;
+        link.Transfer.Send(EmptyHash);
     }
 
     public void OnLinkDown(MemberLink link)
@@ -55,6 +66,12 @@ internal sealed class MemberSync(
     public void Receive(MemberLink link, LinkControl.MembersHash theirs)
     {
         LinkControl.MembersHash ours = Hash(isReply: true);
+        if (theirs == EmptyHash && _new.Contains(link))
+        {
+            OnNewcomer(link, ours);
+            return;
+        }
+
         if (!IsLacking(ours, theirs))
         {
             OnSynchronized(link, theirs.IsComplete);
@@ -84,6 +101,9 @@ internal sealed class MemberSync(
         if (link != _source)
             return;
         OnSynchronized(link, end.IsComplete);
+        if (link.IsAskedEarly && AnswersNewcomers(end.IsComplete))
+            members.PublishSoon();
+        link.IsAskedEarly = false;
 
         // Fetched announcements were never flooded here, so the other neighbours may lack them too.
         if (members.View.Version != _versionBeforeFetch && !queues.IsCongested)
@@ -94,6 +114,18 @@ internal sealed class MemberSync(
     // A view with room also lacks members if the neighbour's is full.
     private static bool IsLacking(LinkControl.MembersHash ours, LinkControl.MembersHash theirs) =>
         ours.Directory != theirs.Directory || (ours.All is not null && ours.All != theirs.All);
+
+    // A newcomer has nothing to fetch. The regular comparison still follows, and finds what this one has come too early for.
+    private void OnNewcomer(MemberLink link, LinkControl.MembersHash ours)
+    {
+        if (!AnswersNewcomers(ours.IsComplete) || !IsLacking(EmptyHash, ours))
+            return;
+        link.HasAskedEarly = true;
+        link.Transfer.Send(ours);
+    }
+
+    // While a large network starts, the floods that follow would repeat what is fetched now.
+    private bool AnswersNewcomers(bool hasCompleteDirectory) => hasCompleteDirectory || members.IsSmall;
 
     private void OnSynchronized(MemberLink link, bool isComplete)
     {

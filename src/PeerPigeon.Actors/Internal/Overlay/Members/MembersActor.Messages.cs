@@ -40,7 +40,11 @@ public static partial class MembersProtocol
     /// <summary>What the hub knows of the network.</summary>
     /// <param name="Members">See <see cref="DirectoryProgress.Expected"/>.</param>
     /// <param name="Counts">Its latest counts, with the members that are in fallback; null if it has sent none.</param>
-    internal sealed record Expect(int? Members, NetworkCountsData? Counts = null) : IDeadLetterSuppression;
+    internal sealed record Expect(int? Members, NetworkCountsData? Counts = null) : IDeadLetterSuppression
+    {
+        /// <summary>Whether the hub knows so few peers in the network that their first announcements need no batching.</summary>
+        public bool IsSmall { get; init; }
+    }
 
     /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
     public sealed record Depart : IDeadLetterSuppression

@@ -115,7 +115,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LeftHub m: OnLeftHub(m.Peer); break;
             case AtHub m: _takeovers.OnAtHub(m.Peer); break;
             case RemotePeerProtocol.ProbeOverdue m: _takeovers.OnLinkFailed(m.Peer); break;
-            case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
+            case Expect m: OnExpect(m); break;
             case Need m: OnNeed(m.Selector); break;
             case Depart m: OnDepart(m); break;
             case MayHaveMerged m: ReviewLeader(m.Leader, AnnouncementTime); break;
@@ -320,6 +320,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             return;
         _lost.Clear();
         _members.Clear();
+    }
+
+    private void OnExpect(Expect expect)
+    {
+        _members.IsSmall = expect.IsSmall;
+        _progress.Expected = expect.Members;
+        Sessions?.Tell(new ProfileProtocol.Counted(_network, expect));
     }
 
     private void OnNeed(MemberSelector selector)

@@ -80,6 +80,10 @@ internal sealed class OwnPresence(
         _plan.Start(clock.Now.ToCore());
         _changedAt = clock.Now;
         clock.Once("outdated", CheckInterval, AnnounceIfOutdated);
+
+        // The random delay spreads the floods of many members that start together.
+        if (members.IsSmall)
+            Announce(_plan.Announce(members.Estimate, clock.Now.ToCore()), clock.Now);
     }
 
     /// <summary>Floods an announcement if one is due.</summary>

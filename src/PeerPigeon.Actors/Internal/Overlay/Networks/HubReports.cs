@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 /// <summary>Reports to the members actor what the hub knows about members: how many there should be, and which have disconnected.</summary>
 internal sealed class HubReports(NetworkTopology topology, IActorRef members, ManagedNetwork? managed)
 {
+    // Up to this size, the hub reports its count without a delay.
+    private const int SmallNetwork = 8;
+
     private bool _hasHub = true;
     private NetworkCountsData? _counts;
     private MembersProtocol.Expect _reported = new(Members: null);
@@ -46,9 +49,12 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     public void Report()
     {
         int? expected = _hasHub ? CountExpected() : null;
-        if (expected == _reported.Members && ReferenceEquals(_counts, _reported.Counts))
+
+        // The first peers of a large network that starts keep their low count for seconds, but the hub introduces others to them.
+        bool isSmall = expected <= SmallNetwork && topology.State.Known.Values.Count(known => !known.IsAbsent) < SmallNetwork;
+        if (expected == _reported.Members && isSmall == _reported.IsSmall && ReferenceEquals(_counts, _reported.Counts))
             return;
-        _reported = new(expected, _counts);
+        _reported = new(expected, _counts) { IsSmall = isSmall };
         members.Tell(_reported);
     }
 

@@ -44,6 +44,9 @@ internal interface ISessionClient : ISessionHandler
 /// <summary>The protocol above a <see cref="ServerSession"/>.</summary>
 internal interface ISessionServer : ISessionHandler
 {
+    /// <summary>Whether the application has not finished with some of the client's messages.</summary>
+    bool HasWork { get; }
+
     /// <summary>Called at the deadlines that were given to <see cref="Session.IsDue"/>, and possibly earlier.</summary>
     void OnTimer();
 }

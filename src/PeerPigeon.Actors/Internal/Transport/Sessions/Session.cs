@@ -70,7 +70,10 @@ internal abstract class Session
     public SessionTransport Transport => Table.Transport;
 
     /// <summary>Whether no tunnel is left and all data is acknowledged, or waiting for that is pointless.</summary>
-    public virtual bool IsFlushed => IsSilent || (Tunnels.IsEmpty && Channel.IsDrained);
+    public virtual bool IsFlushed => IsSilent || HasPeerLeft || (Tunnels.IsEmpty && Channel.IsDrained);
+
+    /// <summary>Whether the other end has said that it leaves the network, and has shown no sign of a return.</summary>
+    public bool HasPeerLeft { get; set; }
 
     /// <summary>Whether a retransmission has gone unanswered too. A single timeout is normal on a lossy path.</summary>
     protected bool IsSilent => Channel.Sender.Timeouts > 1;
@@ -91,6 +94,7 @@ internal abstract class Session
     {
         if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span, Transport.Epoch) is not { } plaintext)
             return false;
+        HasPeerLeft = false;
         ReceivedAt = Now;
         ActiveAt = ReceivedAt;
         long acknowledged = Channel.Sender.Acknowledged;

@@ -84,8 +84,14 @@ internal sealed class SessionTable(SessionTransport transport)
         LinkTable before = transport.Links;
         transport.Links = links;
         foreach (LinkChange change in links.ChangesSince(before))
+        {
+            SetLeft(change.Entry.Peer, change is LinkChange.Closed { Closure: { Reason: LinkReasons.LeftNetwork, MayBeGone: true } });
             OnLinkChanged(change.Entry.Peer);
+        }
     }
+
+    /// <summary>A member has announced that it stops, so a flush need not wait for its acknowledgements.</summary>
+    public void OnStopped(PeerId member) => SetLeft(member, hasLeft: true);
 
     public void OnLinks(OnDemandProtocol.LinksChanged links)
     {
@@ -140,6 +146,8 @@ internal sealed class SessionTable(SessionTransport transport)
             _byPeer.Remove(session.Peer);
         _servers -= session is ServerSession ? 1 : 0;
     }
+
+    private void SetLeft(PeerId peer, bool hasLeft) => _byPeer.GetValueOrDefault(peer)?.ForEach(session => session.HasPeerLeft = hasLeft);
 
     private void OnLinkChanged(PeerId peer) => _byPeer.GetValueOrDefault(peer)?.ForEach(session => session.Wake());
 
