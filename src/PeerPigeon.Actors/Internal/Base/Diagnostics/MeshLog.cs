@@ -296,6 +296,13 @@ public static class MeshLog
         new EventId(1524, nameof(DocumentsNotShared)), LogLevel.WarningLevel,
         "Changes to documents ({Count}) may be lost, because this peer stops without a state directory and no member has confirmed them");
 
+    /// <summary>A peer without a state directory stops, and no other member is known to have some of a bucket's documents.</summary>
+    /// <remarks>Set <c>StatePath</c>, or stop the peer only after another member that keeps the bucket is ready.</remarks>
+    public static readonly LogLine LastCopiesLost = new(
+        new EventId(1531, nameof(LastCopiesLost)), LogLevel.WarningLevel,
+        "This peer stops with the only known copy of documents ({Count}) in bucket '{Bucket}' of network '{Network}', and has no state directory; "
+        + "set StatePath, or keep it running until another member has caught up");
+
     /// <summary>A peer without a state directory has left a network in which it was alone, and so may have released the only copies.</summary>
     /// <remarks>Set <c>StatePath</c>, or use documents, which stay in memory.</remarks>
     public static readonly LogLine RecordsReleased = new(
@@ -578,6 +585,7 @@ public static class MeshLog
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
         RoomShortOfMemory, BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
+        LastCopiesLost,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed, TooManyTopics,

@@ -142,6 +142,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case QueueDocumentProtocol.Request m: OnQueueRequest(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
+            case HandOverDocuments: OnHandOver(Sender); break;
+            case ReportLastCopies: IfLoaded(Documents.ReportLastCopies); Sender.Tell(new Done()); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
             case KeyWatch.Rotated m: OnKeyRotated(m); break;
@@ -290,6 +292,14 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _context.Clock.Once(nameof(Load), LoadRetryDelay, Load);
         RefuseStashed(new MeshProtocol.Refused(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
         return false;
+    }
+
+    private void OnHandOver(IActorRef replyTo)
+    {
+        if (IsLoaded)
+            Documents.HandOver(() => replyTo.Tell(new Done()));
+        else
+            replyTo.Tell(new Done());
     }
 
     private void OnMoveHome(NetworkName home)

@@ -321,8 +321,6 @@ internal sealed class MessagingCalls
     {
         if ((NeedsFlush || _view.Documents.OnlyInMemory > 0) && _calls.Actor.IsCompletedSuccessfully)
             await RunAsync(new Flush(extendsOnProgress: true), giveUp);
-        if (_view.Documents.OnlyInMemory is > 0 and var lost && _view.Endpoints.Context is { } context)
-            MeshLog.DocumentsNotShared.To(context.Log, lost);
         _hasFlushedFinally = true;
     }
 

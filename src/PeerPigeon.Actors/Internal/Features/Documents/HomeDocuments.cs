@@ -186,11 +186,39 @@ internal sealed class HomeDocuments
         _context.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
         _context.Mesh.Counters.Documents.Update(entries, pending, _capacity.Bytes);
         _context.Documents.OnlyInMemory = _context.Mesh.HasState ? 0 : pending;
+        _context.Documents.HasEntriesInMemory = !_context.Mesh.HasState && entries > 0;
         if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
 
         // Until then, readiness also depends on the members and their lists of buckets.
         _areCountsCurrent = _hasCaughtUp;
+    }
+
+    /// <summary>Waits until other members have the documents of all buckets, as far as that can succeed (<see cref="LastCopies"/>).</summary>
+    public void HandOver(Action onEnded)
+    {
+        IReadOnlyList<BucketStore> stores = Active;
+        int running = stores.Count;
+        foreach (BucketStore store in stores)
+            store.Sync.LastCopies.Begin(OnBucketEnded);
+
+        void OnBucketEnded()
+        {
+            running--;
+            if (running == 0)
+                onEnded();
+        }
+    }
+
+    /// <summary>Ends the hand-over, and warns of the documents that end with this peer.</summary>
+    public void ReportLastCopies()
+    {
+        foreach (BucketStore store in Active)
+        {
+            store.Sync.LastCopies.End();
+            if (store.Sync.LastCopies.Count is > 0 and var count)
+                MeshLog.LastCopiesLost.To(_context.Log, count, store.Bucket, Network);
+        }
     }
 
     /// <summary>Notifies the subscribers that this is no longer the home network.</summary>

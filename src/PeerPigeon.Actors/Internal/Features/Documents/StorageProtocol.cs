@@ -133,6 +133,12 @@ internal static class StorageProtocol
     /// <summary>Sent to the storage actor itself. Answered with <see cref="Done"/> when no document waits for a commit.</summary>
     public sealed record CommitDocuments : IDeadLetterSuppression;
 
+    /// <summary>Sent to the storage actor at a stop. Answered with <see cref="Done"/> when no member is expected to fetch more documents.</summary>
+    public sealed record HandOverDocuments : IDeadLetterSuppression;
+
+    /// <summary>Follows <see cref="HandOverDocuments"/>, and ends it. Answered with <see cref="Done"/> after any warnings are logged.</summary>
+    public sealed record ReportLastCopies : IDeadLetterSuppression;
+
     /// <summary>Reply with the current items of a map or set.</summary>
     public sealed record Items(ImmutableArray<Item> All);
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -6,9 +7,12 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>The steps by which a mesh whose handlers have drained leaves its network without losing what it has accepted.</summary>
 /// <param name="mediator">Null if the mesh has none yet.</param>
-internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimeProvider timers)
+internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimeProvider timers, ILoggingAdapter log)
 {
     private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(2), DisconnectTimeout = TimeSpan.FromSeconds(6);
+
+    // The host's timeout usually ends a hand-over sooner. Even after it, a member gets the time to say that it has the documents.
+    private static readonly TimeSpan MaxHandOverTime = TimeSpan.FromMinutes(5), LastAnswerTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly MeshView _view = mesh.View;
 
@@ -20,6 +24,9 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
         await timers.WaitAtMostAsync(FinishCallsAsync(), LastCallsTimeout, Ended);
         await CommitQueueAsync();
         await mesh.FlushFinallyAsync(timeout);
+        await HandOverDocumentsAsync(timeout);
+        if (_view.Documents.OnlyInMemory is > 0 and var changes)
+            MeshLog.DocumentsNotShared.To(log, changes);
         await timers.WaitAtMostAsync(mesh.DisconnectAsync(CancellationToken.None), DisconnectTimeout, Ended);
         await CommitQueueAsync();
         await CommitDocumentsAsync();
@@ -30,6 +37,18 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
     {
         await timers.AskAtMostAsync(mediator, new Identify(null), LastCallsTimeout, Ended);
         await mesh.WhenIdleAsync();
+    }
+
+    // A mesh that the application has disconnected cannot know what the other members have.
+    private async Task HandOverDocumentsAsync(CancellationToken timeout)
+    {
+        if (!_view.Documents.HasEntriesInMemory || !_view.Status.IsActive)
+            return;
+        IActorRef? storage = _view.Documents.Actor;
+        Task handedOver = timers.AskAtMostAsync(storage, new StorageProtocol.HandOverDocuments(), MaxHandOverTime, Ended);
+        await timers.WaitAtMostAsync(handedOver, Timeout.InfiniteTimeSpan, timeout);
+        await timers.WaitAtMostAsync(handedOver, LastAnswerTimeout, Ended);
+        await timers.AskAtMostAsync(storage, new StorageProtocol.ReportLastCopies(), LastCallsTimeout, Ended);
     }
 
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.

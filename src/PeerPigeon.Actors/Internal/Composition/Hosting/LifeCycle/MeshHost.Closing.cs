@@ -51,7 +51,7 @@ internal sealed partial class MeshHost
         {
             _leaving.CancelInline();
             await DrainAsync();
-            await new CleanStop(Mesh, PubSub?.Mediator, Timers).RunAsync(timeout);
+            await new CleanStop(Mesh, PubSub?.Mediator, Timers, _log).RunAsync(timeout);
         }
         finally
         {

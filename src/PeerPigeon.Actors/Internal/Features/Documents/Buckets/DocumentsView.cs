@@ -20,6 +20,9 @@ internal sealed class DocumentsView
     /// <summary>The changes that would end with this process, because it has no state directory and no member is known to have them.</summary>
     internal volatile int OnlyInMemory;
 
+    /// <summary>Whether this peer holds entries, and has no state directory for them.</summary>
+    internal volatile bool HasEntriesInMemory;
+
     /// <summary>Kept here because it must outlive a restart of the actors, as the storage does.</summary>
     internal volatile FormerNetworks Former = FormerNetworks.None;
 

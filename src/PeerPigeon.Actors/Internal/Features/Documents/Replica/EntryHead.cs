@@ -72,6 +72,9 @@ internal sealed class EntryHead
 
     public bool IsOnDisk { get; set; }
 
+    /// <summary>Whether a former partner with a state directory had it. Only a peer without one tracks this.</summary>
+    public bool IsOnOtherDisk { get; set; }
+
     public bool IsExpired { get; set; }
 
     public bool IsDeleted => Traits.HasFlag(EntryTraits.Deleted);

@@ -32,6 +32,9 @@ internal sealed class CopyQueries
         table.Replica.Changed += OnChanged;
     }
 
+    /// <summary>Whether this peer's copies are about to end with it, so that it confirms none.</summary>
+    public bool IsLeaving { get; set; }
+
     /// <summary>Invalidates this peer's confirmations, because it has dropped a version that nothing replaces.</summary>
     public void OnLost() => _epoch = (_epoch + 1) % (1 << 30);
 
@@ -118,6 +121,8 @@ internal sealed class CopyQueries
 
     private DocumentMessage Answer(DocumentMessage request)
     {
+        if (IsLeaving)
+            return new(DocumentStep.Confirmed, [], [], []) { IsCausal = true, Request = request.Request, Epoch = _epoch, HasPending = true };
         bool hasDisk = _context.Mesh.HasState;
         IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentSlots.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
             .Where(head => _context.Bucket.IsKept || OfferedEntries.IsForQueues(head))      // the rest is about to be erased
@@ -131,7 +136,7 @@ internal sealed class CopyQueries
         _pending.OnShared(asked.SelectMany(one => one.Heads).Where(head => numbers.Contains(NumberOf(head))));
         return new(
             asked.Length, [.. asked.Where(one => one.Heads.All(head => numbers.Contains(NumberOf(head)))).Select(one => one.Place)], answer.IsSettled,
-            answer.Epoch);
+            answer.Epoch, IsLeaving: answer.HasPending);
     }
 
     private void End(int id, DocumentMessage? answer)
@@ -147,4 +152,5 @@ internal sealed class CopyQueries
 /// <param name="Places">Those of which it has all versions.</param>
 /// <param name="HasDisk">Whether it has a state directory.</param>
 /// <param name="Epoch">Changes when it restarts or loses a version. Older members send none.</param>
-internal sealed record CopyReport(int Asked, ulong[] Places, bool HasDisk, int? Epoch);
+/// <param name="IsLeaving">Whether it is stopping without a state directory.</param>
+internal sealed record CopyReport(int Asked, ulong[] Places, bool HasDisk, int? Epoch, bool IsLeaving);

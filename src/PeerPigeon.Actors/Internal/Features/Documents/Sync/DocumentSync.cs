@@ -72,6 +72,8 @@ internal sealed class DocumentSync : ISyncHost
         _surplus = new(context, table, _custody, _queries, _partners, release);
         _sources = new(context, table, catchUp, _custody, _partners, CompareWith);
         Confirmations = new(context, table, pending, _queries, _custody, CompareWith);
+        LastCopies = new(context, table, pending, _partners, offered, _queries);
+        _partners.Removing += LastCopies.OnPartnerGone;
         Lookups = new(context, table, _custody, this, CompareWith);
         _readers = new(table, withheld, writes, enqueue, OnReleased);
 
@@ -101,6 +103,8 @@ internal sealed class DocumentSync : ISyncHost
     public CatchUp CatchUp { get; }
 
     public WriteConfirmations Confirmations { get; }
+
+    public LastCopies LastCopies { get; }
 
     public PrivateLookups Lookups { get; }
 
@@ -153,6 +157,7 @@ internal sealed class DocumentSync : ISyncHost
         _links = _context.Memory.Links;
         _unreliable.Forget((_, isSilent) => isSilent && hasNewLinks && isAnyNew);
         _partners.OnMembers();
+        LastCopies.Review();
         if (hasNewLinks || !CatchUp.HasCompared)
             ReviewSoon();
         else if (!_context.Clock.IsRunning(nameof(Review)))
@@ -272,6 +277,7 @@ internal sealed class DocumentSync : ISyncHost
         _sources.End();
         CatchUp.End(refused);
         Confirmations.End(refused);
+        LastCopies.End();
         Lookups.End(refused);
     }
 

@@ -39,6 +39,18 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     /// <summary>The last local write for which the partner was asked whether it has stored it.</summary>
     public long CheckedWrite { get; set; }
 
+    /// <summary>Whether the partner is known to have fetched what the comparison and the acknowledged batches offered.</summary>
+    public bool HasCaughtUp { get; set; }
+
+    /// <summary>The entries of which the partner has fetched all that it is offered and accepts.</summary>
+    public IEnumerable<EntryHead> FindDelivered()
+    {
+        bool hasMissedChanges = IsReset || _acknowledged < sync.Log.Start;
+        if (!HasCaughtUp || hasMissedChanges || Filter.IsQueuesOnly)
+            return [];
+        return sync.Table.Entries.All.Except(sync.Log.Since(_acknowledged).Where(IsNewToPartner).Select(item => item.Head));
+    }
+
     public void OnChange(ChangeLog.Change change, EntryHead head)
     {
         if (change.Source != partner.Id && sync.Offered.Offers(head, Filter))

@@ -27,6 +27,12 @@ internal sealed class Partner(PeerId id, int epoch)
 
     public long? Incarnation { get; set; }
 
+    /// <summary>Whether it has a state directory. Unlike its <see cref="Keeper"/>, this is still known when it has left.</summary>
+    public bool HasDisk { get; set; }
+
+    /// <summary>Whether it has last reported that it refuses entries.</summary>
+    public bool IsPartial { get; set; }
+
     public PartnerInterest Interest { get; set; }
 
     public PartnerInterest TheirInterest { get; set; }

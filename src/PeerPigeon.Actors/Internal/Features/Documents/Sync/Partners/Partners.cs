@@ -25,6 +25,11 @@ internal sealed class Partners : IPartnerHost
         _host = host;
     }
 
+    /// <summary>Raised before the exchange with a partner is discarded.</summary>
+    public event Action<Partner>? Removing;
+
+    public IEnumerable<Partner> All => _partners.Values;
+
     /// <summary>Whether a comparison has found versions that have not arrived yet.</summary>
     public bool IsBehind => _partners.Values.Any(partner => partner.Incoming?.IsBehind == true);
 
@@ -133,6 +138,8 @@ internal sealed class Partners : IPartnerHost
         bool isOpening = message is { Step: DocumentStep.Compare, Interest: not null, Numbers.IsEmpty: false };
         Partner? partner = isOpening && _partners.Count < MaxPartners ? Add(from) : Find(from);
         partner?.HeardAt = _sync.Clock.Now;
+        if (Memory.Keepers.GetValueOrDefault(from) is { } keeper)
+            partner?.HasDisk = keeper.HasDisk;
         if (message.Session is not { } session)
             return;
         if (message.Step is DocumentStep.Compared or DocumentStep.Changes or DocumentStep.Fetched)
@@ -207,10 +214,7 @@ internal sealed class Partners : IPartnerHost
         switch (request.Step)
         {
             case DocumentStep.Compare:
-                DocumentMessage answer = RangeComparison.Answer(request, _sync.Offered, outgoing.Filter) with { Session = outgoing.Session };
-                if (request.Interest is not null)
-                    answer = _host.Describe(request, answer, partner.Id) with { Epoch = partner.Epoch };
-                _sync.Send(partner.Id, answer);
+                _sync.Send(partner.Id, Compare(partner, outgoing, request));
                 if (request.Interest is { } interest)
                     OnInterest(partner, (PartnerInterest)interest, request.Epoch);
                 break;
@@ -221,6 +225,7 @@ internal sealed class Partners : IPartnerHost
                 partner.IsLazy = !request.IsEager ?? partner.IsLazy;
                 if (request.Position is { } position)
                     outgoing.OnAck(position);
+                outgoing.HasCaughtUp = request.IsSettled;
                 if (request.IsSettled)
                     _host.OnIdle(partner);
                 break;
@@ -231,6 +236,21 @@ internal sealed class Partners : IPartnerHost
                 Settle(partner);
                 break;
         }
+    }
+
+    private DocumentMessage Compare(Partner partner, OutgoingChanges outgoing, DocumentMessage request)
+    {
+        DocumentMessage answer = RangeComparison.Answer(request, _sync.Offered, outgoing.Filter) with { Session = outgoing.Session };
+        if (request.Interest is null)
+            return answer;
+        answer = _host.Describe(request, answer, partner.Id) with { Epoch = partner.Epoch };
+        if (request.Numbers.IsEmpty)
+            return answer;
+
+        // The flag makes the partner report when it has fetched the difference, which matters if this peer's copies end with it.
+        outgoing.HasCaughtUp = answer.Versions.IsEmpty && answer.Places.IsEmpty;
+        bool awaitsReport = !outgoing.HasCaughtUp && !_sync.Context.Mesh.HasState;
+        return answer with { HasPending = answer.HasPending || awaitsReport };
     }
 
     private void OnInterest(Partner partner, PartnerInterest interest, int? epoch)
@@ -250,6 +270,8 @@ internal sealed class Partners : IPartnerHost
     private static void OnAnswer(Partner partner, IncomingChanges incoming, DocumentMessage answer)
     {
         partner.TheirEpoch = answer.Epoch ?? partner.TheirEpoch;
+        if (answer.Step != DocumentStep.Fetched)
+            partner.IsPartial = answer.IsPartial;
         partner.Outgoing?.OnAnnounced(answer.Step == DocumentStep.Changes ? answer.Versions : []);
         if (answer.Step == DocumentStep.Compared)
             incoming.OnCompared(answer);
@@ -328,6 +350,8 @@ internal sealed class Partners : IPartnerHost
 
     private void Remove(Partner partner)
     {
+        if (!_isStopped)
+            Removing?.Invoke(partner);
         partner.Incoming?.End();
         partner.Outgoing?.End();
         partner.Incoming = null;
