@@ -20,7 +20,10 @@ public static class PeerPigeonApiExtensions
     }
 
     /// <summary>Maps the node API of the host's mesh: <c>/api</c>, <c>/health</c> and <c>/metrics</c>.</summary>
-    /// <remarks>The API reports the streams that your <c>StreamReceived</c> handler reads. It accepts none itself.</remarks>
+    /// <remarks>
+    /// The API reports the streams that your <c>StreamReceived</c> handler reads. It accepts none itself. To serve rooms too, set
+    /// <see cref="PeerPigeonApiOptions.AuthorizeRoom"/>.
+    /// </remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="options">The mesh and the access token. The host's configured options apply if this is null, and their token
     /// if this has none. Without either, the default mesh is served to local callers only.</param>
@@ -32,12 +35,32 @@ public static class PeerPigeonApiExtensions
         IServiceProvider services = endpoints.ServiceProvider;
         PeerPigeonApiOptions configured = services.GetRequiredService<IOptions<PeerPigeonApiOptions>>().Value;
         options = options is null ? configured : options with { Token = options.Token ?? configured.Token };
-        IPeerPigeonMesh peer = services.GetRequiredService<MeshRegistry>().Get(options.Mesh);
+        MeshRegistry registry = services.GetRequiredService<MeshRegistry>();
         TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        bool hasOnlyRooms = options is { AuthorizeRoom: not null, Mesh: MeshRegistry.DefaultName } && !registry.TryGet(options.Mesh, out _);
+        if (hasOnlyRooms)
+            MapWithoutMesh(endpoints, options, time);
+        else
+            MapMesh(endpoints, registry.Get(options.Mesh), options, time);
+        if (options.AuthorizeRoom is { } authorize)
+            new RoomApi(registry, authorize, options.Token, time).Map(endpoints);
+    }
+
+    private static void MapWithoutMesh(IEndpointRouteBuilder endpoints, PeerPigeonApiOptions options, TimeProvider time)
+    {
+        MetricReader metrics = new(namesRooms: true);
+        OnStopped(endpoints, metrics.Dispose);
+        RequestGuard guard = new(new NodeAccess(options.Checked().Token), time);
+        ApiMapping.Map(endpoints, [MetricsRoute.Of(metrics)], guard);
+        ApiMapping.MapRest(endpoints, "/api", "this host has only rooms; use --room NAME, or put /rooms/NAME before the path", guard);
+    }
+
+    private static void MapMesh(IEndpointRouteBuilder endpoints, IPeerPigeonMesh peer, PeerPigeonApiOptions options, TimeProvider time)
+    {
         MeshCommands commands = new(peer, time);
         MeshEventLines events = new(peer, time);
         NodeApiEndpoints api = new(peer, commands, events, time, options);
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(() =>
+        OnStopped(endpoints, () =>
         {
             api.Dispose();
             events.Dispose();
@@ -45,4 +68,7 @@ public static class PeerPigeonApiExtensions
         });
         api.Map(endpoints);
     }
+
+    private static void OnStopped(IEndpointRouteBuilder endpoints, Action release) =>
+        endpoints.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(release);
 }

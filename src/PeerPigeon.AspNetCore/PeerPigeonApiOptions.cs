@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -17,6 +18,18 @@ public sealed record PeerPigeonApiOptions
     /// local.
     /// </summary>
     public string? Token { get; init; }
+
+    /// <summary>
+    /// Decides whether a request may use the room with this name. If it is set, the API of each open room is served under <c>/rooms/NAME</c>, and
+    /// the host needs no default mesh. If null, the default, no room is served.
+    /// </summary>
+    /// <remarks>
+    /// It is called for each request, also for a room that does not exist, once the caller has been identified: by the <see cref="Token"/>, by the
+    /// host's authentication, or, if there is no token, as a local caller. Backups and roster changes always need the token. <c>/metrics</c> then
+    /// names all rooms, so it is not served to a caller who only has the host's authentication.
+    /// </remarks>
+    /// <example><c>AuthorizeRoom = (http, room) => ValueTask.FromResult(http.User.HasClaim("tenant", room))</c></example>
+    public Func<HttpContext, string, ValueTask<bool>>? AuthorizeRoom { get; init; }
 
     internal PeerPigeonApiOptions Checked() => Token is { Length: < MinTokenLength }
         ? throw new System.ComponentModel.DataAnnotations.ValidationException(

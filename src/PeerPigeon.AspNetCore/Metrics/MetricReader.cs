@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -17,12 +19,17 @@ internal sealed class MetricReader : IDisposable
     private readonly MeterListener _listener = new();
     private readonly ConcurrentDictionary<Instrument, MetricSeries> _series = [];
     private readonly Lock _gate = new();
+    private readonly bool _namesRooms;
 
-    public MetricReader()
+    /// <param name="namesRooms">Whether to include the rooms' own series, and their tag on durations.</param>
+    public MetricReader(bool namesRooms = false)
     {
+        _namesRooms = namesRooms;
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name.StartsWith(MeshMeters.Prefix, StringComparison.Ordinal) || RuntimeMetrics.Contains(instrument.Name))
+            bool isOwn = instrument.Meter.Name.StartsWith(MeshMeters.Prefix, StringComparison.Ordinal);
+            bool isHidden = !namesRooms && instrument.Name.StartsWith(RoomMeters.Prefix, StringComparison.Ordinal);
+            if ((isOwn && !isHidden) || RuntimeMetrics.Contains(instrument.Name))
                 listener.EnableMeasurementEvents(instrument);
         };
         _listener.SetMeasurementEventCallback<int>((instrument, value, tags, _) => Record(instrument, value, tags));
@@ -48,6 +55,9 @@ internal sealed class MetricReader : IDisposable
     public void Dispose() => _listener.Dispose();
 
     // Runs on the measuring thread, so only the series itself is locked, briefly.
-    private void Record(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags) =>
-        _series.GetOrAdd(instrument, static one => new(one)).Record(value, tags);
+    private void Record(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    {
+        MetricSeries series = _series.GetOrAdd(instrument, static one => new(one));
+        series.Record(value, !_namesRooms && RoomTags.IsIn(tags) ? tags[..^1] : tags);
+    }
 }

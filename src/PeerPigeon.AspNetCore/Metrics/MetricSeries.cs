@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 namespace PeerPigeon.AspNetCore;
@@ -9,6 +10,9 @@ internal sealed class MetricSeries
     /// <summary>The maximum number of series per instrument. Measurements for further ones go to one overflow series.</summary>
     public const int MaxSeries = 1000;
 
+    /// <summary>The same for a histogram once it names rooms, each of which has a series for each of its topics.</summary>
+    public const int MaxRoomSeries = 10_000;
+
     // The label that OpenTelemetry uses beyond its cardinality limit.
     private const string OverflowLabels = "otel_metric_overflow=\"true\"";
 
@@ -17,9 +21,9 @@ internal sealed class MetricSeries
 
     private readonly Dictionary<string, Point> _points = new(StringComparer.Ordinal);
     private readonly double[] _bounds;
-    private readonly int _maxSeries;
     private readonly bool _isSum;
     private readonly bool _isObserved;
+    private int _maxSeries;
 
     public MetricSeries(Instrument instrument)
     {
@@ -31,8 +35,10 @@ internal sealed class MetricSeries
         _isObserved = instrument.IsObservable;
         _bounds = IsHistogram ? BoundsOf(instrument) : [];
 
-        // A member in the overflow series could not be named by an alert.
-        _maxSeries = instrument.Name.StartsWith(FleetMeters.MemberPrefix, StringComparison.Ordinal) ? int.MaxValue : MaxSeries;
+        // A member or a room in the overflow series could not be named by an alert. Both have limits of their own.
+        bool hasOwnLimit = instrument.Name.StartsWith(FleetMeters.MemberPrefix, StringComparison.Ordinal)
+            || instrument.Name.StartsWith(RoomMeters.Prefix, StringComparison.Ordinal);
+        _maxSeries = hasOwnLimit ? int.MaxValue : MaxSeries;
     }
 
     public Instrument Instrument { get; }
@@ -70,7 +76,11 @@ internal sealed class MetricSeries
     {
         string labels = PrometheusText.Labels(tags);
         lock (_points)
+        {
+            if (RoomTags.IsIn(tags))
+                _maxSeries = Math.Max(_maxSeries, MaxRoomSeries);
             Record(value, labels);
+        }
     }
 
     private void Record(double value, string labels)

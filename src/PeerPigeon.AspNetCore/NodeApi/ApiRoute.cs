@@ -33,11 +33,18 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
     /// <summary>Whether the route needs no authorization, because it reveals nothing private.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>False if the route would show other tenants' networks, or move a room out of the one that the application chose.</summary>
+    public bool IsForRooms { get; init; } = true;
+
     /// <summary>Whether a request gets a streaming response, which ends only with the connection.</summary>
     public Func<HttpRequest, bool> IsStreaming { get; init; } = static _ => false;
 
     /// <summary>Whether the body may be left out.</summary>
     public bool IsBodyOptional { get; init; }
+
+    private string Tag => Path.StartsWith(RoomPath.Pattern, StringComparison.Ordinal) ? "room"
+        : Path.StartsWith("/api", StringComparison.Ordinal) ? "peer"
+        : "operations";
 
     /// <summary>Adds it to a host.</summary>
     public void Map(IEndpointRouteBuilder host, RequestDelegate guarded)
@@ -46,8 +53,8 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
             .WithDisplayName($"node API {Method} {Path}")
             .WithSummary(Summary)
             .WithDescription(Description)
-            .WithTags(Path.StartsWith("/api", StringComparison.Ordinal) ? "peer" : "operations")
-            .WithMetadata(guarded.Method);
+            .WithTags(Tag)
+            .WithMetadata(guarded.Method, this);
         foreach ((int status, Type? shape, string media) in Responses)
             endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, shape ?? typeof(void), [media]));
         foreach (int status in Problems.Union(IsOpen ? [] : [401, 403]).Union(Body is null ? [] : [413]))

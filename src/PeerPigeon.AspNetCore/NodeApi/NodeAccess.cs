@@ -17,6 +17,9 @@ internal sealed class NodeAccess
     /// <param name="token">Required from every caller, because behind a proxy all of them look local. If null, only local callers are served.</param>
     public NodeAccess(string? token) => _token = token is null ? null : Hash(token);
 
+    /// <summary>Whether a user whom the host has authenticated needs no token. The caller of the check must then authorize that user.</summary>
+    public bool AdmitsUsers { get; init; }
+
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.ForeignOrigin"/>: a page of another site, or a <c>Host</c> that is not local, which prevents DNS rebinding.
@@ -27,6 +30,8 @@ internal sealed class NodeAccess
         HttpRequest request = http.Request;
         CheckHost(request);
         CheckOrigin(request, isPage);
+        if (AdmitsUsers && http.User.Identity is { IsAuthenticated: true })
+            return;
         if (_token is null ? Callers.IsLocal(http) && Callers.IsLoopback(request.Host.Host) : HasToken(request))
             return;
         if (_token is not null)

@@ -9,7 +9,7 @@ internal sealed partial class NodeApiEndpoints
 {
     private IEnumerable<ApiRoute> MessagingRoutes() =>
     [
-        new("POST", "/api/publish", "Publish a message on a topic", Command(_commands.Messaging.PublishAsync, StatusCodes.Status202Accepted))
+        new("POST", "/api/publish", "Publish a message on a topic", Command(() => _commands.Messaging.PublishAsync, StatusCodes.Status202Accepted))
         {
             Description = "The current subscribers in the home network receive it.",
             Body = typeof(PublishRequest),
@@ -31,7 +31,8 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, null, "text/event-stream")],
             Problems = [400, 409, 503],
         },
-        new("POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions", Command(_commands.Messaging.WaitUntilKnownAsync))
+        new("POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions",
+            Command(() => _commands.Messaging.WaitUntilKnownAsync))
         {
             Description = "Call it after opening a subscription, and before you start a publisher by other means than a request. "
                 + "It fails with peer_unreachable if a member does not confirm within 10 s.",
@@ -40,14 +41,14 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(KnownBody), Json)],
             Problems = [400, 404, 409, 503],
         },
-        new("POST", "/api/ask", "Send a request to one member and wait for its reply", Command(_commands.Messaging.AskAsync))
+        new("POST", "/api/ask", "Send a request to one member and wait for its reply", Command(() => _commands.Messaging.AskAsync))
         {
             Description = "502 handler_failed: the handler threw. 504 outcome_unknown: no reply came, and the request may have run.",
             Body = typeof(AskRequest),
             Responses = [(200, typeof(ReplyBody), Json)],
             Problems = [400, 404, 409, 413, 502, 503, 504],
         },
-        new("POST", "/api/ask/all", "Send a request to all matching members", Command(_commands.Messaging.AskAllAsync))
+        new("POST", "/api/ask/all", "Send a request to all matching members", Command(() => _commands.Messaging.AskAllAsync))
         {
             Description = "Responds when every member that handles the topic has replied, or at the deadline. "
                 + "A matching member that may be running, but cannot be reached, has the error peer_unreachable.",
@@ -72,12 +73,13 @@ internal sealed partial class NodeApiEndpoints
             capacity: 1);
     }
 
-    private static RequestDelegate Command(Func<CommandFields, CancellationToken, Task<JObject>> run, int status = StatusCodes.Status200OK) =>
+    private static RequestDelegate Command(
+        Func<Func<CommandFields, CancellationToken, Task<JObject>>> find, int status = StatusCodes.Status200OK) =>
         async http =>
         {
             CommandFields body = await BodyAsync(http);
             if (!body.Has("to"))
                 RefuseSelectorsInQuery(http);
-            await Problems.WriteJsonAsync(http, status, await run(body, http.RequestAborted));
+            await Problems.WriteJsonAsync(http, status, await find()(body, http.RequestAborted));
         };
 }

@@ -21,7 +21,7 @@ internal sealed partial class NodeApiEndpoints
 
     private ApiRoute[] QueueRoutes() =>
     [
-        new("POST", "/api/enqueue", "Send a durable message", Command(_commands.Queue.EnqueueAsync, StatusCodes.Status202Accepted))
+        new("POST", "/api/enqueue", "Send a durable message", Command(() => _commands.Queue.EnqueueAsync, StatusCodes.Status202Accepted))
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
                 + " Workers do not.",
@@ -31,7 +31,7 @@ internal sealed partial class NodeApiEndpoints
         },
         new(
             "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
-            Command(_commands.Queue.EnqueueAllAsync, StatusCodes.Status202Accepted))
+            Command(() => _commands.Queue.EnqueueAllAsync, StatusCodes.Status202Accepted))
         {
             Description = "It goes to every other member, or to all with `tag` or `role`, including those that are absent. One id stands for all.",
             Body = typeof(EnqueueRequest),
@@ -60,28 +60,29 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(QueuedBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("POST", "/api/queue/cancel", "Cancel a waiting durable message", Command(_commands.Queue.CancelAsync))
+        new("POST", "/api/queue/cancel", "Cancel a waiting durable message", Command(() => _commands.Queue.CancelAsync))
         {
             Description = "A message that has already finished keeps its state. A cancelled one becomes handled if the cancellation came too late.",
             Body = typeof(QueuedRequest),
             Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/retry", "Enqueue failed messages again", Command(_commands.Queue.RetryAsync))
+        new("POST", "/api/queue/retry", "Enqueue failed messages again", Command(() => _commands.Queue.RetryAsync))
         {
             Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",
             Body = typeof(RetryRequest),
             Responses = [(200, typeof(RetriedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/purge", "Delete failed messages", Command(_commands.Queue.PurgeAsync))
+        new("POST", "/api/queue/purge", "Delete failed messages", Command(() => _commands.Queue.PurgeAsync))
         {
             Description = "409 conflict: the message with this id has not failed.",
             Body = typeof(PurgeRequest),
             Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced", Command(_commands.Queue.DecryptAsync))
+        new("POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
+            Command(() => _commands.Queue.DecryptAsync))
         {
             Description = "409 conflict: this member has not replaced the owner of the key.",
             Body = typeof(DecryptRequest),

@@ -2,7 +2,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// All routes. The OpenAPI document and docs/reference/http-api.md are generated from this table.
+// All routes. The OpenAPI document and docs/reference/http-api.md are generated from this table. Building it must not read a field,
+// because Describe builds it without a peer.
 internal sealed partial class NodeApiEndpoints
 {
     private const string Json = "application/json";
@@ -31,7 +32,10 @@ internal sealed partial class NodeApiEndpoints
         ("If-None-Match", "Proceed only if the document has none of these ETags, or with * if it does not exist."),
     ];
 
-    private IEnumerable<ApiRoute> Routes() =>
+    /// <summary>The routes without a peer, for a mapping that finds the peer with each request. Their handlers cannot be called.</summary>
+    public static IEnumerable<ApiRoute> Describe() => new NodeApiEndpoints().Routes();
+
+    public IEnumerable<ApiRoute> Routes() =>
     [
         new("GET", "/api/status", "Get the peer's status", http => OkAsync(http, _commands.Status())) { Responses = [(200, typeof(StatusBody), Json)] },
         new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers(QueryOf(http).OptionalFlag("all"))))
@@ -48,6 +52,7 @@ internal sealed partial class NodeApiEndpoints
         new("GET", "/api/networks", "List the hub's networks", async http => await OkAsync(http, await _commands.NetworksAsync(http.RequestAborted)))
         {
             Description = "Unlisted networks are omitted.",
+            IsForRooms = false,
             Responses = [(200, typeof(NetworkBody[]), Json)],
             Problems = [409, 502],
         },
@@ -103,6 +108,7 @@ internal sealed partial class NodeApiEndpoints
             await OkAsync(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
         {
             Description = "Returns 409 connected_already unless the peer is disconnected. Waiting to reconnect counts as connected.",
+            IsForRooms = false,
             Body = typeof(NetworkRequest),
             Responses = [(200, typeof(StatusBody), Json)],
             Problems = [400, 409],
@@ -112,12 +118,12 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "Returns when the choice is saved; after 507, it is only in effect. At the next start, the option AllowGlobalFallback "
                 + "overrides it, and a private or managed network uses only that option.",
+            IsForRooms = false,
             Body = typeof(FallbackRequest),
             Responses = [(200, typeof(StatusBody), Json)],
             Problems = [400, 507],
         },
-        new("POST", "/api/connect", "Connect to a hub", async http =>
-            await OkAsync(http, await _commands.ConnectAsync((await BodyAsync(http)).OptionalHub("url"), http.RequestAborted)))
+        new("POST", "/api/connect", "Connect to a hub", ConnectToHubAsync)
         {
             Body = typeof(ConnectRequest),
             IsBodyOptional = true,
@@ -128,7 +134,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Responses = [(200, typeof(StatusBody), Json)],
         },
-        new("GET", "/api/events", "Stream events as Server-Sent Events", _events.ServeAsync)
+        new("GET", "/api/events", "Stream events as Server-Sent Events", http => _events.ServeAsync(http))
         {
             IsStreaming = static _ => true,
             Description = "Each event is one JSON object, as in `join --json`: status, network, peer-connected, peer-disconnected, message, binary, stream, "
@@ -143,13 +149,13 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, null, "text/event-stream")],
             Problems = [503],
         },
-        new("GET", "/health/live", "Check that the peer's actors respond", _health.LiveAsync)
+        new("GET", "/health/live", "Check that the peer's actors respond", http => _health.LiveAsync(http))
         {
             IsOpen = true,
             Description = $"503 when an actor or event handler has not responded within {MeshHealth.LiveTimeout.TotalSeconds:0} s.",
             Responses = [(200, typeof(LiveBody), Json), (503, typeof(LiveBody), Json)],
         },
-        new("GET", "/health/ready", "Check that a hub or a peer is reachable", _health.ReadyAsync)
+        new("GET", "/health/ready", "Check that a hub or a peer is reachable", http => _health.ReadyAsync(http))
         {
             IsOpen = true,
             Description = $"503 before the first connection, after {MeshHealth.Grace.TotalSeconds:0} s without one, after a disconnect, "
@@ -157,6 +163,5 @@ internal sealed partial class NodeApiEndpoints
                 + "`problems` lists these and all others, such as a leaf without a server. None of them affects readiness.",
             Responses = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
         },
-        new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Responses = [(200, typeof(string), "text/plain")] },
     ];
 }

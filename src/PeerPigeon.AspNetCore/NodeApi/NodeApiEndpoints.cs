@@ -25,38 +25,42 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private readonly NodeAccess _access;
     private readonly RequestGuard _guard;
     private readonly HealthEndpoints _health;
-    private readonly MetricReader _metrics = new();
+    private readonly MetricReader? _metrics;      // of the whole process, so a room has none
+    private bool _isRoom;
 
     /// <summary>The API of one peer.</summary>
     /// <param name="options">The access options; if null, only local callers are served.</param>
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)
+        : this(mesh, commands, events, time, new NodeAccess(options?.Checked().Token)) =>
+        _metrics = new MetricReader(namesRooms: options?.AuthorizeRoom is not null);
+
+    private NodeApiEndpoints(IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, NodeAccess access)
     {
         (_mesh, _commands, _time) = (mesh, commands, time);
         _history = new(events, commands.Status, time);
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);
         _eventLines = events;
-        _access = new((options ?? new()).Checked().Token);
+        _access = access;
         _guard = new(_access, time);
         _health = new(MeshHealth.Of(mesh, time), _access);
     }
 
+#pragma warning disable CS8618 // Only Describe calls it, and reads no field.
+    private NodeApiEndpoints()
+    {
+    }
+#pragma warning restore CS8618
+
+    /// <summary>The API of a room, which <see cref="RoomApi"/> maps.</summary>
+    public static NodeApiEndpoints ForRoom(MeshCommands commands, MeshEventLines events, TimeProvider time, NodeAccess access) =>
+        new(commands.Mesh, commands, events, time, access) { _isRoom = true };
+
     public void Map(IEndpointRouteBuilder host)
     {
-        foreach (IGrouping<string, ApiRoute> path in Routes().GroupBy(route => route.Path))
-        {
-            foreach (ApiRoute route in path)
-                route.Map(host, route.IsOpen ? route.Serve : http => _guard.RunAsync(http, route.Serve, isPage: !route.IsStreaming(http.Request)));
-            ApiRoute[] routes = [.. path];
-            bool isOpen = routes.All(route => route.IsOpen);
-            host.Map(path.Key, http => isOpen ? ServeOtherAsync(http, routes) : _guard.RunAsync(http, other => ServeOtherAsync(other, routes)))
-                .WithDisplayName($"node API {path.Key}").ExcludeFromDescription();
-        }
-
-        host.Map(
-            "/api/{**rest}", http => _guard.RunAsync(http, static _ => throw new MeshException(MeshErrors.NotFound, UnknownRoute)))
-            .WithDisplayName("node API").ExcludeFromDescription();
+        ApiMapping.Map(host, _metrics is null ? Routes() : Routes().Append(MetricsRoute.Of(_metrics)), _guard);
+        ApiMapping.MapRest(host, "/api", UnknownRoute, _guard);
     }
 
     /// <summary>Maps the OpenAPI document, with the same access check as the API.</summary>
@@ -69,35 +73,17 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     public void Dispose()
     {
         _history.Dispose();
-        _metrics.Dispose();
-    }
-
-    // Handles methods without a route: HEAD like GET, OPTIONS with the allowed methods, and all others with 405.
-    private static async Task ServeOtherAsync(HttpContext http, ApiRoute[] routes)
-    {
-        ApiRoute? get = Array.Find(routes, route => route.Method == HttpMethods.Get && !route.IsStreaming(http.Request));
-        if (get is not null && HttpMethods.IsHead(http.Request.Method))
-        {
-            await get.Serve(http);
-            return;
-        }
-
-        string allowed = string.Join(", ", routes.Select(route => route.Method).Concat(get is null ? [] : [HttpMethods.Head]));
-        http.Response.Headers.Allow = allowed;
-        if (HttpMethods.IsOptions(http.Request.Method))
-            http.Response.StatusCode = StatusCodes.Status204NoContent;
-        else
-            await Problems.WriteProblemAsync(
-                http, MeshErrors.NotFound, $"{http.Request.Path} supports only {allowed}", StatusCodes.Status405MethodNotAllowed);
+        _metrics?.Dispose();
     }
 
     private static Task OkAsync(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);
 
-    private async Task MetricsAsync(HttpContext http)
+    private async Task ConnectToHubAsync(HttpContext http)
     {
-        http.Response.ContentType = PrometheusText.MediaType;
-        http.Response.Headers.CacheControl = "no-store";
-        await http.Response.WriteAsync(_metrics.Write(), http.RequestAborted);
+        Uri? hub = (await BodyAsync(http)).OptionalHub("url");
+        if (hub is not null && _isRoom)
+            throw new MeshException(MeshErrors.Forbidden, "the application chooses the hub of a room; omit the field 'url'");
+        await OkAsync(http, await _commands.ConnectAsync(hub, http.RequestAborted));
     }
 
     private CommandFields QueryOf(HttpContext http, bool skipsEmpty = false) => _commands.WithNames(QueryFields.Of(http.Request, skipsEmpty));

@@ -91,11 +91,14 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
         }
     }
 
-    private static int MaxBytesFor(HttpContext http) =>
-        http.Request.Path.StartsWithSegments("/api/storage", StringComparison.OrdinalIgnoreCase)
-        || (HttpMethods.IsPut(http.Request.Method) && http.Request.Path.StartsWithSegments("/api/counters", StringComparison.OrdinalIgnoreCase))
-            ? DocumentEntry.MaxDocumentBytes
-            : NodeApiEndpoints.MaxBodyBytes;
+    // By the route's pattern, because the request's path may begin with a room or a route group.
+    private static int MaxBytesFor(HttpContext http)
+    {
+        string pattern = http.GetEndpoint()?.Metadata.GetMetadata<ApiRoute>()?.Path ?? "";
+        bool isDocument = pattern.Contains("/api/storage", StringComparison.Ordinal)
+            || (HttpMethods.IsPut(http.Request.Method) && pattern.Contains("/api/counters", StringComparison.Ordinal));
+        return isDocument ? DocumentEntry.MaxDocumentBytes : NodeApiEndpoints.MaxBodyBytes;
+    }
 
     private static string TooLarge(HttpContext http) => $"the body exceeds {MaxBytesFor(http)} bytes; split it";
 }

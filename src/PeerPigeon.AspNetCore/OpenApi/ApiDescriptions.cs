@@ -62,7 +62,9 @@ internal static class ApiDescriptions
 
     private static IEnumerable<IOpenApiParameter> ParametersOf(ApiRoute route)
     {
-        if (route.Path.Split('{', '}') is [_, ['*', '*', .. var key], _])
+        if (route.Path.StartsWith(RoomPath.Pattern, StringComparison.Ordinal))
+            yield return Parameter("room", ParameterLocation.Path, "The name of the room, percent-encoded.", new() { Type = JsonSchemaType.String });
+        if (route.Path.Split('{', '}') is [.., ['*', '*', .. var key], _])
         {
             yield return Parameter(
                 key, ParameterLocation.Path, $"The {key}, percent-encoded: 1 to {DhtKey.MaxNameLength} characters, no control characters.",

@@ -36,7 +36,10 @@ internal static class DoctorCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("doctor", "Diagnose problems with running a peer or hub on this machine, and suggest fixes.") { Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, Lan, NodeUrl.Option, Json };
+        Verb verb = new("doctor", "Diagnose problems with running a peer or hub on this machine, and suggest fixes.")
+        {
+            Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, Lan, NodeUrl.Option, NodeUrl.Room, Json,
+        };
         verb.Sections =
         [
             ("Examples",

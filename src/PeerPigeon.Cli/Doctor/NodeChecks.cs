@@ -13,7 +13,7 @@ internal static class NodeChecks
 
     /// <summary>Whether a peer's URL was given, by option or environment variable.</summary>
     public static bool IsWanted(ParseResult parsed, CliEnvironment env) =>
-        parsed.GetValue(NodeUrl.Option) is not null || !string.IsNullOrEmpty(env.Variable(NodeUrl.Variable));
+        (parsed.GetValue(NodeUrl.Option) ?? parsed.GetValue(NodeUrl.Room)) is not null || !string.IsNullOrEmpty(env.Variable(NodeUrl.Variable));
 
     public static async Task<IReadOnlyList<Finding>> RunAsync(ParseResult parsed, CliEnvironment env, CancellationToken stop)
     {

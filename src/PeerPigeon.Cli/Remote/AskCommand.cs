@@ -28,7 +28,7 @@ internal static class AskCommand
         Verb verb = new("ask", "Send a request through a running peer, and print the reply.")
         {
             Topic, ValueInput.Text, Member, Tag, Role, All, RequireAll, Timeout, Idempotent, HeaderOption.Option, ValueInput.File, ValueInput.AsText,
-            NodeUrl.Option, NodeUrl.Json,
+            NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon ask ping '{}' --to edge-1 --node http://127.0.0.1:8080", "pigeon ask ping '{}' --all --tag role=edge"],

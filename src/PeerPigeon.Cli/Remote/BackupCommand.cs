@@ -23,7 +23,7 @@ internal static class BackupCommand
     {
         Verb verb = new("backup", "Copy the state of a running peer to a private file: keys, documents and durable messages.")
         {
-            Target, NodeUrl.Option, NodeUrl.Json,
+            Target, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["PIGEON_TOKEN=$(cat token.txt) pigeon backup ~/shop.backup --node http://127.0.0.1:8080"],

@@ -15,7 +15,7 @@ internal static class ConnectCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("connect", "Join standard input and output to a member's service.") { Target, NodeUrl.Option };
+        Verb verb = new("connect", "Join standard input and output to a member's service.") { Target, NodeUrl.Option, NodeUrl.Room };
         verb.Sections = NodeVerb.Help(
             [
                 "pigeon connect shop-31/printer --node http://127.0.0.1:8080 < receipt.txt",

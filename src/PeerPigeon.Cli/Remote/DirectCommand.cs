@@ -18,7 +18,7 @@ internal static class DirectCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("dm", "Send a direct message to one member through a running peer.") { To, Text, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("dm", "Send a direct message to one member through a running peer.") { To, Text, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon dm edge-1 \"are you there?\" --node http://127.0.0.1:8080"],
             (

@@ -17,7 +17,7 @@ internal static class ForgetCommand
     {
         Verb verb = new("forget", "Make a running peer forget absent members, so that its messages to all leave them out.")
         {
-            Member, Tag, NodeUrl.Option, NodeUrl.Json,
+            Member, Tag, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon forget shop-31 --node http://127.0.0.1:8080", "pigeon forget --tag role=api"],

@@ -18,7 +18,7 @@ internal static class MembersCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("members", "List or search the members of a running peer's network.") { Search, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("members", "List or search the members of a running peer's network.") { Search, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon members --node http://127.0.0.1:8080", "pigeon members \"role=edge berlin\""],
             ("Columns",

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.WebSockets;
 using System.Text;
@@ -285,6 +286,9 @@ internal sealed class NodeClient : IDisposable
         {
             // Reported below.
         }
+
+        if (response.StatusCode == HttpStatusCode.NotFound && _http.BaseAddress!.Segments is [.., "rooms/", _])
+            return Failed($"{Node} was not found; check --node, and that the host serves its rooms (PeerPigeonApiOptions.AuthorizeRoom)");
 
         return NotAPeerApi(
             path,

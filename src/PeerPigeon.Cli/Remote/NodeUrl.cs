@@ -19,6 +19,12 @@ internal static class NodeUrl
         HelpName = "URL",
     };
 
+    public static readonly Option<string?> Room = new("--room")
+    {
+        Description = "Use this room of the node, instead of its default mesh",
+        HelpName = "NAME",
+    };
+
     public static readonly Option<bool> Json = new("--json") { Description = "Print only JSON Lines on standard output" };
 
     /// <summary>The help section on these variables.</summary>
@@ -31,8 +37,21 @@ internal static class NodeUrl
             "Requests time out after 75 s, because a message can wait 60 s for a link.",
         ]);
 
-    /// <exception cref="CliException">No URL is given, or it is invalid.</exception>
+    /// <summary>The base address of the API: that of the node, or of one of its rooms.</summary>
+    /// <exception cref="CliException">No URL is given, or it or the room's name is invalid.</exception>
     public static Uri Of(string verb, ParseResult parsed, CliEnvironment env)
+    {
+        Uri node = OfNode(verb, parsed, env);
+        if (parsed.GetValue(Room) is not { } room)
+            return node;
+
+        // An unset shell variable must not turn a command for a room into one for the default mesh.
+        return RoomPath.IsAddressable(room)
+            ? new Uri(node, RoomPath.Of(room))
+            : throw Usage.Error(verb, $"--room '{room}' cannot be part of a URL; give the name of a room, other than . and ..");
+    }
+
+    private static Uri OfNode(string verb, ParseResult parsed, CliEnvironment env)
     {
         string? given = parsed.GetValue(Option), source = "--node";
         if (given is null)

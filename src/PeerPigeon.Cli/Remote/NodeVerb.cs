@@ -39,7 +39,7 @@ internal static class NodeVerb
     /// <param name="description">The description for the help.</param>
     /// <param name="env">The process environment.</param>
     /// <param name="arguments">The arguments, in order.</param>
-    /// <param name="options">The options in addition to <c>--node</c> and <c>--json</c>.</param>
+    /// <param name="options">The options in addition to <c>--node</c>, <c>--room</c> and <c>--json</c>.</param>
     /// <param name="examples">The examples for the help.</param>
     /// <param name="json">The help text on <c>--json</c>.</param>
     /// <param name="more">Further help sections.</param>
@@ -53,6 +53,7 @@ internal static class NodeVerb
         foreach (Option option in options)
             verb.Options.Add(option);
         verb.Options.Add(NodeUrl.Option);
+        verb.Options.Add(NodeUrl.Room);
         verb.Options.Add(NodeUrl.Json);
         verb.Sections = Help(examples, [.. more, ("With --json", json)]);
         verb.SetAction((parsed, _) => RunAsync($"{parent} {name}", parsed, env, node => handler(node, parsed, env)));

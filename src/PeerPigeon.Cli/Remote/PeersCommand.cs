@@ -25,7 +25,7 @@ internal static class PeersCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("peers", "List or search the links of a running peer.") { Search, All, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("peers", "List or search the links of a running peer.") { Search, All, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon peers --node http://127.0.0.1:8080", "pigeon peers --all relay", "pigeon peers --json | jq -r .peerId"],
             (

@@ -17,7 +17,7 @@ internal static class PingCommand
     {
         Verb verb = new("ping", "Show the path and the round trip from a running peer to a member, or the step that fails.")
         {
-            Member, NodeUrl.Option, NodeUrl.Json,
+            Member, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon ping shop-31 --node http://127.0.0.1:8080"],

@@ -21,7 +21,7 @@ internal static class PublishCommand
     {
         Verb verb = new("pub", "Publish a message on a topic through a running peer.")
         {
-            Topic, ValueInput.Text, ValueInput.File, ValueInput.AsText, Lines, HeaderOption.Option, NodeUrl.Option, NodeUrl.Json,
+            Topic, ValueInput.Text, ValueInput.File, ValueInput.AsText, Lines, HeaderOption.Option, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [

@@ -58,6 +58,7 @@ internal static partial class QueueCommand
             MemberRole,
             MemberRoleAlias,
             NodeUrl.Option,
+            NodeUrl.Room,
             NodeUrl.Json,
             NodeVerb.Sub(
                 "queue", "list", "List waiting messages, failed messages and recently finished messages, oldest first.", env, ListAsync, [],

@@ -13,7 +13,7 @@ internal static class SendCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("send", "Broadcast a message through a running peer.") { Text, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("send", "Broadcast a message through a running peer.") { Text, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon send \"good morning\" --node http://127.0.0.1:8080"],
             (

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Roster;
@@ -31,7 +32,7 @@ internal static class StatusCommand
     {
         Verb verb = new("status", "Show the status of a running peer or of another member: network, fallback, links, hub, traffic, problems.")
         {
-            MemberOption.Option, NodeUrl.Option, NodeUrl.Json,
+            MemberOption.Option, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [
@@ -60,12 +61,12 @@ internal static class StatusCommand
             if (parsed.GetValue(NodeUrl.Json))
                 env.Out.Write(EventLine.Of(env.Time, "status", NodeJson.Peer(status["peerId"]), ("status", status)) + "\n");
             else
-                Write(status, env);
+                Write(status, parsed.GetValue(NodeUrl.Room), env);
         }));
         return verb;
     }
 
-    private static void Write(JObject status, CliEnvironment env)
+    private static void Write(JObject status, string? room, CliEnvironment env)
     {
         JToken fallback = status["fallback"]!, hub = status["hub"] as JObject ?? [];
         string state = NodeJson.Text(fallback["state"]), home = NodeJson.Text(status["originalNetworkName"]);
@@ -83,6 +84,7 @@ internal static class StatusCommand
         JObject[] unlinked = [.. NodeJson.Objects(status["unreachablePeers"])];
         (string Name, string Value)[] rows =
         [
+            .. room is null ? Array.Empty<(string, string)>() : [("room", Printable.Of(room))],
             ("peer", NodeJson.Text(status["peerId"])),
             .. NodeJson.Text(status["name"]) is { Length: > 0 } own ? [("name", own)] : Array.Empty<(string, string)>(),
             .. NodeJson.Tags(status["tags"]) is { Length: > 0 } tags ? [("tags", tags)] : Array.Empty<(string, string)>(),
@@ -100,7 +102,7 @@ internal static class StatusCommand
             .. (status["waitingInOtherNetworks"] as JObject ?? []).Properties().Select(network => ("waiting", env.Colors.Warning(
                 $"durable messages in {Printable.Of(network.Name)}: {NodeJson.Number(network.Value)}. To deliver them, return to that network"))),
             .. (status["storageLosses"] as JArray ?? []).Select(loss => ("loss", env.Colors.Warning(
-                $"{NodeJson.Text(loss)}. To clear it, run pigeon store clear-losses"))),
+                $"{NodeJson.Text(loss)}. To clear it, run {RoomAdvice.For(room, "pigeon store clear-losses")}"))),
             .. NodeJson.Objects(status["ports"]).Select(Port),
             .. NodeJson.OtherProblems(status).Select(problem => ProblemRow(problem, env)),
             .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(

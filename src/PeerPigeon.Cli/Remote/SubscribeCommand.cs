@@ -32,7 +32,7 @@ internal static class SubscribeCommand
     {
         Verb verb = new("sub", "Print the messages of a topic through a running peer, until Ctrl+C.")
         {
-            Topic, Group, Monitor, Wait, NodeUrl.Option, NodeUrl.Json,
+            Topic, Group, Monitor, Wait, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [

@@ -45,7 +45,7 @@ internal static class InviteCommand
         Verb verb = new("invite", "Print an invitation to a managed network, or list or withdraw them.")
         {
             Name, MemberCommands.Roles, ExpiresIn, Replace, IfOffline, MemberCommands.Force, IncludeHubToken, List, Withdraw,
-            NodeUrl.Option, NodeUrl.Json,
+            NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [

@@ -37,7 +37,7 @@ internal static class MemberCommands
     {
         Verb verb = new("remove", "Remove a member from a managed network for good, and change the message key.")
         {
-            Member, Force, NodeUrl.Option, NodeUrl.Json,
+            Member, Force, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon remove shop-31 --node http://127.0.0.1:8080"],
@@ -58,7 +58,10 @@ internal static class MemberCommands
 
     public static Command CreateRoles(CliEnvironment env)
     {
-        Verb verb = new("roles", "Replace the roles of a member of a managed network.") { Member, Roles, NoRoles, Force, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("roles", "Replace the roles of a member of a managed network.")
+        {
+            Member, Roles, NoRoles, Force, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
+        };
         verb.Sections = NodeVerb.Help(["pigeon roles shop-31 --role shop --role pilot", "pigeon roles shop-31 --none"], ("With --json", ChangeOutput));
         verb.SetAction((parsed, _) =>
         {
@@ -77,10 +80,18 @@ internal static class MemberCommands
 
     public static Command CreateRoster(CliEnvironment env)
     {
-        Verb verb = new("roster", "Print the history of a managed network: who admitted, changed and removed whom.") { State, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("roster", "Print the history of a managed network: who admitted, changed and removed whom.")
+        {
+            State, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
+        };
         verb.Sections = NodeVerb.Help(
             ["pigeon roster --node http://127.0.0.1:8080", "pigeon roster --state office"],
             ("With --json", ["One statement line for each: id, time (by its author's clock), description and void."]));
+        verb.Validators.Add(result =>
+        {
+            if (result.GetResult(State) is not null && result.GetResult(NodeUrl.Room) is not null)
+                result.AddError("--room needs a running node; omit --state, or give it the room's own directory and omit --room");
+        });
         verb.SetAction((parsed, _) => parsed.GetValue(State) is { } state
             ? Task.FromResult(InitCommand.Guard(
                 "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(RosterCommands.ToJson)], parsed, env)))

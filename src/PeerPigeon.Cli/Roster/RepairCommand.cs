@@ -23,7 +23,7 @@ internal static class RepairCommand
     {
         Verb verb = new("repair", "List the admissions, removals and policies that became void with their admin, or sign them again.")
         {
-            Statements, All, Dismiss, NodeUrl.Option, NodeUrl.Json,
+            Statements, All, Dismiss, NodeUrl.Option, NodeUrl.Room, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon repair --node http://127.0.0.1:8080", "pigeon repair 4f1c09ab77d2 90be1c3a5d10", "pigeon repair --all --dismiss"],

@@ -35,6 +35,7 @@ internal static class RosterListCommands
         Verb verb = new("hubs", "Show the hubs of a managed network, or change them for all members.")
         {
             NodeUrl.Option,
+            NodeUrl.Room,
             NodeUrl.Json,
             NodeVerb.Sub(
                 "hubs", "set", "Replace the hubs of all members, also of those that are off now.", env, SetHubsAsync, [Urls],
@@ -82,6 +83,7 @@ internal static class RosterListCommands
         Verb verb = new("servers", "Show or name the only members of a managed network that count as servers.")
         {
             NodeUrl.Option,
+            NodeUrl.Room,
             NodeUrl.Json,
             NodeVerb.Sub(
                 "servers", "set", "Name the servers. Each also needs --node-type server, and no other member can make itself one.", env,

@@ -54,6 +54,9 @@ internal sealed class MeshFeed : IDisposable
 
     public IPeerPigeonMesh Mesh { get; }
 
+    /// <summary>False for a room, because hundreds of them must not each keep messages that nobody reads. Its other events are small.</summary>
+    public bool KeepsUnwatchedMessages { get; init; } = true;
+
     public RingBuffer<LogEntry> Log { get; } = new(MaxLog);
 
     public RingBuffer<NetworkChange> Changes { get; } = new(MaxChanges);
@@ -168,6 +171,8 @@ internal sealed class MeshFeed : IDisposable
 
     private void OnMessage(object? sender, MeshMessage message)
     {
+        if (!_isWatched && !KeepsUnwatchedMessages)
+            return;
         if (_isWatched)
             Interlocked.Increment(ref _messages);
         if (_isWatched && (Flows.Count < MaxFlows || Flows.ContainsKey(message.From)))

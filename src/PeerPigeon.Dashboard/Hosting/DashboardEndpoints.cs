@@ -2,9 +2,11 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.AspNetCore;
 using PeerPigeon.Dashboard.Assets;
 using PeerPigeon.Dashboard.Browser;
 using PeerPigeon.Dashboard.Pages;
+using PeerPigeon.Dashboard.Rooms;
 using PeerPigeon.Dashboard.Security;
 
 namespace PeerPigeon.Dashboard;
@@ -17,6 +19,9 @@ public static class DashboardEndpoints
         "/", "/network", "/mesh", "/members", "/messages", "/queue", "/data", "/log", "/rooms", "/hub", "/peer", "/peer/{file}", "/token",
         "/_dashboard/{**file}", "/_blazor/{**rest}", "/_framework/{**rest}",
     ];
+
+    // Only if rooms are served, because the host may have pages of its own there.
+    private static readonly string[] RoomPaths = [RoomPath.Pattern, .. RoomAddress.Tabs.Keys.Select(tab => $"{RoomPath.Pattern}/{tab}")];
 
     /// <summary>Maps the dashboard's pages, assets and Blazor connection below a path. The host's other endpoints stay reachable.</summary>
     /// <param name="endpoints">The host.</param>
@@ -37,13 +42,13 @@ public static class DashboardEndpoints
                 "the dashboard has nothing to show; add a mesh (WithPeerPigeon) or a hub (WithPeerPigeonHub), or set DashboardOptions.Mesh");
 
         state.MappedAt = prefix;
-        Map(endpoints, prefix, Build(endpoints, state, prefix), order: 0);
+        Map(endpoints, state, prefix, Build(endpoints, state, prefix), order: 0);
     }
 
     /// <summary>Maps every address of the dashboard below a path without a slash at its end.</summary>
-    internal static void Map(IEndpointRouteBuilder endpoints, string prefix, RequestDelegate serve, int order)
+    internal static void Map(IEndpointRouteBuilder endpoints, DashboardState state, string prefix, RequestDelegate serve, int order)
     {
-        foreach (string pattern in Paths)
+        foreach (string pattern in state.ServesRooms ? Paths.Concat(RoomPaths) : Paths)
             endpoints.Map(pattern == "/" && prefix.Length > 0 ? prefix : prefix + pattern, serve)
                 .WithDisplayName($"PeerPigeon dashboard {prefix}{pattern}")
                 .WithOrder(order);

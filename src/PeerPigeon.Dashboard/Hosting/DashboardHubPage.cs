@@ -16,7 +16,7 @@ internal sealed class DashboardHubPage(DashboardState state, IHostApplicationLif
 
         // The host may map the dashboard later; its endpoints come first.
         DashboardEndpoints.Map(
-            endpoints, path, http => state.MappedAt is { } place ? RedirectAsync(http, place) : page!(http), order: int.MaxValue - 1);
+            endpoints, state, path, http => state.MappedAt is { } place ? RedirectAsync(http, place) : page!(http), order: int.MaxValue - 1);
     }
 
     private static Task RedirectAsync(HttpContext http, string place)

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Security.Claims;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -24,6 +25,17 @@ public sealed class DashboardOptions
     /// the default, only browsers on this machine are served, without a login. The token is never logged.
     /// </summary>
     public string? Token { get; set; }
+
+    /// <summary>
+    /// Decides whether a user may view and operate the room with this name. If it is set, the tabs of each open room are served under
+    /// <c>rooms/NAME</c>, and the Rooms tab lists only the permitted rooms. If null, the default, that tab lists all rooms, and none can be opened.
+    /// </summary>
+    /// <remarks>
+    /// It applies after the check of <see cref="Token"/>. The user comes from the host's authentication, and is anonymous without one. An open page
+    /// asks again every 30 seconds, and an exception counts as a refusal.
+    /// </remarks>
+    /// <example><c>options.AuthorizeRoom = (user, room) => ValueTask.FromResult(user.HasClaim("tenant", room));</c></example>
+    public Func<ClaimsPrincipal, string, ValueTask<bool>>? AuthorizeRoom { get; set; }
 
     /// <summary>
     /// The directory in which <c>npm install peerpigeon@1.1.3</c> was run, for the page <c>/peer</c>. Default: the current directory. Without the

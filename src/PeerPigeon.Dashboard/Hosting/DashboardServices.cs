@@ -3,6 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Dashboard.Rooms;
 using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard;
@@ -48,6 +50,9 @@ public static class DashboardServices
                 Registry = options.Mesh is null ? meshes : null,
             };
         });
+        services.TryAddSingleton<RoomStates>();
+        services.AddSingleton<IRoomParticipant>(provider => provider.GetRequiredService<RoomStates>());
+        services.TryAddScoped<RoomPermissions>();
         services.AddSingleton<IHubPage, DashboardHubPage>();
         return services;
     }

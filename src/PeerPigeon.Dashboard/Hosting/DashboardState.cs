@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
 using PeerPigeon.Dashboard.Feed;
 using PeerPigeon.Dashboard.Fleet;
 using PeerPigeon.Dashboard.Hub;
@@ -7,7 +9,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>The state that all pages of one dashboard share: options, data feeds and the count of open pages.</summary>
+/// <summary>The state that all pages of one dashboard, or of one of its rooms, share: options, data feeds and the count of open pages.</summary>
 internal sealed class DashboardState : IDisposable
 {
     private readonly Func<HubGate?> _findHub;
@@ -28,7 +30,32 @@ internal sealed class DashboardState : IDisposable
         Control = mesh is null ? null : new(mesh, time);
     }
 
+    /// <summary>Creates the state of a room's pages, which show nothing of the host's other meshes or its hub.</summary>
+    public DashboardState(DashboardOptions options, MeshHandle room, TimeProvider time)
+        : this(options, mesh: null, static () => null, system: null, time)
+    {
+        Room = room.Name;
+        Mesh = new(room.Mesh, time, options.KeepsHistory) { KeepsUnwatchedMessages = false };
+        Control = new(room.Mesh, time);
+    }
+
     public DashboardOptions Options { get; }
+
+    /// <summary>The room that the pages show; null for the host's own pages.</summary>
+    public string? Room { get; }
+
+    /// <summary>What precedes the path of a tab.</summary>
+    public string BasePath => Room is null ? "" : RoomPath.Of(Room);
+
+    /// <summary>The end of a page's title.</summary>
+    public string Title => Room is null ? "PeerPigeon" : $"{Room} · PeerPigeon";
+
+    /// <inheritdoc cref="DashboardOptions.Neighbourhood" />
+    public IReadOnlyDictionary<string, IPeerPigeonMesh> Neighbourhood =>
+        Room is null ? Options.Neighbourhood : ImmutableDictionary<string, IPeerPigeonMesh>.Empty;
+
+    /// <summary>Whether the host's rooms have pages of their own.</summary>
+    public bool ServesRooms => Registry is not null && Options.AuthorizeRoom is not null;
 
     public TimeProvider Time { get; }
 
@@ -38,8 +65,8 @@ internal sealed class DashboardState : IDisposable
     /// <summary>The host's meshes and rooms; null if the options name the one mesh to show.</summary>
     public MeshRegistry? Registry { get; init; }
 
-    /// <summary>Whether rooms are open, or are all that the host can show.</summary>
-    public bool ShowsRooms => Registry is { Rooms.Count: > 0 } || (Mesh is null && Hub is null);
+    /// <summary>Whether rooms are open or should be, or are all that the host can show.</summary>
+    public bool ShowsRooms => Registry is { Rooms.Count: > 0 } or { Listed: not null } || (Mesh is null && Hub is null);
 
     /// <summary>The path of the page that is shown first.</summary>
     public string StartPage => Mesh switch

@@ -16,7 +16,7 @@ public abstract class LivePage : ComponentBase, IDisposable
     private long _renderedAt;
     private TimeSpan _idle;
 
-    [Inject]
+    [CascadingParameter]
     private protected DashboardState State { get; private set; } = null!;
 
     /// <summary>

@@ -43,7 +43,7 @@ internal static class LogPage
         .OrderBy(entry => entry.Id)];
 
     private static string AreaOf(LogEvent entry) =>
-        entry.Id switch { < 2000 => "Peer", < 2100 => "Hub", < 2200 => "Hub cluster", _ => "Outbox and inbox" };
+        entry.Id switch { < 2000 => "Peer", < 2100 => "Hub", < 2200 => "Hub cluster", < 2300 => "Outbox and inbox", _ => "Dashboard" };
 
     private static LogEvent? EventOf(SyntaxNode member, string name)
     {

@@ -43,6 +43,8 @@ internal static class MetricsPage
         await Polling.UntilAsync(
             () => Task.FromResult(peers.Second.GetMemberTable() is [var self, ..] ? self : null), TimeSpan.FromMinutes(1), "member table");
         await Polling.UntilAsync(() => MeshProbe.QueueOf(peers.Second)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues");
+        await using MeshHandle room = await PeerPigeonMesh.OpenAsync(new MeshOptions { NetworkName = "room" });
+        await Polling.UntilAsync(() => MeshProbe.QueueOf(room.Mesh)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues of the room");
         ConcurrentBag<Metric> metrics = [];
         using MeterListener listener = new();
         listener.InstrumentPublished = (instrument, _) =>
@@ -76,7 +78,7 @@ internal static class MetricsPage
     private static string AreaOf(string name) => name.Split('.') is ["peerpigeon", var area, ..] ? area : name.Split('.')[0];
 
     private static string Describe(string tag, IEnumerable<KeyValuePair<string, object?>> measured) =>
-        tag is "network" or "addressee" or "member" or "version"
+        tag is "network" or "addressee" or "member" or "version" or "room"
             ? tag
             : $"{tag}: {GeneratedPage.CodeList(measured.Select(pair => $"{pair.Value}").Distinct().Order(StringComparer.Ordinal))}";
 

@@ -2,10 +2,12 @@ namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The tags that identify the mesh on every span.</summary>
 /// <param name="Home">The home network.</param>
-internal readonly record struct SpanTags(string Peer, string Network, string Home)
+/// <param name="Room">Null for a declared mesh.</param>
+internal readonly record struct SpanTags(string Peer, string Network, string Home, string? Room)
 {
-    public static SpanTags Of(MeshStatus status) => new(status.PeerId.ToString(), status.NetworkName.Value, status.OriginalNetworkName.Value);
+    public static SpanTags Of(MeshStatus status, string? room) =>
+        new(status.PeerId.ToString(), status.NetworkName.Value, status.OriginalNetworkName.Value, room);
 
     public KeyValuePair<string, object?>[] ToTags() =>
-        [new("peerpigeon.peer", Peer), new("peerpigeon.network", Network), new("peerpigeon.home", Home)];
+        [new("peerpigeon.peer", Peer), new("peerpigeon.network", Network), new("peerpigeon.home", Home), .. RoomTags.ForSpan(Room)];
 }

@@ -42,6 +42,9 @@ public sealed record MeshSettings(
     /// <summary>Byte streams and forwarded ports.</summary>
     internal ServiceSettings Services { get => field ?? ServiceSettings.Default; init; }
 
+    /// <summary>The number of rooms that have their own time series.</summary>
+    internal int MaxMeteredRooms { get; init; }
+
     /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
     internal NodeType NodeType { get; init; }
 
@@ -165,6 +168,7 @@ public sealed record MeshSettings(
             Bridge = BridgeAcceptance.Read(read),
             Messaging = MessagingSettings.Read(read),
             Services = ServiceSettings.Read(read, options),
+            MaxMeteredRooms = read.Count("metrics.max-rooms", 0, 100_000),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
             IsTemporary = options.IsTemporary,
             Lan = LanSettings.Read(read, options),

@@ -91,7 +91,7 @@ internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
             RosterRevision = view.Managed!.Roster.Revision,
             WaitingMessages = usage?.Outgoing.Sum(depth => depth.Waiting) ?? 0,
             IsQueueLoaded = usage is not null,
-            Problems = mesh.GetProblems(),
+            Problems = view.Problems?.Read() ?? [],
         };
     }
 }

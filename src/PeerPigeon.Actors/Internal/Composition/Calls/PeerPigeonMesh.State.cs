@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.State;
 
 namespace PeerPigeon.Actors;
@@ -20,7 +21,11 @@ public sealed partial class PeerPigeonMesh
         (await FindStoresAsync(cancellationToken))?.ClearLosses() ?? [];
 
     /// <inheritdoc />
-    public IReadOnlyList<MeshStatus.Problem> GetProblems() => _view.Problems?.Read() ?? [];
+    public IReadOnlyList<MeshStatus.Problem> GetProblems()
+    {
+        IReadOnlyList<MeshStatus.Problem> problems = _view.Problems?.Read() ?? [];
+        return _view.Room is { } room ? [.. problems.Select(problem => RoomAdvice.For(room, problem))] : problems;
+    }
 
     /// <summary>Replaces the problems of an application's outbox among those of this peer.</summary>
     internal void ReportOutbox(Type database, string[] problems)

@@ -67,6 +67,9 @@ public sealed class MeshView
     /// <summary>Delivered messages, for bridges: the frame, its content, whether it is verified, and its trail if it was bridged.</summary>
     internal event Action<GossipFrame, RawJson, bool, BridgeTrail?>? Delivered;
 
+    /// <summary>The name of a mesh that was opened at run time; null for a declared one.</summary>
+    internal string? Room { get; init; }
+
     /// <summary>The latest status, including the application's pending changes.</summary>
     public MeshStatus Status => Overlay.Status;
 

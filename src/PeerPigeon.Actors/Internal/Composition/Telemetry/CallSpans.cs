@@ -13,12 +13,12 @@ internal static class CallSpans
 
     /// <summary>Starts the span of an outgoing message on a topic; null if there is no listener.</summary>
     public static Activity? StartSender(string name, ActivityKind kind, string topic, MeshView view) => Source.HasListeners()
-        ? Source.StartActivity(kind, tags: [.. SpanTags.Of(view.Status).ToTags(), .. TopicTags(topic)], name: name)
+        ? Source.StartActivity(kind, tags: [.. SpanTags.Of(view.Status, view.Room).ToTags(), .. TopicTags(topic)], name: name)
         : null;
 
     private static async Task<T> TracedAsync<T>(string name, MeshView view, Func<Task<T>> call, Func<T, string> outcome)
     {
-        using Activity? span = Source.StartActivity(ActivityKind.Client, tags: SpanTags.Of(view.Status).ToTags(), name: name);
+        using Activity? span = Source.StartActivity(ActivityKind.Client, tags: SpanTags.Of(view.Status, view.Room).ToTags(), name: name);
         if (span is null)
             return await call();
         try

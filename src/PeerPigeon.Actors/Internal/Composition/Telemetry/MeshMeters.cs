@@ -102,6 +102,7 @@ public static class MeshMeters
         // Queues that are not loaded have no series, because their depth is unknown.
         QueueMeters.Define(Mesh, static () => ByNetwork().Where(network => network.Any(mesh => mesh.AreQueuesLoaded)));
         FleetMeters.Define(Mesh, ByNetwork);
+        RoomMeters.Define(Mesh, static () => _meshes);
         Bridge.CreateObservableCounter(
             "peerpigeon.bridge.messages", () => Names<BridgeVerdict>().Select((name, verdict) =>
                 new Measurement<long>(_bridges.Sum(bridge => bridge.Of((BridgeVerdict)verdict)), new KeyValuePair<string, object?>("verdict", name))),
@@ -115,14 +116,14 @@ public static class MeshMeters
     public static int Count => _meshes.Length;
 
     /// <summary>Reports a mesh until the returned registration is disposed.</summary>
-    internal static IDisposable Add(MeshView view, MeshCounters counters, Func<bool> isStorageFailing)
+    internal static IDisposable Add(MeshView view, MeshCounters counters, Func<bool> isStorageFailing, int maxRooms)
     {
         lock (Gate)
         {
             // The choice is final, because a counter must not move between time series when another mesh closes.
             HashSet<string> named = [.. _meshes.Where(other => other.HasOwnSeries).Select(other => other.Network)];
             named.Add(view.Status.OriginalNetworkName.Value);
-            MeteredMesh mesh = new(view, counters, isStorageFailing) { HasOwnSeries = named.Count <= MaxNetworks };
+            MeteredMesh mesh = new(view, counters, isStorageFailing) { HasOwnSeries = named.Count <= MaxNetworks, MaxRooms = maxRooms };
             _meshes = _meshes.Add(mesh);
             return new Registration(() => Remove(mesh));
         }

@@ -52,7 +52,7 @@ internal sealed class MeshTracer : IDisposable
     private void OnStatus(MeshStatusChanged change)
     {
         MeshStatus status = change.Status;
-        var tags = SpanTags.Of(status);
+        var tags = SpanTags.Of(status, _view.Room);
         if (status.IsActive && !_wasActive)
             _join = MeshActivities.Begin("peerpigeon.join", tags);
         else if (!status.IsActive && _wasActive)

@@ -33,6 +33,12 @@ internal sealed class MeteredMesh : IDisposable
     /// <summary>False if it counts towards <see cref="MeshMeters.OtherNetworks"/>.</summary>
     public bool HasOwnSeries { get; init; }
 
+    /// <summary>Null for a declared mesh.</summary>
+    public string? Room => _view.Room;
+
+    /// <summary>The setting <c>metrics.max-rooms</c>.</summary>
+    public int MaxRooms { get; init; }
+
     public int Members => _view.Members.Estimate;
 
     public long Fallbacks => Interlocked.Read(ref _fallbacks);

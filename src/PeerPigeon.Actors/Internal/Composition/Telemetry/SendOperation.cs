@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
@@ -10,14 +9,14 @@ internal struct SendOperation
     private readonly Activity? _span;
     private readonly long? _started;
     private readonly string _name, _topic;
-    private readonly IMessageTap? _tap;
+    private readonly MessagingView _messaging;
     private string? _errorType;
 
     private SendOperation(string name, string spanName, ActivityKind kind, string topic, MeshView view)
     {
         _name = name;
         _topic = topic;
-        _tap = view.Messaging.Tap;
+        _messaging = view.Messaging;
         _span = CallSpans.StartSender(spanName, kind, topic, view);
         _started = MessagingMeters.StartOperation();
     }
@@ -35,12 +34,12 @@ internal struct SendOperation
     {
         _errorType ??= MessagingMeters.TypeOf(error);
         MeshActivities.SetError(_span, error);
-        _tap?.OnFailed(_topic, error);
+        _messaging.Tap?.OnFailed(_topic, error);
     }
 
     public readonly void End()
     {
-        MessagingMeters.EndOperation(_started, _name, _topic, _errorType);
+        MessagingMeters.EndOperation(_started, _name, _topic, _errorType, _messaging.Endpoints.Context?.Mesh);
         _span?.Dispose();
     }
 }

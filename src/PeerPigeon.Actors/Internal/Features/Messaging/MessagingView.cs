@@ -14,6 +14,9 @@ internal sealed class MessagingView(OverlayView overlay)
     /// <summary>Null except in a simulation.</summary>
     public IMessageTap? Tap { get; set; }
 
+    /// <summary>Null unless the mesh is a room of a host that has logging.</summary>
+    public RoomLogScope? LogScope { get; set; }
+
     public OverlayView Overlay => overlay;
 
     /// <summary>The application's subscriptions and request handlers.</summary>

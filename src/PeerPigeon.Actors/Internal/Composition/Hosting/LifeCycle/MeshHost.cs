@@ -133,7 +133,7 @@ internal sealed partial class MeshHost
             _context = await OpenResourcesAsync(system, settings);
             _actor = await StartActorAsync(supervisor, _context);
             if (_environment.ReportsMetrics)
-                ReportMetrics(system);
+                ReportMetrics(system, settings);
             await AcceptCallsAsync(_actor, settings);
             _started.SetResult(true);
         }
@@ -167,6 +167,7 @@ internal sealed partial class MeshHost
             Serializer = MeshSerializer.For(Options),
             Networks = Options.NetworkKey is null ? null : CreateNetworkCiphers(),
             Managed = _peer.Managed,
+            Room = _room,
         };
         view.Messaging.Scheduler = _environment.Scheduler;
         return view;
@@ -246,10 +247,10 @@ internal sealed partial class MeshHost
     }
 
     // Until the mesh ends, which it also does if its actor system terminates without closing it.
-    private void ReportMetrics(ActorSystem system)
+    private void ReportMetrics(ActorSystem system, MeshSettings settings)
     {
         UndeliveredMessages.Watch(system);
-        IDisposable metrics = MeshMeters.Add(_view, Counters, () => _view.StorageFault() is not null);
+        IDisposable metrics = MeshMeters.Add(_view, Counters, () => _view.StorageFault() is not null, settings.MaxMeteredRooms);
         _view.Ending.Ended.UnsafeRegister(_ => metrics.Dispose(), null);
     }
 

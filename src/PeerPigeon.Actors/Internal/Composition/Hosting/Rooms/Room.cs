@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -69,6 +70,7 @@ internal sealed class Room
                 await ReserveNameAsync(cancellationToken);
                 _mesh = await _environment.StartAsync(Name, options);
                 Handle = new(this, _mesh, _environment.Services);
+                _mesh.Mesh.View.Messaging.LogScope = RoomLogScope.Create(_environment.Services, Name);
                 _mesh.Mesh.View.Ending.Ended.UnsafeRegister(static room => _ = ((Room)room!).CloseAsync(), this);
                 ThrowIfClosing(cancellationToken);
 

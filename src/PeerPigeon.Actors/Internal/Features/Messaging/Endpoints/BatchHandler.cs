@@ -22,6 +22,7 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
     private async Task<SessionMessage.Reply> InvokeBatchAsync(Delivery[] batch, CancellationToken cancel)
     {
         using Activity? span = ConsumerSpans.Start(batch[0]);
+        using IDisposable? logScope = BeginLogScope();
         long? started = MessagingMeters.StartProcessing();
         List<TopicMessage<T>> messages = new(batch.Length);
         foreach (Delivery delivery in batch)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using static PeerPigeon.Actors.MeshActivities;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
@@ -12,11 +13,9 @@ internal static class ConsumerSpans
     public static Activity? Start(Delivery delivery)
     {
         const string Name = "peerpigeon.process";
-        (string topic, _, string traceParent, string traceState) = delivery.Payload;
+        (_, _, string traceParent, string traceState) = delivery.Payload;
         bool hasParent = ActivityContext.TryParse(traceParent, traceState.Length > 0 ? traceState : null, isRemote: true, out ActivityContext parent);
-        Activity? span = Source.HasListeners()
-            ? Source.StartActivity(Name, ActivityKind.Consumer, parent, [.. TopicTags(topic), new("peerpigeon.from", delivery.From.ToString())])
-            : null;
+        Activity? span = Source.HasListeners() ? Source.StartActivity(Name, ActivityKind.Consumer, parent, TagsOf(delivery)) : null;
         span ??= hasParent ? new Activity(Name) { TraceStateString = parent.TraceState }.SetParentId(traceParent).Start() : null;
         if (MessageMetadata.BaggageOf(delivery) is { } baggage)
         {
@@ -26,4 +25,7 @@ internal static class ConsumerSpans
 
         return span;
     }
+
+    private static KeyValuePair<string, object?>[] TagsOf(Delivery delivery) =>
+        [.. TopicTags(delivery.Payload.Topic), new("peerpigeon.from", delivery.From.ToString()), .. RoomTags.ForSpan(delivery.Context.Mesh.Room)];
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
@@ -18,7 +19,7 @@ internal static class MessagingMeters
         HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
     };
     private static readonly Meter Meter = new("PeerPigeon.Routing");
-    private static readonly BoundedNames Patterns = new(), Topics = new();
+    private static readonly BoundedNames Patterns = new(), Topics = new(), Rooms = new();
 
     public static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram(
         "messaging.process.duration", "s", "Time that a handler or subscription loop spent on a message", null, Seconds);
@@ -44,10 +45,11 @@ internal static class MessagingMeters
             { "peerpigeon.message.kind", delivery.MessageId is not null ? "durable" : isRequest ? "request" : "publication" },
         };
         errorType ??= delivery.Decline is not { } decline ? null : decline.RetryAfter is null ? MeshErrors.Rejected : "retry";
-        Record(ProcessDuration, timestamp, ref tags, errorType);
+        Record(ProcessDuration, timestamp, ref tags, errorType, delivery.Context.Mesh);
     }
 
-    public static void EndOperation(long? started, string operation, string? topic, string? errorType)
+    /// <param name="mesh">Null before the mesh has started.</param>
+    public static void EndOperation(long? started, string operation, string? topic, string? errorType, MeshContext? mesh)
     {
         if (started is not { } timestamp)
             return;
@@ -57,7 +59,7 @@ internal static class MessagingMeters
             { "messaging.operation.type", "send" },
             { "messaging.destination.name", topic is null || errorType == MeshErrors.BadTopic ? OtherDestinations : Topics.Limit(topic) },
         };
-        Record(OperationDuration, timestamp, ref tags, errorType);
+        Record(OperationDuration, timestamp, ref tags, errorType, mesh);
     }
 
     /// <summary>The value of <c>error.type</c> for an exception.</summary>
@@ -68,11 +70,15 @@ internal static class MessagingMeters
         _ => error.GetType().ToString(),
     };
 
-    private static void Record(Histogram<double> histogram, long started, ref TagList tags, string? errorType)
+    private static void Record(Histogram<double> histogram, long started, ref TagList tags, string? errorType, MeshContext? mesh)
     {
         tags.Add("messaging.system", "peerpigeon");
         if (errorType is not null)
             tags.Add("error.type", errorType);
+
+        // Exporters keep a histogram's series for ever, so a room that has closed keeps its place.
+        if (mesh?.Room is { } room)
+            tags.Add(RoomTags.MetricKey, Rooms.Limit(room, mesh.Settings.MaxMeteredRooms));
         histogram.Record(TimeProvider.System.GetElapsedTime(started).TotalSeconds, tags);
     }
 
@@ -81,16 +87,17 @@ internal static class MessagingMeters
     {
         private readonly ConcurrentDictionary<string, bool> _admitted = new(StringComparer.Ordinal);
         private readonly Lock _gate = new();
-        private volatile bool _isFull;
+        private volatile int _count;
 
-        public string Limit(string name) => _admitted.ContainsKey(name) || (!_isFull && TryAdmit(name)) ? name : OtherDestinations;
+        public string Limit(string name, int max = MaxDestinations) =>
+            _admitted.ContainsKey(name) || (_count < max && TryAdmit(name, max)) ? name : OtherDestinations;
 
-        private bool TryAdmit(string name)
+        private bool TryAdmit(string name, int max)
         {
             lock (_gate)
             {
-                if (!_isFull && _admitted.TryAdd(name, true))
-                    _isFull = _admitted.Count == MaxDestinations;
+                if (_count < max && _admitted.TryAdd(name, true))
+                    _count++;
                 return _admitted.ContainsKey(name);
             }
         }

@@ -28,6 +28,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
     protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
         using Activity? span = ConsumerSpans.Start(delivery);
+        using IDisposable? logScope = BeginLogScope();
         long? started = MessagingMeters.StartProcessing();
         TopicMessage<TRequest>? request = null;
         string? errorType = null;
@@ -57,6 +58,8 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
             MessagingMeters.EndProcessing(started, this, delivery, isRequest: timeLeft is not null, errorType);
         }
     }
+
+    protected IDisposable? BeginLogScope() => view.LogScope?.Begin();
 
     protected static SessionMessage.Reply ReplyOf(Exception error, ReplyStatus status) =>
         new(0, status, Labels.Escape(error.GetType().ToString(), 256), BodyOf(error.Message));

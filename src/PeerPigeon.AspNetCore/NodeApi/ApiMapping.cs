@@ -1,0 +1,47 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>Maps a table of routes on a host, behind a guard.</summary>
+internal static class ApiMapping
+{
+    public static void Map(IEndpointRouteBuilder host, IEnumerable<ApiRoute> table, RequestGuard guard)
+    {
+        foreach (IGrouping<string, ApiRoute> path in table.GroupBy(route => route.Path))
+        {
+            foreach (ApiRoute route in path)
+                route.Map(host, route.IsOpen ? route.Serve : http => guard.RunAsync(http, route.Serve, isPage: !route.IsStreaming(http.Request)));
+            ApiRoute[] routes = [.. path];
+            bool isOpen = routes.All(route => route.IsOpen);
+            host.Map(path.Key, http => isOpen ? ServeOtherAsync(http, routes) : guard.RunAsync(http, other => ServeOtherAsync(other, routes)))
+                .WithDisplayName($"node API {path.Key}").ExcludeFromDescription();
+        }
+    }
+
+    /// <summary>Answers all other paths below a prefix with a problem document.</summary>
+    public static void MapRest(IEndpointRouteBuilder host, string prefix, string detail, RequestGuard guard) =>
+        host.Map(prefix + "/{**rest}", http => guard.RunAsync(http, _ => throw new MeshException(MeshErrors.NotFound, detail)))
+            .WithDisplayName("node API").ExcludeFromDescription();
+
+    // Handles methods without a route: HEAD like GET, OPTIONS with the allowed methods, and all others with 405.
+    private static async Task ServeOtherAsync(HttpContext http, ApiRoute[] routes)
+    {
+        ApiRoute? get = Array.Find(routes, route => route.Method == HttpMethods.Get && !route.IsStreaming(http.Request));
+        if (get is not null && HttpMethods.IsHead(http.Request.Method))
+        {
+            await get.Serve(http);
+            return;
+        }
+
+        string allowed = string.Join(", ", routes.Select(route => route.Method).Concat(get is null ? [] : [HttpMethods.Head]));
+        http.Response.Headers.Allow = allowed;
+        if (HttpMethods.IsOptions(http.Request.Method))
+            http.Response.StatusCode = StatusCodes.Status204NoContent;
+        else
+            await Problems.WriteProblemAsync(
+                http, MeshErrors.NotFound, $"{http.Request.Path} supports only {allowed}", StatusCodes.Status405MethodNotAllowed);
+    }
+}
