@@ -153,5 +153,7 @@ public sealed class RoomPageTests(Chromium chromium)
             ? throw new IOException("the database is down")
             : Task.FromResult<IReadOnlyDictionary<string, MeshOptions>>(
                 ((string[])["acme", "secret"]).ToDictionary(name => name, _ => new MeshOptions { NetworkKey = "no key" }, StringComparer.Ordinal));
+
+        public Task SetUpAsync(MeshHandle room, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
