@@ -6,8 +6,6 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Tells the databases of two contexts apart.</summary>
 internal static class DatabaseIdentity
 {
-    private const string Postgres = "Npgsql.EntityFrameworkCore.PostgreSQL";
-
     private static readonly string[] Credentials = ["Password", "Pwd", "Psw", "Username", "User Name", "User ID", "UserId", "User", "Uid"];
 
     /// <summary>The table and the connection string without credentials. It needs no connection, but one database can have many addresses.</summary>
@@ -20,7 +18,7 @@ internal static class DatabaseIdentity
     /// <summary>The name that the database gives itself; for SQLite, its full path. Databases on different servers can have the same one.</summary>
     public static async Task<string> ReadNameAsync(DbContext db, CancellationToken cancel)
     {
-        if (db.Database.ProviderName == Postgres)
+        if (db.IsOnPostgres())
             return (await NameOnPostgres(db).ToListAsync(cancel))[0];
         await db.Database.OpenConnectionAsync(cancel);
         return TakeNameAndClose(db);
@@ -29,7 +27,7 @@ internal static class DatabaseIdentity
     /// <inheritdoc cref="ReadNameAsync" />
     public static string ReadName(DbContext db)
     {
-        if (db.Database.ProviderName == Postgres)
+        if (db.IsOnPostgres())
             return NameOnPostgres(db).AsEnumerable().Single();
         db.Database.OpenConnection();
         return TakeNameAndClose(db);

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 
@@ -49,32 +48,12 @@ internal static class Tables
 
     public static bool IsOnSqlite(this DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
 
+    public static bool IsOnPostgres(this DbContext db) => db.Database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
+
     /// <summary>A table without the query filters that an application may give to all entities, and that would hide messages and keys.</summary>
     public static IQueryable<TRow> AllRows<TRow>(this DbContext db)
         where TRow : class => db.Set<TRow>().IgnoreQueryFilters();
 
     /// <summary>A key of fixed length for a text. It is stored, so the formula must never change.</summary>
     public static Guid Hash(string text) => new(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16), bigEndian: true);
-
-    /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
-    public static async Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)
-        where TRow : class
-    {
-        EntityEntry entry = db.Add(row);
-        try
-        {
-            await db.SaveChangesAsync(cancel);
-            return true;
-        }
-        catch (DbUpdateException)
-        {
-            if (!await existing.AnyAsync(cancel))
-                throw;
-            return false;
-        }
-        finally
-        {
-            entry.State = EntityState.Detached;
-        }
-    }
 }

@@ -1,3 +1,5 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -6,6 +8,24 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public sealed class LeaseTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     private readonly SteppedClock _clock = new();
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Instance_that_loses_the_race_for_a_lease_logs_no_error(Provider provider)
+    {
+        List<string> errors = [];
+        Database database = await NewDatabaseAsync(provider);
+        DbContextOptionsBuilder<Store> options = new();
+        database.Configure(options.LogTo(errors.Add, LogLevel.Warning));
+        await using Store db = new(options.Options);
+        IQueryable<LeaseRow> leases = db.Set<LeaseRow>();
+        LeaseRow winner = new() { Network = "chain", Holder = "first", Version = Guid.NewGuid() };
+
+        Assert.True(await db.TryInsertAsync(winner, leases, CancellationToken.None));
+        Assert.False(await db.TryInsertAsync(new LeaseRow { Network = "chain", Holder = "second" }, leases, CancellationToken.None));
+
+        Assert.Equivalent(winner, await leases.SingleAsync(lease => lease.Version == winner.Version));
+        Assert.Empty(errors);
+    }
 
     [Theory, OnSqlite, OnPostgres]
     public async Task Other_instance_need_not_wait_after_a_clean_stop(Provider provider)
