@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests.Isolation;
 /// Checks each <see cref="Rule"/> while peers use every feature and move between networks at random (docs/internals/test-suites.md).
 /// </summary>
 [Trait("Category", "Long")]
-public sealed class IsolationTests
+public sealed partial class IsolationTests
 {
     /// <summary>The seeds in <c>ISOLATION_SEEDS</c>, such as 7 or 1-300.</summary>
     public static TheoryData<int> SeedRange()
