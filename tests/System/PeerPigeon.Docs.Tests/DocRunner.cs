@@ -69,7 +69,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    [GeneratedRegex(@"(?<=[:= ])(3000|3001|3002|4053|4054|5000|5001|8080|8081)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(?<=[:= ])(300[0-2]|405[3-5]|500[01]|808[01])\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Port();
 
     [GeneratedRegex(@"\[::\]|0\.0\.0\.0|192\.0\.2\.7|203\.0\.113\.7|turn\.example\.org", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
