@@ -41,12 +41,12 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
             await EndRelayAsync();
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
-        if (!await table.Rows.AnyAsync(stop))
+        if (await table.ReadKindsAsync(stop) is not { } kinds)
             return RelayProgress.Empty;
         if (!await _lease.TryHoldAsync(db, stop))
             return RelayProgress.Waiting;
         _relay ??= new(sender.Mesh, network, environment, sender.Wake) { IsInMemory = IsInMemory };
-        return await _relay.StepAsync(table, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
+        return await _relay.StepAsync(table, kinds, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
     }
 
     /// <summary>Stops sending, and lets another instance take over at once. It never fails.</summary>

@@ -41,10 +41,13 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
     public async Task<OutboxReport> CheckAsync(OutboxTable table, int foreign, string? refusal, CancellationToken cancellationToken)
     {
         IQueryable<OutboxMessage> own = table.Rows;
-        int total = await own.CountAsync(cancellationToken);
-        int failed = await own.CountAsync(row => row.State == OutboxState.Failed, cancellationToken);
-        int failing = await own.CountAsync(row => row.State == OutboxState.Enqueued && row.Error != null, cancellationToken);
-        int deferred = await own.CountAsync(row => row.State == OutboxState.Pending && row.Error != null, cancellationToken);
+        var states = await own.GroupBy(row => row.State)
+            .Select(rows => new { State = rows.Key, Count = rows.Count(), WithError = rows.Count(row => row.Error != null) })
+            .ToListAsync(cancellationToken);
+        int total = states.Sum(rows => rows.Count);
+        int failed = states.Find(rows => rows.State == OutboxState.Failed)?.Count ?? 0;
+        int failing = states.Find(rows => rows.State == OutboxState.Enqueued)?.WithError ?? 0;
+        int deferred = states.Find(rows => rows.State == OutboxState.Pending)?.WithError ?? 0;
 
         List<string> problems = [];
         if ((refusal ?? _failure) is { } stopped)

@@ -38,13 +38,23 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     /// <summary>Does a bounded amount of work, so that the lease is renewed in time. It can be repeated after an exception.</summary>
     /// <returns>Whether more work is ready.</returns>
-    public async Task<bool> StepAsync(OutboxTable table, CancellationToken cancel)
+    public async Task<bool> StepAsync(OutboxTable table, RowKinds kinds, CancellationToken cancel)
     {
-        if (!_isReset && await table.ResetSomeAsync(cancel))
+        if (!_isReset && kinds.HasEnqueued)
+        {
+            _isReset = !await table.ResetSomeAsync(cancel);
             return true;
+        }
+
         _isReset = true;
-        await RecordBatchesAsync(table, cancel);
-        return await ApplyRequestsAsync(table, cancel) | await StartBatchesAsync(table, cancel) | await CheckOutcomesAsync(table, cancel);
+
+        bool mayHaveEnqueued = await RecordBatchesAsync(table, cancel) || kinds.HasEnqueued;
+        bool hasMore = kinds.HasRequests && await ApplyRequestsAsync(table, cancel);
+        if (kinds.HasPending || kinds.HasRequests)
+            hasMore |= await StartBatchesAsync(table, mayHaveEnqueued, cancel);
+        if (mayHaveEnqueued || kinds.HasFailed)
+            hasMore |= await CheckOutcomesAsync(table, cancel);
+        return hasMore;
     }
 
     public async ValueTask DisposeAsync()
@@ -56,7 +66,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
 
-    private async Task<bool> StartBatchesAsync(OutboxTable table, CancellationToken cancel)
+    private async Task<bool> StartBatchesAsync(OutboxTable table, bool mayHaveEnqueued, CancellationToken cancel)
     {
         foreach (((string, string?) key, long since) in _deferred)
         {
@@ -69,7 +79,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             return false;
 
         List<(string Addressee, string? Topic)> waiting = [.. _deferred.Keys];
-        if (IsInMemory)
+        if (IsInMemory && mayHaveEnqueued)
             waiting.AddRange(await MemoryWindow.FindFullAsync(table, cancel));
         List<OutboxMessage> rows = await table.ReadPendingAsync(
             [.. _running.Keys, .. waiting.Where(key => key.Topic is null).Select(key => key.Addressee)],
@@ -86,7 +96,8 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         return rows.Count == OutboxTable.PageSize;
     }
 
-    private async Task RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
+    /// <returns>Whether a batch had ended.</returns>
+    private async Task<bool> RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
     {
         (string Addressee, OutboxBatch Batch)[] ended =
             [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
@@ -100,6 +111,8 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             if (batch.IsDeferred)
                 _deferred[(addressee, null)] = now;
         }
+
+        return ended.Length > 0;
     }
 
     // A running batch may be about to enqueue a discarded row, so the requests for its addressee wait.

@@ -20,6 +20,20 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <summary>The text by which <see cref="ReadPendingAsync"/> skips one topic of an addressee.</summary>
     public static string TopicOf(string addressee, string topic) => $"{addressee} {topic}";
 
+    /// <summary>Finds out in one query which of the others a step needs. It reads only the index, and not all of a backlog.</summary>
+    /// <returns>Null if the network has no rows.</returns>
+    public Task<RowKinds?> ReadKindsAsync(CancellationToken cancel)
+    {
+        IQueryable<OutboxMessage> rows = Rows;
+        return rows.OrderBy(row => row.State)
+            .Select(_ => new RowKinds(
+                rows.Any(row => row.State == OutboxState.Pending),
+                rows.Any(row => row.State == OutboxState.Enqueued),
+                rows.Any(row => row.State == OutboxState.Failed),
+                rows.Any(row => row.State == OutboxState.Retrying || row.State == OutboxState.Discarding)))
+            .FirstOrDefaultAsync(cancel);
+    }
+
     /// <summary>Makes enqueued rows pending again.</summary>
     /// <returns>Whether more may be left.</returns>
     public async Task<bool> ResetSomeAsync(CancellationToken cancel) =>
@@ -115,6 +129,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
         .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error)).ToListAsync(cancel);
 }
+
+/// <summary>The states in which a network has rows. A request is a retry or a discard.</summary>
+internal sealed record RowKinds(bool HasPending, bool HasEnqueued, bool HasFailed, bool HasRequests);
 
 /// <summary>A row without its content.</summary>
 internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState State, string? MessageId, string? Error)

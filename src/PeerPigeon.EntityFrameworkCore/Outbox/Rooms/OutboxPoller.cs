@@ -83,8 +83,11 @@ internal sealed class OutboxPoller : IAsyncDisposable
         }
 
         // The index has all of these columns.
+        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
         Dictionary<string, RowSummary> networks = await db.AllRows<OutboxMessage>().GroupBy(row => row.Network)
-            .Select(rows => new RowSummary(rows.Key, rows.Count(), rows.Max(row => row.Sequence), rows.Sum(row => (long)row.State)))
+            .Select(rows => new RowSummary(
+                rows.Key, rows.Count(), rows.Max(row => row.Sequence), rows.Sum(row => (long)row.State),
+                leases.Any(lease => lease.Network == rows.Key)))
             .ToDictionaryAsync(summary => summary.Network, StringComparer.Ordinal, stop);
         foreach (RoomOutbox room in rooms)
             room.OnPolled(networks.GetValueOrDefault(room.Mesh.OriginalNetworkName.WireName));
@@ -100,4 +103,4 @@ internal sealed class OutboxPoller : IAsyncDisposable
 }
 
 /// <summary>Changes when a row of a network is added or deleted, or gets another state.</summary>
-internal sealed record RowSummary(string Network, int Count, long LastSequence, long SumOfStates);
+internal sealed record RowSummary(string Network, int Count, long LastSequence, long SumOfStates, bool IsLeased);

@@ -11,6 +11,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDatabases databases, OutboxEnvironment environment)
     : OutboxSender(room.Mesh, (PeerPigeonMesh)room.Mesh, environment)
 {
+    private const int PollsBeforeWatching = 3;
+
     private readonly RoomRows _rows = new(room.Name);
     private readonly StallWatch _stall = new(environment.Time);
     private volatile Registration? _registration;
@@ -18,6 +20,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     private volatile Exception? _pollError;
     private volatile bool _isDeleted, _isIdle = true;
     private RowSummary? _summary;
+    private long _pollsWithRows;
     private LeasedRelay? _relay;
     private long? _checkedAt;
 
@@ -72,7 +75,10 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     /// <param name="summary">Null if the room's network has no rows.</param>
     public void OnPolled(RowSummary? summary)
     {
-        bool hasWork = _isIdle ? summary is not null : summary != _summary;
+        // Another replica usually sends its rows within a poll or two. Watching them would multiply the queries by the number of replicas.
+        _pollsWithRows = summary is null ? 0 : _pollsWithRows + 1;
+        bool isLeftToHolder = summary is { IsLeased: true } && _pollsWithRows <= PollsBeforeWatching;
+        bool hasWork = _isIdle ? summary is not null && !isLeftToHolder : summary != _summary;
         _summary = summary;
         if (hasWork)
             Wake();
