@@ -160,6 +160,8 @@ public sealed class RollingDeploymentTests(Postgres postgres, ITestOutputHelper 
     private void Report(List<TenantTill> tills)
     {
         output.WriteLine($"{tills.Sum(till => till.Orders.Count)} orders and requests, {tills.Sum(till => till.Receipts.Count)} receipts");
+        double[] seconds = [.. tills.SelectMany(till => till.Latencies).Select(time => time.TotalSeconds).Order()];
+        output.WriteLine($"requests: median {seconds[seconds.Length / 2]:0.000} s, slowest {seconds[^1]:0.0} s");
         foreach (string failure in tills.SelectMany(till => till.Failures))
             output.WriteLine(failure);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -21,6 +22,9 @@ internal sealed class TenantTill : IDisposable
 
     /// <summary>The errors of its requests.</summary>
     public ConcurrentQueue<string> Failures { get; } = [];
+
+    /// <summary>How long each answered request has taken.</summary>
+    public ConcurrentQueue<TimeSpan> Latencies { get; } = [];
 
     public int Replicas => _room.Mesh.FindMembers(Backend).Count;
 
@@ -67,7 +71,9 @@ internal sealed class TenantTill : IDisposable
     {
         try
         {
+            long began = Stopwatch.GetTimestamp();
             int total = await _room.Mesh.AskAsync<int>(Backend, "total", 0);
+            Latencies.Enqueue(Stopwatch.GetElapsedTime(began));
             if (total > Orders.Count)
                 Failures.Enqueue($"{Tenant}: a total of {total} after {Orders.Count} orders");
         }

@@ -157,7 +157,7 @@ internal sealed class ListedRoom
         Attempt attempt = BeginAttempt();
         try
         {
-            MeshHandle room = await _opener.OpenAsync(Name, attempt.Options, _ended.Token);
+            MeshHandle room = await _opener.OpenAsync(Name, attempt.Options, OnTurn, _ended.Token);
             OnOpened(attempt, room);
             return room;
         }
@@ -173,7 +173,6 @@ internal sealed class ListedRoom
         lock (_gate)
         {
             _wake.Reset();
-            _openingSince = Timers.GetTimestamp();
             TaskCompletionSource<Exception?>? reopening = _reopening;
             _reopening = null;
 
@@ -182,6 +181,12 @@ internal sealed class ListedRoom
             options.NetworkPin = isNetworkChosen ? NetworkPin.Replace : NetworkPin.Keep;
             return new Attempt(options, _listed, reopening);
         }
+    }
+
+    private void OnTurn()
+    {
+        lock (_gate)
+            _openingSince = Timers.GetTimestamp();
     }
 
     private void OnOpened(Attempt attempt, MeshHandle room)

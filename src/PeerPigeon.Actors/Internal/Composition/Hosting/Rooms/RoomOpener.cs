@@ -4,14 +4,19 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
-/// <summary>Opens listed rooms with the set-up of their source, a few at a time, because each set-up may need a database connection.</summary>
+/// <summary>Opens listed rooms with the set-up of their source, a few at a time.</summary>
+/// <remarks>
+/// Each set-up may need a database connection. A room also keeps its slot until its first link: hundreds of handshakes at once would time out,
+/// and would delay the requests of the rooms that already serve.
+/// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvider, IRoomSource> resolveSource)
 {
     private const int Slots = 8;
 
-    // Tenants whose database does not answer must not hold up the others.
-    private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(1);
+    // Tenants whose database, hub or members do not answer must not hold up the others.
+    private static readonly TimeSpan LongestOpening = TimeSpan.FromSeconds(1), LongestJoin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan JoinPoll = TimeSpan.FromMilliseconds(10);
 
     private readonly SemaphoreSlim _slots = new(Slots);
 
@@ -24,21 +29,51 @@ internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvide
 
     public static InvalidOperationException HostIsStopping() => new("the rooms cannot change, because the host is stopping");
 
-    public async Task<MeshHandle> OpenAsync(string name, MeshOptions options, CancellationToken cancel)
+    /// <param name="onTurn">Called when the room no longer waits for others.</param>
+    public async Task<MeshHandle> OpenAsync(string name, MeshOptions options, Action onTurn, CancellationToken cancel)
     {
         await _slots.WaitAsync(cancel);
-        Task<MeshHandle> opening;
+        Task<MeshHandle> opening = BeginAsync();
+        _ = HoldSlotAsync(opening, cancel);
+        return await opening;
+
+        async Task<MeshHandle> BeginAsync()
+        {
+            onTurn();
+            return await Registry.OpenAsync(name, options, room => SetUpAsync(room, cancel), cancel);
+        }
+    }
+
+    // The time for which a room in this state may keep its slot.
+    private static TimeSpan TurnOf(MeshHandle room)
+    {
+        MeshView view = ((PeerPigeonMesh)room.Mesh).View;
+        return view.Status switch
+        {
+            { IsActive: false } or { ConnectedCount: > 0 } or { Hub.HomeCount: <= 1 } => TimeSpan.Zero,
+            { Hub.HomeCount: > 1 } => LongestJoin,
+            _ => view.Overlay.IsHubLost ? TimeSpan.Zero : LongestOpening,
+        };
+    }
+
+    private async Task HoldSlotAsync(Task<MeshHandle> opening, CancellationToken cancel)
+    {
+        // Real time, because this paces the use of real processors.
+        TimeProvider time = TimeProvider.System;
+        long began = time.GetTimestamp();
         try
         {
-            opening = Registry.OpenAsync(name, options, room => SetUpAsync(room, cancel), cancel);
-            await Timers.WaitAtMostAsync(opening, LongestTurn, CancellationToken.None);
+            await time.WaitAtMostAsync(opening, LongestOpening, CancellationToken.None);
+            if (!opening.IsCompletedSuccessfully)
+                return;
+            MeshHandle room = await opening;
+            while (!cancel.IsCancellationRequested && time.GetElapsedTime(began) < TurnOf(room))
+                await Task.Delay(JoinPoll, time, CancellationToken.None);
         }
         finally
         {
             _slots.Release();
         }
-
-        return await opening;
     }
 
     private async Task SetUpAsync(MeshHandle room, CancellationToken cancel)
