@@ -42,8 +42,10 @@ public static class PeerPigeonApiExtensions
             MapWithoutMesh(endpoints, options, time);
         else
             MapMesh(endpoints, registry.Get(options.Mesh), options, time);
-        if (options.AuthorizeRoom is { } authorize)
-            new RoomApi(registry, authorize, options.Token, time).Map(endpoints);
+        if (options.AuthorizeRoom is not { } authorize)
+            return;
+        NodeAccess access = new(options.Token) { AdmitsUsers = options.AdmitUsersToRooms };
+        new RoomApi(registry, authorize, access, time).Map(endpoints);
     }
 
     private static void MapWithoutMesh(IEndpointRouteBuilder endpoints, PeerPigeonApiOptions options, TimeProvider time)

@@ -24,12 +24,17 @@ public sealed record PeerPigeonApiOptions
     /// the host needs no default mesh. If null, the default, no room is served.
     /// </summary>
     /// <remarks>
-    /// It is called for each request, also for a room that does not exist, once the caller has been identified: by the <see cref="Token"/>, by the
-    /// host's authentication, or, if there is no token, as a local caller. Backups and roster changes always need the token. <c>/metrics</c> then
-    /// names all rooms, so it is not served to a caller who only has the host's authentication.
+    /// It is called for each request, also for a room that does not exist, once the caller has passed the check of <see cref="Token"/> or
+    /// <see cref="AdmitUsersToRooms"/>. <c>/metrics</c> then names all rooms.
     /// </remarks>
     /// <example><c>AuthorizeRoom = (http, room) => ValueTask.FromResult(http.User.HasClaim("tenant", room))</c></example>
     public Func<HttpContext, string, ValueTask<bool>>? AuthorizeRoom { get; init; }
+
+    /// <summary>
+    /// Whether a user whom the host has authenticated needs no token for a room, and need not be local. <see cref="AuthorizeRoom"/> alone then
+    /// decides. Backups, roster changes and the routes outside <c>/rooms</c> keep their check. The default is false.
+    /// </summary>
+    public bool AdmitUsersToRooms { get; init; }
 
     internal PeerPigeonApiOptions Checked() => Token is { Length: < MinTokenLength }
         ? throw new System.ComponentModel.DataAnnotations.ValidationException(

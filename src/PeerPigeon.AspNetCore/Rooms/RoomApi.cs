@@ -6,14 +6,13 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Serves the node API of each open room under <c>/rooms/NAME</c>, to the callers that the application authorizes for it.</summary>
-internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, ValueTask<bool>> authorize, string? token, TimeProvider time)
+internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, ValueTask<bool>> authorize, NodeAccess access, TimeProvider time)
 {
-    private readonly NodeAccess _access = new(token) { AdmitsUsers = true };
     private readonly ConcurrentDictionary<MeshHandle, Lazy<ServedRoom>> _served = [];
 
     public void Map(IEndpointRouteBuilder host)
     {
-        RequestGuard guard = new(_access, time);
+        RequestGuard guard = new(access, time);
         ApiMapping.Map(host, NodeApiEndpoints.Describe().Where(route => route.IsForRooms).Select(ForRooms), guard);
         ApiMapping.MapRest(host, $"{RoomPath.Pattern}/api", NodeApiEndpoints.UnknownRoute, guard);
     }
@@ -49,7 +48,7 @@ internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, V
 
     private ServedRoom Serve(MeshHandle room)
     {
-        ServedRoom served = new(room, _access, time);
+        ServedRoom served = new(room, access, time);
         _ = ReleaseWhenClosedAsync(room, served);
         return served;
     }

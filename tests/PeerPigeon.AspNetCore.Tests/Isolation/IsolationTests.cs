@@ -52,6 +52,16 @@ public sealed class IsolationTests
         }
     }
 
+    [Fact]
+    public async Task Callback_that_permits_every_room_does_not_lift_the_token_for_a_user()
+    {
+        await using ApiHost host = await RoomHost.StartAsync(RoomHost.ForAll with { Token = RoomHost.Token });
+        await host.OpenAsync("acme");
+        host.SignIn("globex");
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(host, "GET", "acme", "/api/storage")).Status);
+    }
+
     [Theory]
     [MemberData(nameof(SeedRange))]
     public async Task Named_networks_hold_for_the_HTTP_API_of_rooms(int seed)
