@@ -39,7 +39,7 @@ public sealed class RoomScopeTests : IAsyncLifetime
         TenantReplica replica = await StartAsync(TenantTable.Of("acme"));
         MeshHandle room = replica.Registry.Rooms[0];
 
-        using (IServiceScope scope = replica.Registry.CreateScope("acme"))
+        using (AsyncServiceScope scope = replica.Registry.CreateScope("acme"))
             Assert.Equal(room, scope.ServiceProvider.GetRequiredService<Ledger>().Room);
 
         Assert.Same(room, Assert.Single(replica.Registry.Rooms));
