@@ -48,7 +48,7 @@ public sealed class RoomApiTests
     [Fact]
     public async Task Callback_does_not_replace_the_token_or_the_origin_check()
     {
-        await using ApiHost host = await RoomHost.StartAsync(RoomHost.ForAll with { Token = RoomHost.Token });
+        await using ApiHost host = await RoomHost.StartAsync(RoomHost.ForAll with { Token = RoomHost.Token, AdmitUsersToRooms = true });
         await host.OpenAsync("acme");
 
         await host.SendAsync("GET", "/rooms/acme/api/status", 401);

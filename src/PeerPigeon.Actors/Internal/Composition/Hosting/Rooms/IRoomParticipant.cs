@@ -6,7 +6,7 @@ internal interface IRoomParticipant
     /// <summary>Called when a room's set-up has finished, before it connects. It must not block. The host may not have started yet.</summary>
     void OnOpening(MeshHandle room);
 
-    /// <summary>Discards what is stored for a room. The room is closed, cannot open meanwhile, and may never have been open in this process.</summary>
+    /// <summary>Discards what is stored for a room. The room is closed, cannot open meanwhile, and may never have been open here.</summary>
     /// <param name="scope">A scope whose <see cref="CurrentRoom"/> has the room's name, but no handle.</param>
     Task DeleteAsync(string room, IServiceProvider scope, CancellationToken cancellationToken);
 }
