@@ -14,6 +14,9 @@ namespace PeerPigeon.Hub;
 internal sealed record HubContext(
     HubSettings Settings, ProtocolLimits Limits, HubCounters Counters, string Epoch, ISignatureVerifier Verifier, HubMemory Memory)
 {
+    /// <summary>When the hub started, on the scheduler's monotonic clock; null if it does not report its uptime.</summary>
+    public TimeSpan? StartedAt { get; init; }
+
     /// <summary>The hub's name, version, epoch and capabilities, as sent in <c>connected</c>.</summary>
     public HubDescription Description { get; } =
         new(Settings.Name, HubSettings.Version, Epoch,

@@ -45,7 +45,8 @@ public sealed class HubExtension : IExtension
             UnknownHubSettings.Warn(system);
             Option<HubSetup> setup = system.Settings.Setup.Get<HubSetup>();
             IHubCluster? cluster = setup.HasValue ? setup.Value.ClusterOf(system) : null;
-            var gate = HubGate.Start(system, HubSettings.From(system.Settings.Config), new SecureRandom(), "hub", verifier: null, cluster);
+            var gate = HubGate.Start(
+                system, HubSettings.From(system.Settings.Config), new SecureRandom(), "hub", verifier: null, cluster, reportsUptime: true);
             HubMeters.Add(gate.Counters);
             system.RegisterOnTermination(() => HubMeters.Remove(gate.Counters));
             if (gate.Settings.ForeignHubs.Count > 0)

@@ -75,11 +75,12 @@ public sealed partial class HubGate
     /// <param name="name">The hub's actor is <c>/user/{name}</c>.</param>
     /// <param name="verifier">Verifies the key proof of a session that takes over an id; null for ECDSA. Simulations use their own keys.</param>
     public static HubGate Start(ActorSystem system, HubSettings settings, Random random, string name = "hub", ISignatureVerifier? verifier = null) =>
-        Start(system, settings, random, name, verifier, cluster: null);
+        Start(system, settings, random, name, verifier, cluster: null, reportsUptime: false);
 
     /// <summary>Starts a hub that may be part of a cluster.</summary>
+    /// <remarks>A hub in a test does not report its uptime, because it is always new, and hosts would wait for peers to return to it.</remarks>
     internal static HubGate Start(
-        ActorSystem system, HubSettings settings, Random random, string name, ISignatureVerifier? verifier, IHubCluster? cluster)
+        ActorSystem system, HubSettings settings, Random random, string name, ISignatureVerifier? verifier, IHubCluster? cluster, bool reportsUptime)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(settings);
@@ -89,6 +90,7 @@ public sealed partial class HubGate
             settings, settings.Limits.Protocol, new HubCounters(), epoch, verifier ?? new EcdsaSignatureVerifier(ProofKeys), new(settings.Limits))
         {
             Cluster = cluster,
+            StartedAt = reportsUptime ? system.Scheduler.MonotonicClock : null,
             Seeds = cluster is null ? Random.Shared : new Random(random.Next()),
         };
         cluster?.Start(context);

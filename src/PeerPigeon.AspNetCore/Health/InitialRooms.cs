@@ -15,6 +15,7 @@ internal sealed class InitialRooms(IServiceProvider services)
     private readonly TimeSpan _timeout = services.GetRequiredService<IOptions<MeshRoomsOptions>>().Value.ReadyTimeout;
     private readonly TimeProvider _time = services.GetService<TimeProvider>() ?? TimeProvider.System;
     private readonly Lock _gate = new();
+    private readonly Dictionary<string, (long Since, TimeSpan Warmup)> _aloneAtNewHub = new(StringComparer.Ordinal);
     private long? _waitingSince;
     private bool _hasPassed;
 
@@ -40,6 +41,7 @@ internal sealed class InitialRooms(IServiceProvider services)
                 return $"waiting for {pending.Length} rooms to open and catch up: {Name(pending)}";
 
             _hasPassed = true;
+            _aloneAtNewHub.Clear();
             ReportLate(pending);
             return null;
         }
@@ -53,7 +55,7 @@ internal sealed class InitialRooms(IServiceProvider services)
         _ => null,
     };
 
-    private static string[] FindPending(MeshRegistry registry)
+    private string[] FindPending(MeshRegistry registry)
     {
         // In the order of a room's life, so that one which moves on meanwhile is still found.
         IEnumerable<string> unopened = (registry.Listed?.Rooms ?? [])
@@ -61,13 +63,26 @@ internal sealed class InitialRooms(IServiceProvider services)
             .Select(room => room.Name);
         SortedSet<string> pending = new(unopened, StringComparer.Ordinal);
         pending.UnionWith(registry.Opening);
-        pending.UnionWith(registry.Rooms.Where(IsCatchingUp).Select(room => room.Name));
+        pending.UnionWith(registry.Rooms.Where(room => IsCatchingUp(room) || AwaitsReturningMembers(room)).Select(room => room.Name));
         return [.. pending];
     }
 
     // A room that the application has not connected would never catch up.
     private static bool IsCatchingUp(MeshHandle room) =>
         room.Mesh.GetStatus().IsActive && (room.Mesh is PeerPigeonMesh { IsCatchingUp: true } || HasTimedOut(room));
+
+    // A hub that has just restarted reports every network as empty, also one whose only copies are at a replica that has not reconnected yet.
+    private bool AwaitsReturningMembers(MeshHandle room)
+    {
+        if (room.Mesh is not PeerPigeonMesh { View: { Stores: null, Overlay.HubWarmupLeft: > 0 and var left } view })
+            return false;
+        if (room.Mesh.Storage.CatchUp != CatchUpState.Alone)
+            return false;
+
+        _aloneAtNewHub.TryAdd(room.Name, (_time.GetTimestamp(), TimeSpan.FromMilliseconds(left)));
+        (long since, TimeSpan warmup) = _aloneAtNewHub[room.Name];
+        return _time.GetElapsedTime(since) < warmup || view.Status.Hub.HomeCount > 1;
+    }
 
     private static string Name(string[] rooms) => string.Join(", ", rooms.Take(RoomsHealthCheck.MaxNamed).Select(room => $"'{room}'"));
 

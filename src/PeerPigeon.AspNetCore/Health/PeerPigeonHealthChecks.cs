@@ -31,6 +31,7 @@ public static class PeerPigeonHealthChecks
         ArgumentNullException.ThrowIfNull(builder);
         string suffix = mesh.Length == 0 ? "" : $"-{mesh}";
         builder.Services.TryAddSingleton<InitialRooms>();
+        builder.Services.TryAddSingleton(services => new StuckTurns(services.GetService<TimeProvider>() ?? TimeProvider.System));
         return builder
             .Add(new HealthCheckRegistration($"peerpigeon-live{suffix}", CreateLive, failureStatus: null, [LiveTag]))
             .Add(new HealthCheckRegistration($"peerpigeon-ready{suffix}", CreateReady, failureStatus: null, [ReadyTag]));
@@ -50,7 +51,10 @@ public static class PeerPigeonHealthChecks
         if (name != MeshRegistry.DefaultName)
             return Check(registry.Get(name));
         IEnumerable<string> declared = registry.Options.ContainsKey(name) ? [name] : registry.Options.Keys;
-        return new RoomsHealthCheck([.. declared.Select(registry.Get)], registry, Check, initial);
+        return new RoomsHealthCheck([.. declared.Select(registry.Get)], registry, Check, initial)
+        {
+            Turns = initial is null ? null : services.GetRequiredService<StuckTurns>(),
+        };
     }
 
     private sealed class Live(MeshHealth health) : IHealthCheck

@@ -13,6 +13,9 @@ internal sealed class RoomsHealthCheck(
 {
     public const int MaxNamed = 10;
 
+    /// <summary>Null for the liveness check.</summary>
+    public StuckTurns? Turns { get; init; }
+
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         HealthCheckResult result = await CombineAsync(context, cancellationToken);
@@ -40,6 +43,8 @@ internal sealed class RoomsHealthCheck(
         int total = rooms.Select(room => room.Name).Union(troubles.Select(trouble => trouble.Room), StringComparer.Ordinal).Count();
         Dictionary<string, object> data = new(own.Data, StringComparer.Ordinal) { ["rooms"] = total, ["rooms.troubled"] = troubles.Length };
         List<string> parts = [.. problems.Where(problem => problem.Room is null).Select(problem => problem.ToString())];
+        if (Turns?.Describe(rooms) is { } stuck)
+            parts.Add(stuck);
         if (troubles.Length > 0)
             parts.Add($"{troubles.Length} of {total} rooms have trouble: {string.Join("; ", troubles.Take(MaxNamed))}");
         if (parts.Count == 0)

@@ -100,6 +100,12 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         return base.StartAsync(cancellationToken);
     }
 
+    Task IRoomParticipant.CheckListedAsync(MeshHandle room, CancellationToken cancellationToken) =>
+        _rooms?.Get(room).RequireFormerKeyAsync(cancellationToken) ?? Task.CompletedTask;
+
+    Task<bool> IRoomParticipant.WasDeletedAsync(MeshHandle room, CancellationToken cancellationToken) =>
+        _rooms?.Get(room).WasDeletedAsync(cancellationToken) ?? Task.FromResult(false);
+
     void IRoomParticipant.OnOpening(MeshHandle room)
     {
         _hasRooms = true;

@@ -94,7 +94,8 @@ internal sealed class SessionActor : UntypedActor
     private void OnAccepted()
     {
         _nonce = null;
-        _session.Send(HubFrames.Connected(_session.Peer, _context.Description, Timestamp));
+        TimeSpan? uptime = Context.System.Scheduler.MonotonicClock - _context.StartedAt;
+        _session.Send(HubFrames.Connected(_session.Peer, _context.Description with { UptimeMs = (long?)uptime?.TotalMilliseconds }, Timestamp));
         Open();
     }
 

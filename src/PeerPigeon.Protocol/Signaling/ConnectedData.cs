@@ -38,7 +38,10 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
 {
-    private static readonly JsonFieldNames Names = new("name", "version", "epoch", "capabilities");
+    private static readonly JsonFieldNames Names = new("name", "version", "epoch", "capabilities", "uptimeMs");
+
+    /// <summary>For how long the hub has run, if it says so. Just after its start, the peers of a network may still be reconnecting.</summary>
+    internal long? UptimeMs { get; init; }
 
     /// <summary>Reads the value of <c>hub</c>.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out HubDescription? hub, out Rejection rejection)
@@ -50,6 +53,7 @@ public sealed record HubDescription(string Name, string Version, string Epoch, I
             fields.Text("epoch", ProtocolLimits.MaxNameLength),
             fields.Capabilities())
         {
+            UptimeMs = fields.OptionalInteger("uptimeMs", min: 0),
             Extra = fields.Extra(),
         };
         return fields.Done(ref hub, out rejection);
@@ -61,5 +65,7 @@ public sealed record HubDescription(string Name, string Version, string Epoch, I
         output.Text("version"u8, Version);
         output.Text("epoch"u8, Epoch);
         output.Texts("capabilities"u8, Capabilities);
+        if (UptimeMs is { } uptime)
+            output.Integer("uptimeMs"u8, uptime);
     }
 }

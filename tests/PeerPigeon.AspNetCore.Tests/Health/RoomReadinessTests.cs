@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using PeerPigeon.Actors;
+using PeerPigeon.Hub;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.AspNetCore.Tests;
@@ -56,6 +57,48 @@ public sealed class RoomReadinessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Empty_network_at_a_hub_that_has_just_started_is_not_believed_at_once()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
+        await using ApiHost host = await ApiHost.StartAsync(
+            services => services.AddSingleton<TimeProvider>(_time).AddPeerPigeon().AddHealthChecks().AddPeerPigeon(), _ => { });
+        MeshOptions options = new() { SignalingUrl = new Uri(hub.Urls[0]), AllowGlobalFallback = false };
+        MeshHandle room = await host.Services.GetRequiredService<MeshRegistry>().OpenAsync("acme", options);
+        await _world.WaitUntilAsync(() => room.Mesh.Storage.CatchUp == CatchUpState.Alone);
+
+        Assert.StartsWith("waiting for 1 rooms", (await CheckAsync(host.Services)).Description);
+        _time.Advance(TimeSpan.FromSeconds(30));
+        await _world.WaitUntilAsync(async () => (await CheckAsync(host.Services)).Status == HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task Rooms_whose_handlers_hold_all_turns_are_named()
+    {
+        TaskCompletionSource<int> release = new();
+        var running = 0;
+        _tenants.BeforeSetUp = room =>
+        {
+            room.AddHandler("hang", (TopicMessage<int> _) => Interlocked.Increment(ref running) > 0 ? release.Task : null);
+            return Task.CompletedTask;
+        };
+        TenantReplica replica = await StartAsync("replica", "peerpigeon.messaging.host-handlers = 2");
+        await UntilReadyAsync(replica);
+        CallOptions patient = new() { Timeout = TimeSpan.FromMinutes(5) };
+        Task[] calls = [.. replica.Registry.Rooms.Select(room => room.Mesh.AskAsync<int>(room.Mesh.PeerId, "hang", 0, patient))];
+        await _world.WaitUntilAsync(() => Volatile.Read(ref running) == 2);
+
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(replica)).Status);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        HealthReportEntry stuck = await CheckAsync(replica);
+        release.SetResult(0);
+        await Task.WhenAll(calls);
+
+        Assert.Equal(HealthStatus.Degraded, stuck.Status);
+        Assert.Contains("'acme' (1), 'globex' (1) have held all turns", stuck.Description);
+        await _world.WaitUntilAsync(async () => (await CheckAsync(replica)).Status == HealthStatus.Healthy);
+    }
+
+    [Fact]
     public async Task Trouble_after_the_start_only_degrades_the_host()
     {
         TenantReplica replica = await StartAsync("replica");
@@ -103,13 +146,15 @@ public sealed class RoomReadinessTests : IAsyncLifetime
         Assert.Contains("wrong password", result.Description);
     }
 
-    private static async Task<HealthReportEntry> CheckAsync(TenantReplica replica) =>
-        (await replica.Host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-ready"];
+    private static Task<HealthReportEntry> CheckAsync(TenantReplica replica) => CheckAsync(replica.Host.Services);
+
+    private static async Task<HealthReportEntry> CheckAsync(IServiceProvider services) =>
+        (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-ready"];
 
     private Task UntilReadyAsync(TenantReplica replica) =>
         _world.WaitUntilAsync(async () => (await CheckAsync(replica)).Status != HealthStatus.Unhealthy);
 
-    private Task<TenantReplica> StartAsync(string name) => TenantReplica.StartAsync(
+    private Task<TenantReplica> StartAsync(string name, string settings = "") => TenantReplica.StartAsync(
         TenantReplica.WithoutVolume(_world, name), _tenants,
-        services => services.AddSingleton<TimeProvider>(_time).AddHealthChecks().AddPeerPigeon());
+        services => services.AddSingleton<TimeProvider>(_time).AddHealthChecks().AddPeerPigeon(), settings);
 }

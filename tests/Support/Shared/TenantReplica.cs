@@ -71,7 +71,8 @@ internal sealed class TenantReplica : ILoggerProvider, ILogger
     /// <param name="machine">Runs the host.</param>
     /// <param name="tenants">Null for a host that opens its rooms itself.</param>
     /// <param name="configure">Adds services.</param>
-    public static TenantReplica Build(TestMachine machine, TenantTable? tenants, Action<IServiceCollection>? configure = null)
+    /// <param name="hocon">Further settings.</param>
+    public static TenantReplica Build(TestMachine machine, TenantTable? tenants, Action<IServiceCollection>? configure = null, string hocon = "")
     {
         TenantReplica replica = new(machine);
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -79,6 +80,7 @@ internal sealed class TenantReplica : ILoggerProvider, ILogger
         machine.Attach(builder);
         builder.Logging.AddProvider(replica);
         builder.Services.AddAkka("backend", akka => akka
+            .AddHocon(hocon, HoconAddMode.Prepend)
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithPeerPigeonRooms(builder.Configuration));
         if (tenants is not null)
@@ -89,9 +91,10 @@ internal sealed class TenantReplica : ILoggerProvider, ILogger
     }
 
     /// <inheritdoc cref="Build" />
-    public static async Task<TenantReplica> StartAsync(TestMachine machine, TenantTable? tenants, Action<IServiceCollection>? configure = null)
+    public static async Task<TenantReplica> StartAsync(
+        TestMachine machine, TenantTable? tenants, Action<IServiceCollection>? configure = null, string hocon = "")
     {
-        TenantReplica replica = Build(machine, tenants, configure);
+        TenantReplica replica = Build(machine, tenants, configure, hocon);
         await replica.Host.StartAsync();
         return replica;
     }

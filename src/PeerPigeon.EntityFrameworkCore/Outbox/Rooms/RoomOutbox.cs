@@ -60,6 +60,27 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     public bool IsRegisteredAt(string address) => _registration is { } known && known.Address == address && known.Home == Mesh.OriginalNetworkName;
 
+    /// <summary>Keeps a room that has had a key from opening its network to everybody. Without a state directory, only the database knows.</summary>
+    /// <exception cref="InvalidOperationException">It has had one.</exception>
+    public async Task RequireFormerKeyAsync(CancellationToken cancel)
+    {
+        NetworkName home = Mesh.OriginalNetworkName;
+        if (NetworkKinds.Of(Peer, home) != NetworkKind.Open)
+            return;
+        await using AsyncServiceScope scope = CreateScope();
+        if (await _rows.FindKindAsync(Environment.ContextOf(scope.ServiceProvider), cancel) is > NetworkKind.Open and var former)
+            throw new InvalidOperationException(DescribeLostKey(former, home));
+    }
+
+    /// <summary>Whether the room's record has been deleted since the room has registered, or now belongs to another network.</summary>
+    public async Task<bool> WasDeletedAsync(CancellationToken cancel)
+    {
+        if (_registration is not { Home: var home })
+            return false;
+        await using AsyncServiceScope scope = CreateScope();
+        return !await _rows.IsRecordedInAsync(Environment.ContextOf(scope.ServiceProvider), home, cancel);
+    }
+
     /// <summary>What the room has last found, without a query.</summary>
     public OutboxReport Report()
     {
@@ -130,8 +151,11 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         if (home.IsGlobal && (Peer.IsGlobalByRoomName || !Peer.IsNetworkConfigured))
             return $"the outbox of the room '{Name}' does not send to the public network 'global' by default; set the room's NetworkName";
-        if (_registration is not { Record.Kind: var former } || former <= NetworkKinds.Of(Peer, home))
-            return null;
+        return _registration is { Record.Kind: var former } && former > NetworkKinds.Of(Peer, home) ? DescribeLostKey(former, home) : null;
+    }
+
+    private string DescribeLostKey(NetworkKind former, NetworkName home)
+    {
         string lacking = former == NetworkKind.Managed ? "its state directory or a new Invitation" : "its NetworkKey";
         return $"the room '{Name}' has been in a more closed network than '{home}'; open it with {lacking}. To leave that network on purpose, "
             + $"delete the room, or the row '{_rows.RecordName}' of the table PeerPigeonOutboxLease";

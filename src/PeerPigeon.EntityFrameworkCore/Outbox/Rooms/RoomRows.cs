@@ -68,6 +68,30 @@ internal sealed class RoomRows(string room)
         }
     }
 
+    /// <summary>The most closed kind of network that the room has had; null if it has no record, as in a database that does not exist yet.</summary>
+    public async Task<NetworkKind?> FindKindAsync(DbContext db, CancellationToken cancel)
+    {
+        if (!await db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancel))
+            return null;
+        try
+        {
+            LeaseRow? record = await Named(db, RecordName).AsNoTracking().SingleOrDefaultAsync(cancel);
+            return record is null or { Holder: Deleted } ? null : KindOf(record);
+        }
+        catch (DbException error) when (SqlErrors.IsMissingTable(error))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether the room has a record that may include a network. A change of key keeps the record, and a deletion ends it.</summary>
+    public Task<bool> IsRecordedInAsync(DbContext db, NetworkName home, CancellationToken cancel)
+    {
+        Guid network = Tables.Hash(home.WireName);
+        Guid several = Guid.Empty;
+        return Named(db, RecordName).AnyAsync(row => row.Holder != Deleted && (row.Version == network || row.Version == several), cancel);
+    }
+
     /// <summary>Deletes the room's messages, keys and leases. A database or a schema that has been dropped has none.</summary>
     public async Task DeleteAsync(DbContext db, CancellationToken cancel)
     {

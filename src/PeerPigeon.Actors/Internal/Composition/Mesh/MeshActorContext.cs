@@ -19,7 +19,7 @@ internal sealed class MeshActorContext
         Clock = mesh.ClockOf(actor);
         Random = mesh.Ports.NewRandom();
         Handlers = new(mesh, view.Handlers, Log);
-        Report = new(view, Handlers, Log);
+        Report = new(view, Handlers, Log, mesh.Settings.Fallback.Rules.HubWarmup);
         PrepareView(mesh, actor.System.Scheduler);
         Children = new(mesh, view, Home, retained, actor);
         Dispatch = new(Children.Networks, actor.Self);

@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 /// <param name="view">Receives the state.</param>
 /// <param name="handlers">Invokes the application's handlers.</param>
 /// <param name="log">Receives problems that need an operator's attention.</param>
-internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, ILoggingAdapter log)
+internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, ILoggingAdapter log, TimeSpan hubWarmup)
 {
     private ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted> _counted =
         ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted>.Empty;
@@ -57,6 +57,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(SignalingProtocol.HubJoined joined)
     {
         view.Overlay.IsHubLost = false;
+        view.Overlay.HubWarmupLeft = (int)Math.Clamp((hubWarmup.TotalMilliseconds - joined.Description?.UptimeMs) ?? 0, 0, int.MaxValue);
         string who = joined.Description is { } hub ? $"{hub.Name} {hub.Version}" : "hub";
         Change(
             MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });

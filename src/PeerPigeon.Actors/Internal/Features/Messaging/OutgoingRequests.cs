@@ -98,7 +98,9 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
                 break;
             case ReplyStatus.Busy:
                 request.Refusal = new(
-                    MeshErrors.Busy, $"{handler} has more requests than it can answer in time; try again later, or raise its MaxConcurrency");
+                    MeshErrors.Busy,
+                    $"{handler} has more requests than it can answer in time; try again later, or raise its MaxConcurrency, "
+                    + "or its host's messaging.host-handlers if that is set");
                 FailOver(request, request.Refusal);
                 break;
             default:

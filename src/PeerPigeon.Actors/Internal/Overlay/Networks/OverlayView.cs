@@ -40,6 +40,9 @@ internal sealed class OverlayView(MeshStatus initial)
     /// <summary>Whether the last attempt to reach a hub has failed, and no other hub is being tried at once.</summary>
     public volatile bool IsHubLost;
 
+    /// <summary>The milliseconds of <c>fallback.hub-warmup</c> that the hub had not yet run for when this peer joined it.</summary>
+    public volatile int HubWarmupLeft;
+
     /// <summary>Whether the home network has servers, and this peer reaches none of them.</summary>
     public volatile bool AwaitsServer;
 

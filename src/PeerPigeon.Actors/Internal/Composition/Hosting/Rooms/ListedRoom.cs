@@ -32,6 +32,7 @@ internal sealed class ListedRoom
     private long? _openingSince;
     private TaskCompletionSource _attempted = NewSignal();      // by an attempt that has used the listed network and key
     private TaskCompletionSource<Exception?>? _reopening;
+    private Task _succession = Task.CompletedTask;
     private MeshRegistry.Problem? _failure;
     private MeshRegistry.Problem? _conflict;
     private bool _isRemoved;
@@ -82,8 +83,8 @@ internal sealed class ListedRoom
             bool wasAttempted = _attempted.Task.IsCompleted;
             _listed = listed;
             Review();
-            if (_handle is not null)
-                return Task.CompletedTask;
+            if (_handle is { } open)
+                return _conflict?.Code == MeshRegistry.Problem.OtherNetwork ? FindSuccessor(open) : Task.CompletedTask;
 
             if (hasChanged && wasAttempted)
                 _attempted = NewSignal();
@@ -266,6 +267,27 @@ internal sealed class ListedRoom
         if (isRotated)
             MeshLog.RoomKeyRotated.To(Log);
         _accepted = _listed;
+    }
+
+    private Task FindSuccessor(MeshHandle open)
+    {
+        if (_succession.IsCompleted)
+            _succession = Detached.Run(() => ReopenIfDeletedAsync(open), TaskScheduler.Default);
+        return _succession;
+    }
+
+    // A name that is deleted and listed again between two reads looks like a change of its key, but the former tenant must lose its access.
+    private async Task ReopenIfDeletedAsync(MeshHandle open)
+    {
+        try
+        {
+            if (await _opener.WasDeletedAsync(open, _ended.Token) && !open.Closed.IsCompleted)
+                await ReopenAsync();
+        }
+        catch (Exception)
+        {
+            // The room's problem stays reported, and the next read of the list tries again.
+        }
     }
 
     private MeshRegistry.Problem StillOpening() => new(

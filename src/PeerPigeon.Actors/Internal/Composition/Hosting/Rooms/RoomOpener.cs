@@ -44,6 +44,18 @@ internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvide
         }
     }
 
+    /// <inheritdoc cref="IRoomParticipant.WasDeletedAsync" />
+    public async Task<bool> WasDeletedAsync(MeshHandle room, CancellationToken cancel)
+    {
+        foreach (IRoomParticipant participant in services.GetServices<IRoomParticipant>())
+        {
+            if (await participant.WasDeletedAsync(room, cancel))
+                return true;
+        }
+
+        return false;
+    }
+
     // The time for which a room in this state may keep its slot.
     private static TimeSpan TurnOf(MeshHandle room)
     {
@@ -78,6 +90,8 @@ internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvide
 
     private async Task SetUpAsync(MeshHandle room, CancellationToken cancel)
     {
+        foreach (IRoomParticipant participant in services.GetServices<IRoomParticipant>())
+            await participant.CheckListedAsync(room, cancel);
         await using AsyncServiceScope scope = Registry.CreateScope(room);
         await resolveSource(scope.ServiceProvider).SetUpAsync(room, cancel);
     }

@@ -16,6 +16,17 @@ internal sealed class HandlerTurns(int limit)
     private readonly LinkedList<MeshTurns> _line = [];
     private readonly Dictionary<string, Loans> _loans = new(Topics.Comparer);
     private int _running;
+    private long _ended;
+
+    /// <summary>While all turns are taken, the number of those that have ever ended; otherwise null.</summary>
+    public long? EndedWhileFull
+    {
+        get
+        {
+            lock (_gate)
+                return _running >= limit ? _ended : null;
+        }
+    }
 
     // No mesh gets all turns, so that one whose handlers hang does not stop the others.
     private int LimitOfMesh => Math.Max(1, limit - 1);
@@ -55,6 +66,7 @@ internal sealed class HandlerTurns(int limit)
             }
 
             _running--;
+            _ended++;
             turn.Mesh.Running--;
             GrantFreeTurns();
         }

@@ -3,6 +3,8 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <summary>The place of one mesh at the <see cref="HandlerTurns"/> of its host, whose lock guards its state.</summary>
 internal sealed class MeshTurns(HandlerTurns host)
 {
+    public HandlerTurns Host => host;
+
     /// <summary>Its requests, the oldest first.</summary>
     public List<Turn> Waiting { get; } = [];
 
