@@ -13,7 +13,7 @@ from repository import ROOT, files, read, test_projects
 from runner import Suite
 
 # Test folders that are not features: they run the others in long scenarios or in a browser.
-SCENARIO_FOLDERS = {"Adversaries", "Backend", "Samples"}
+SCENARIO_FOLDERS = {"Adversaries", "Backend", "Deployment", "Samples"}
 
 
 class TierTests(unittest.TestCase):

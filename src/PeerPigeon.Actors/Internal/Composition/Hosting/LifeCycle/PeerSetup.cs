@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 

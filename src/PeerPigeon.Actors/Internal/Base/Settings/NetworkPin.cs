@@ -1,6 +1,4 @@
-using System.ComponentModel.DataAnnotations;
-
-namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>Keeps a wrong key in the application's list from moving a room to another network at the next restart.</summary>
 internal enum NetworkPin
@@ -14,6 +12,3 @@ internal enum NetworkPin
     /// <summary>The network replaces the saved one.</summary>
     Replace,
 }
-
-/// <summary>The options select another network than the one that the state directory has pinned.</summary>
-internal sealed class OtherNetworkException() : ValidationException("the options select another network than the one in the room's state directory");
