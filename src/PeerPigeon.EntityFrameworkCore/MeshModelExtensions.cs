@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -7,10 +6,6 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Adds the tables of the outbox and the inbox to a model. Call these methods in <c>OnModelCreating</c>, and then add a migration.</summary>
 public static class MeshModelExtensions
 {
-    // SQLite cannot compare a DateTimeOffset, and every provider keeps a number exactly.
-    private static readonly ValueConverter<DateTimeOffset, long> UnixMilliseconds =
-        new(time => time.ToUnixTimeMilliseconds(), number => DateTimeOffset.FromUnixTimeMilliseconds(number));
-
     /// <summary>Adds the tables <c>PeerPigeonOutbox</c>, <c>PeerPigeonOutboxLease</c> and <c>PeerPigeonOutboxNetwork</c>.</summary>
     /// <param name="model">The model of the context that saves the messages.</param>
     /// <param name="schema">The schema of the tables, or null for the model's default.</param>
@@ -24,7 +19,7 @@ public static class MeshModelExtensions
                 table.HasIndex(row => row.Id).IsUnique();
                 table.HasIndex(row => new { row.Network, row.State, row.Sequence });
                 table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
-                table.Property(row => row.CreatedAt).HasConversion(UnixMilliseconds);
+                table.Property(row => row.CreatedAt).HasTimeConversion();
                 table.Property(row => row.Options);
             })
             .Entity<NetworkRow>(table =>
@@ -50,12 +45,12 @@ public static class MeshModelExtensions
             {
                 table.ToTable("PeerPigeonInbox", schema).HasIndex(row => row.CreatedAt);
                 table.Property(row => row.Id).ValueGeneratedNever();
-                table.Property(row => row.CreatedAt).HasConversion(UnixMilliseconds);
+                table.Property(row => row.CreatedAt).HasTimeConversion();
             })
             .Entity<InboxHorizon>(table =>
             {
                 table.ToTable("PeerPigeonInboxHorizon", schema).Property(row => row.Id).ValueGeneratedNever();
-                table.Property(row => row.DeletedThrough).HasConversion(UnixMilliseconds);
+                table.Property(row => row.DeletedThrough).HasTimeConversion();
             });
     }
 }

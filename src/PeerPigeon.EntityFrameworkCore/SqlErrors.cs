@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Classifies errors by their SQLSTATE, however EF Core has wrapped them.</summary>
+/// <summary>Classifies errors by their SQLSTATE, or by their number if the driver has none, however EF Core has wrapped them.</summary>
 internal static class SqlErrors
 {
     private const string SerializationFailure = "40001";
@@ -10,6 +10,10 @@ internal static class SqlErrors
     private const string InFailedTransaction = "25P02";
     private const string UndefinedTable = "42P01";
     private const string UniqueViolation = "23505";
+
+    // Each server has two drivers, whose exceptions have the same name. This package references none of them.
+    private const string SqlServer = "SqlException";
+    private const string MySql = "MySqlException";
 
     /// <summary>Whether the transaction has lost against a concurrent one, and can be repeated.</summary>
     public static bool IsConflict(Exception error) => StateOf(error) is SerializationFailure or Deadlock;
@@ -21,7 +25,22 @@ internal static class SqlErrors
 
     /// <summary>Whether a table or its schema does not exist. SQLite has no code for that.</summary>
     public static bool IsMissingTable(DbException error) =>
-        error.SqlState == UndefinedTable || error.Message.Contains("no such table", StringComparison.Ordinal);
+        StateOf(error) == UndefinedTable || error.Message.Contains("no such table", StringComparison.Ordinal);
 
-    private static string? StateOf(Exception error) => (error.GetBaseException() as DbException)?.SqlState;
+    /// <summary>The SQLSTATE that PostgreSQL would report.</summary>
+    private static string? StateOf(Exception error)
+    {
+        if (error.GetBaseException() is not DbException cause)
+            return null;
+        Type type = cause.GetType();
+        object? number = type.Name is SqlServer or MySql ? type.GetProperty("Number")?.GetValue(cause) : null;
+        return (type.Name, number) switch
+        {
+            (SqlServer, 1205) or (MySql, 1213) => Deadlock,
+            (SqlServer, 3960) or (MySql, 1020) => SerializationFailure,      // A row has changed since the snapshot.
+            (SqlServer, 2601 or 2627) or (MySql, 1062) => UniqueViolation,
+            (SqlServer, 208) or (MySql, 1146) => UndefinedTable,
+            _ => cause.SqlState,
+        };
+    }
 }

@@ -9,9 +9,6 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Database operations that the outbox and the inbox share. They use no SQL of a particular provider.</summary>
 internal static class Tables
 {
-    /// <summary>The most rows that one statement changes, so that it never blocks the application's writes for long.</summary>
-    public const int MaxRowsPerStatement = 1000;
-
     /// <summary>Keeps a host from starting with a model that lacks the tables. A context that needs a room cannot be checked yet.</summary>
     public static void RequireInModel<TContext, TRow>(IServiceScopeFactory scopes, string method)
         where TContext : DbContext

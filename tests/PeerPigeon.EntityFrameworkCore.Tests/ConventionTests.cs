@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
@@ -14,6 +16,62 @@ public sealed class ConventionTests(Postgres postgres) : DatabaseSpec(postgres)
         string released = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Goldens", "model-0.5.0.txt"));
 
         Assert.Equal(released, ModelDescription.OfAllStores(), ignoreLineEndingDifferences: true);
+    }
+
+    [Theory]
+    [InlineData(Provider.Postgres, typeof(TimestampStore), "timestamptz", typeof(DateTimeOffset))]
+    [InlineData(Provider.Postgres, typeof(RetypedStore), "bigint", typeof(long))]
+    [InlineData(Provider.Postgres, typeof(UnconvertedStore), "timestamptz", null)]
+    [InlineData(Provider.Sqlite, typeof(TimestampStore), "timestamptz", typeof(long))]
+    public void Convention_for_times_changes_only_a_model_that_could_not_be_built(Provider provider, Type store, string column, Type? stored)
+    {
+        using Store db = new Database(provider, Connection: "", options => (Store)Activator.CreateInstance(store, options)!).Open();
+
+        IProperty[] times =
+            [.. db.Model.GetEntityTypes().SelectMany(entity => entity.GetProperties()).Where(time => time.ClrType == typeof(DateTimeOffset))];
+
+        Assert.Equal(3, times.Length);
+        Assert.All(times, time => Assert.Equal((column, stored), (time.GetColumnType(), time.GetTypeMapping().Converter?.ProviderClrType)));
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    [NotOnMariaDb("It has no such type")]
+    public async Task Outbox_and_retention_work_with_a_convention_for_times(Provider provider)
+    {
+        Func<DbContextOptions<Store>, Store>[] stores = [options => new TimestampStore(options), options => new RetypedStore(options)];
+        foreach ((int index, Func<DbContextOptions<Store>, Store> store) in stores.Index())
+        {
+            Site shop = await StartSiteAsync($"shop-{index}", database: await NewDatabaseAsync(provider, store));
+            await using Store db = shop.Database.Open();
+            DateTimeOffset old = DateTimeOffset.UtcNow.AddDays(-2).ToOffset(TimeSpan.FromHours(2));
+            db.Add(new InboxKey { Id = Guid.NewGuid(), CreatedAt = old });
+            await db.SaveChangesAsync();
+            shop.Send(shop.Address, [1]);
+            await UntilEmptyAsync(shop);
+
+            await new InboxRetention(TimeSpan.FromDays(1), TimeProvider.System).CleanUpAsync(db, CancellationToken.None);
+            shop.Clock.Error = TimeSpan.FromDays(-3);
+            shop.Send(shop.Address, [2]);
+            await UntilStatesAsync(shop, OutboxState.Failed);
+
+            Assert.Equal([1], shop.Database.Booked);
+            Assert.Equal(old.ToUnixTimeMilliseconds(), (await db.Set<InboxHorizon>().SingleAsync()).DeletedThrough.ToUnixTimeMilliseconds());
+        }
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Row_is_not_sent_in_a_network_whose_name_differs_only_in_case(Provider provider)
+    {
+        await using Store db = (await NewDatabaseAsync(provider)).Open();
+        db.Add(new OutboxMessage { Network = "Chain" });
+        await db.SaveChangesAsync();
+
+        Task<List<OutboxMessage>> read = new OutboxTable(db, NetworkName.Parse("chain")).ReadPendingAsync([], [], bytes: 1, CancellationToken.None);
+
+        if (provider == Provider.MariaDb)
+            Assert.Contains("collation", (await Assert.ThrowsAsync<InvalidOperationException>(() => read)).Message, StringComparison.Ordinal);
+        else
+            Assert.Empty(await read);
     }
 
     [Theory, OnSqlite, OnPostgres]
@@ -37,6 +95,7 @@ public sealed class ConventionTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [NotOnMariaDb("It also enforces the length of the payload")]
     public async Task Value_is_refused_only_if_the_database_enforces_the_length(Provider provider)
     {
         Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider, options => new ShortStore(options)));

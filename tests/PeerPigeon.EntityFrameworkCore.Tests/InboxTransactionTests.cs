@@ -11,6 +11,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
 {
     [Theory, OnSqlite, OnPostgres]
     [Trait("Tier", "Commit")]
+    [NotOnMariaDb("Such an error does not abort its transaction")]
     public async Task Effect_that_hides_an_aborted_transaction_is_not_confirmed(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);
@@ -51,6 +52,21 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
         await Assert.ThrowsAsync<InvalidOperationException>(() => BookAsync(NewInbox("billing"), database, Sale(1), async db =>
         {
             await db.Database.RollbackTransactionAsync();
+            db.Add(new Booking(2) { Id = 100 });
+        }));
+
+        Assert.Empty(database.Booked);
+    }
+
+    // MySQL does this to the victim of a deadlock.
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Changes_after_a_rollback_that_EF_Core_has_not_seen_are_not_saved(Provider provider)
+    {
+        Database database = await NewDatabaseAsync(provider);
+
+        await Assert.ThrowsAnyAsync<Exception>(() => BookAsync(NewInbox("billing"), database, Sale(1), async db =>
+        {
+            await db.Database.ExecuteSqlRawAsync("ROLLBACK");
             db.Add(new Booking(2) { Id = 100 });
         }));
 

@@ -10,6 +10,7 @@ public sealed class LeaseTests(Postgres postgres) : DatabaseSpec(postgres)
     private readonly SteppedClock _clock = new();
 
     [Theory, OnSqlite, OnPostgres]
+    [NotOnMariaDb("It has no ON CONFLICT, so EF Core logs the duplicate key")]
     public async Task Instance_that_loses_the_race_for_a_lease_logs_no_error(Provider provider)
     {
         List<string> errors = [];

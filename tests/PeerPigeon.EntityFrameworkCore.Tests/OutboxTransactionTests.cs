@@ -20,6 +20,7 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
     }
 
     [Theory, OnSqlite, OnPostgres]
+    [NotOnMariaDb("Such an error does not abort its transaction")]
     public async Task Aborted_transaction_sends_nothing_and_does_not_use_up_the_key(Provider provider)
     {
         Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider) with { Retries = false });
@@ -132,7 +133,7 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
         Assert.Equal(id, await AddAtAsync(hour: 100));
         Assert.Equal(id, await AddAtAsync(hour: 200));
 
-        database.Use(db => db.Set<OutboxMessage>().ExecuteDelete());
+        database.Execute("""DELETE FROM "PeerPigeonOutbox" """);
 
         Assert.Equal(id, await AddAtAsync(hour: 300));
         Assert.Equal(id, await AddAtAsync(hour: 324));

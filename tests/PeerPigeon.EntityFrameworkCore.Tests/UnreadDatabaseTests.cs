@@ -90,6 +90,8 @@ public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgr
     // Without retries, EF Core does not buffer a query.
     private static Database Respell(Database database, int variant)
     {
+        if (database.Provider == Provider.MariaDb)
+            return database with { Connection = $"{database.Connection};Connection Timeout={60 + variant}" };
         if (database.Provider == Provider.Postgres)
         {
             string otherHost = database.Connection.Replace("Host=", "Server=/.", StringComparison.Ordinal);

@@ -45,11 +45,7 @@ internal sealed class InboxRetention(TimeSpan retention, TimeProvider time)
             return;
 
         await RaiseHorizonAsync(db, last, cancel);
-        IQueryable<InboxKey> page = keys.Where(key => key.CreatedAt <= last).OrderBy(key => key.CreatedAt).Take(Tables.MaxRowsPerStatement);
-        int deleted;
-        do
-            deleted = await page.ExecuteDeleteAsync(cancel);
-        while (deleted == Tables.MaxRowsPerStatement);
+        await db.DeleteInPagesAsync(keys.Where(key => key.CreatedAt <= last), key => key.CreatedAt, key => key.Id, cancel);
     }
 
     private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;

@@ -180,8 +180,10 @@ public sealed class MeshInbox<TContext>
             return 0;
         }
 
-        // After a rollback by the effect, its remaining changes would be saved without the keys.
-        if (db.Database.CurrentTransaction != transaction)
+        // After a rollback by the effect, its remaining changes would be saved without the keys. MySQL also rolls back for a deadlock,
+        // which the effect may have caught, and then commits each further statement by itself.
+        bool failsAfterRollback = db.IsOnPostgres() || db.IsOnSqlite();
+        if (db.Database.CurrentTransaction != transaction || !failsAfterRollback)
             await RequireNotAbortedAsync(claim, cancel);
         await db.SaveChangesAsync(cancel);
         await RequireNotAbortedAsync(claim, cancel);

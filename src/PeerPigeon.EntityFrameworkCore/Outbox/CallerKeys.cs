@@ -54,17 +54,20 @@ internal static class CallerKeys
     /// <returns>Whether more may be left.</returns>
     public static async Task<bool> CleanUpSomeAsync(DbContext db, DateTimeOffset now, CancellationToken cancel)
     {
-        IQueryable<LeaseRow> keys = db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(Prefix)).OrderBy(row => row.Network);
+        IQueryable<LeaseRow> keys = db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(Prefix));
         if (!await keys.AnyAsync(cancel))
             return false;
 
         string current = Format(now);
         string expiry = Format(now + Retention);
         IQueryable<OutboxMessage> messages = db.AllRows<OutboxMessage>();
-        int deleted = await keys.Where(row => row.Holder.CompareTo(current) < 0).Take(Tables.MaxRowsPerStatement).ExecuteDeleteAsync(cancel);
-        int dated = await keys.Where(row => row.Holder == Never && !messages.Any(message => message.Id == row.Version))
-            .Take(Tables.MaxRowsPerStatement).ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, expiry), cancel);
-        return Math.Max(deleted, dated) == Tables.MaxRowsPerStatement;
+        IQueryable<LeaseRow> expired = keys.Where(row => row.Holder.CompareTo(current) < 0);
+        IQueryable<LeaseRow> undated = keys.Where(row => row.Holder == Never && !messages.Any(message => message.Id == row.Version));
+        bool hasExpired = await expired.ChangePageAsync(row => row.Network, row => row.Network, page => db.DeleteAsync(page, cancel), cancel);
+        bool hasUndated = await undated.ChangePageAsync(
+            row => row.Network, row => row.Network, page => page.ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, expiry), cancel),
+            cancel);
+        return hasExpired || hasUndated;
     }
 
     // The value of a message from a failed transaction may refer to rows that were rolled back, so the new attempt replaces it.

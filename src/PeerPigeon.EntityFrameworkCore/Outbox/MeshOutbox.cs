@@ -115,7 +115,7 @@ public sealed class MeshOutbox<TContext>
         string network = sender.Mesh.OriginalNetworkName.WireName;
 
         // No relay may ever come for a row of another network.
-        bool isFound = await message.Where(row => row.Network != network).ExecuteDeleteAsync(cancellationToken) > 0
+        bool isFound = await db.DeleteAsync(message.Where(row => row.Network != network), cancellationToken) > 0
             || await message.ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Discarding), cancellationToken) > 0;
         sender.Wake();
         return isFound;

@@ -72,7 +72,7 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
 
     /// <summary>Lets another instance take over at once.</summary>
     public Task ReleaseAsync(DbContext db, CancellationToken cancel) =>
-        RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer).ExecuteDeleteAsync(cancel);
+        db.DeleteAsync(RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer), cancel);
 
     private bool IsAvailable(TimeSpan age)
     {

@@ -36,10 +36,12 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     /// <summary>Makes enqueued rows pending again.</summary>
     /// <returns>Whether more may be left.</returns>
-    public async Task<bool> ResetSomeAsync(CancellationToken cancel) =>
-        await Rows.Where(row => row.State == OutboxState.Enqueued).OrderBy(row => row.Sequence).Take(Tables.MaxRowsPerStatement)
-            .ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel)
-        == Tables.MaxRowsPerStatement;
+    public Task<bool> ResetSomeAsync(CancellationToken cancel) =>
+        Rows.Where(row => row.State == OutboxState.Enqueued).ChangePageAsync(
+            row => row.Sequence, row => row.Sequence,
+            page => page.ExecuteUpdateAsync(
+                set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel),
+            cancel);
 
     /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>
     /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
@@ -49,8 +51,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         List<long> chosen = [];
         foreach (var row in await pending
             .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
-            .Select(row => new { row.Sequence, row.Payload.Length }).Take(PageSize).ToListAsync(cancel))
+            .Select(row => new { row.Sequence, row.Network, row.Payload.Length }).Take(PageSize).ToListAsync(cancel))
         {
+            RequireOwn(row.Network);
             chosen.Add(row.Sequence);
             if ((bytes -= row.Length) <= 0)
                 break;
@@ -94,7 +97,17 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
-        ids.Count == 0 ? Task.CompletedTask : db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteDeleteAsync(cancel);
+        ids.Count == 0 ? Task.CompletedTask : db.DeleteAsync(db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)), cancel);
+
+    // The names of networks are case-sensitive, but the default collations of MySQL and SQL Server are not.
+    private void RequireOwn(string rowNetwork)
+    {
+        if (rowNetwork == _network)
+            return;
+        throw new InvalidOperationException(
+            $"the database takes the network '{rowNetwork}' for '{_network}', and would mix their messages; give the column Network of "
+            + "PeerPigeonOutbox and PeerPigeonOutboxLease a binary collation");
+    }
 
     /// <summary>Applies changes that differ only in their rows and message ids, in one statement.</summary>
     private Task<int> UpdateAlikeAsync(RowChange[] changes, CancellationToken cancel)

@@ -17,7 +17,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
     public async Task Two_hundred_idle_tenants_cost_one_query_for_each_poll(Provider provider)
     {
         Database shared = await NewDatabaseAsync(provider);
-        Database labelled = provider == Provider.Sqlite ? shared : shared with { Connection = $"{shared.Connection};Application Name=backend" };
+        Database labelled = provider != Provider.Postgres ? shared : shared with { Connection = $"{shared.Connection};Application Name=backend" };
         Tenant[] tenants = [.. Enumerable.Range(0, 200).Select(number => AddTenant($"tenant-{number}", labelled))];
         Backend backend = AddBackend();
         backend.Build();

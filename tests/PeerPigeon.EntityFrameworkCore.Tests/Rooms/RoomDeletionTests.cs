@@ -15,7 +15,7 @@ public sealed class RoomDeletionTests(Postgres postgres) : RoomSpec(postgres)
         Tenant acme = AddTenant("acme", shared);
         Tenant lookalike = AddTenant("Acme", shared);
         Backend former = await StartBackendAsync(acme, lookalike);
-        await former.SendAsync(acme, Enumerable.Range(0, Tables.MaxRowsPerStatement + 1));
+        await former.SendAsync(acme, Enumerable.Range(0, Pages.MaxRows + 1));
         await former.SendAsync(acme, [1], options: Keyed);
         Guid[] kept = await former.SendAsync(lookalike, [2], options: Keyed);
         await UntilAsync(() => LeasesOf(shared).Length == 2);

@@ -21,7 +21,7 @@ public sealed class CommandCounter : DbCommandInterceptor
     public override ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default)
     {
-        string sql = command.CommandText.Replace("\"", "", StringComparison.Ordinal);
+        string sql = command.CommandText.Replace("\"", "", StringComparison.Ordinal).Replace("`", "", StringComparison.Ordinal);
         if (sql.EndsWith("GROUP BY p.Network", StringComparison.Ordinal))
         {
             lock (_gate)

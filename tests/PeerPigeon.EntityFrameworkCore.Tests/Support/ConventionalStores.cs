@@ -1,6 +1,7 @@
 using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
 
@@ -28,5 +29,37 @@ public sealed class FilteredStore(DbContextOptions<Store> options) : Store(optio
         base.OnModelCreating(modelBuilder);
         foreach (IMutableEntityType entity in modelBuilder.Model.GetEntityTypes())
             entity.SetQueryFilter(Expression.Lambda(Expression.Constant(false), Expression.Parameter(entity.ClrType)));
+    }
+}
+
+/// <summary>Gives all times PostgreSQL's type.</summary>
+public class TimestampStore(DbContextOptions<Store> options) : Store(options)
+{
+    protected override void ConfigureConventions(ModelConfigurationBuilder configurationBuilder) =>
+        configurationBuilder.Properties<DateTimeOffset>().HaveColumnType("timestamptz");
+}
+
+/// <summary>One way to make that convention work with version 0.6.0: other column types.</summary>
+public sealed class RetypedStore(DbContextOptions<Store> options) : TimestampStore(options)
+{
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        base.OnModelCreating(modelBuilder);
+        foreach (IMutableProperty time in modelBuilder.Model.GetEntityTypes().SelectMany(entity => entity.GetProperties()))
+        {
+            if (time.ClrType == typeof(DateTimeOffset))
+                time.SetColumnType("bigint");
+        }
+    }
+}
+
+/// <summary>The other way: no conversions.</summary>
+public sealed class UnconvertedStore(DbContextOptions<Store> options) : TimestampStore(options)
+{
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        base.OnModelCreating(modelBuilder);
+        foreach (IMutableProperty property in modelBuilder.Model.GetEntityTypes().SelectMany(entity => entity.GetProperties()))
+            property.SetValueConverter((ValueConverter?)null);
     }
 }

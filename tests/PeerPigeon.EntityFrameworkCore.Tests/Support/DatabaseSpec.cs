@@ -14,6 +14,9 @@ public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFi
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-ef-").FullName;
     private RealTimeWorld? _world;
 
+    /// <summary>Set while <see cref="MariaDbTests"/> runs a test of this class.</summary>
+    internal MariaDb? MariaDb { get; set; }
+
     protected RealTimeWorld World => _world ??= new();
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -33,8 +36,13 @@ public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFi
 
     protected async Task<Database> NewDatabaseAsync(Provider provider = Provider.Sqlite, Func<DbContextOptions<Store>, Store>? newContext = null)
     {
-        string file = Path.Combine(_directory, $"{Guid.NewGuid()}.db");
-        Database database = new(provider, provider == Provider.Sqlite ? $"Data Source={file}" : await postgres.NewDatabaseAsync(), newContext);
+        string connection = provider switch
+        {
+            Provider.Sqlite => $"Data Source={Path.Combine(_directory, $"{Guid.NewGuid()}.db")}",
+            Provider.Postgres => await postgres.NewDatabaseAsync(),
+            _ => await MariaDb!.NewDatabaseAsync(),
+        };
+        Database database = new(provider, connection, newContext);
         await using Store db = database.Open();
         await db.Database.EnsureCreatedAsync();
         return database;

@@ -8,6 +8,7 @@ public enum Provider
 {
     Sqlite,
     Postgres,
+    MariaDb,
 }
 
 /// <summary>A PostgreSQL server on a Unix socket in a temporary directory. It starts when a test first needs it.</summary>

@@ -41,6 +41,8 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
     {
         if (Provider == Provider.Sqlite)
             options.UseSqlite(Connection);
+        else if (Provider == Provider.MariaDb)
+            options.UseMySQL(Connection);
         else
             options.UseNpgsql(Connection, Retries ? postgres => postgres.EnableRetryOnFailure() : null);
     }
@@ -55,5 +57,5 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
 
     public OutboxMessage[] Outbox => Use(db => db.Set<OutboxMessage>().AsNoTracking().OrderBy(row => row.Sequence).ToArray());
 
-    public void Execute(string sql) => Use(db => db.Database.ExecuteSqlRaw(sql));
+    public void Execute(string sql) => Use(db => db.Database.ExecuteSqlRaw(Provider == Provider.MariaDb ? sql.Replace('"', '`') : sql));
 }

@@ -122,14 +122,6 @@ internal sealed class RoomRows(string room)
         await Named(db, seen.Network).Where(row => row.Holder == seen.Holder && row.Version == seen.Version)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, holder).SetProperty(row => row.Version, version), cancel) > 0;
 
-    private static async Task DeleteInPagesAsync<TRow>(IOrderedQueryable<TRow> rows, CancellationToken cancel)
-    {
-        int deleted;
-        do
-            deleted = await rows.Take(Tables.MaxRowsPerStatement).ExecuteDeleteAsync(cancel);
-        while (deleted == Tables.MaxRowsPerStatement);
-    }
-
     private IQueryable<OutboxMessage> MessagesIn(DbContext db)
     {
         string label = Label;
@@ -162,10 +154,10 @@ internal sealed class RoomRows(string room)
         string keyPrefix = CallerKeys.Prefix + Tag;
         IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
-        await leases.Where(lease => messages.Any(row => row.Network == lease.Network)).ExecuteDeleteAsync(cancel);
-        await DeleteInPagesAsync(messages.OrderBy(row => row.Sequence), cancel);
+        await db.DeleteAsync(leases.Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
+        await db.DeleteInPagesAsync(messages, row => row.Sequence, row => row.Sequence, cancel);
         IQueryable<LeaseRow> keys = leases.Where(key => key.Network.StartsWith(keyPrefix) && !remaining.Any(row => row.Id == key.Version));
-        await DeleteInPagesAsync(keys.OrderBy(key => key.Network), cancel);
+        await db.DeleteInPagesAsync(keys, key => key.Network, key => key.Network, cancel);
     }
 }
 
