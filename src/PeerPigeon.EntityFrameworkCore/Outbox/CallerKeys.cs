@@ -58,8 +58,8 @@ internal static class CallerKeys
         if (!await keys.AnyAsync(cancel))
             return false;
 
-        string current = Format(now);
-        string expiry = Format(now + Retention);
+        string current = FormatExpiry(now);
+        string expiry = FormatExpiry(now + Retention);
         IQueryable<OutboxMessage> messages = db.AllRows<OutboxMessage>();
         IQueryable<LeaseRow> expired = keys.Where(row => row.Holder.CompareTo(current) < 0);
         IQueryable<LeaseRow> undated = keys.Where(row => row.Holder == Never && !messages.Any(message => message.Id == row.Version));
@@ -69,6 +69,8 @@ internal static class CallerKeys
             cancel);
         return hasExpired || hasUndated;
     }
+
+    public static string FormatExpiry(DateTimeOffset time) => time.UtcDateTime.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture);
 
     // The value of a message from a failed transaction may refer to rows that were rolled back, so the new attempt replaces it.
     private static bool IsUnsaved(EntityEntry<OutboxMessage>? message, string? transactionId) =>
@@ -89,6 +91,4 @@ internal static class CallerKeys
             db.ChangeTracker.AutoDetectChangesEnabled = detectsChanges;
         }
     }
-
-    private static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture);
 }

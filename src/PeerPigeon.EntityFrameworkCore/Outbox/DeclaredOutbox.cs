@@ -16,7 +16,7 @@ internal sealed class DeclaredOutbox<TContext>(
     private readonly OutboxDatabases<TContext> _databases = new(scopes);
     private LeasedRelay? _relay;
     private long _checkedAt = environment.Time.GetTimestamp();
-    private long? _cleanedAt;
+    private long? _cleanedAt, _signalReadAt;
 
     public override void RequireNetwork(NetworkName home) => _networks.Require(home);
 
@@ -78,7 +78,19 @@ internal sealed class DeclaredOutbox<TContext>(
             _relay = new(this, home, Environment);
         }
 
+        await ReadSignalIfDueAsync(db, home, stop);
         return await _relay.StepAsync(db, stop);
+    }
+
+    private async Task ReadSignalIfDueAsync(TContext db, NetworkName home, CancellationToken stop)
+    {
+        bool isDue = _signalReadAt is not { } last || Environment.Time.GetElapsedTime(last) >= Environment.Options.RetryDelay;
+        if (!isDue || !Sweep.HasCandidates)
+            return;
+        Dictionary<NetworkName, Guid> signals = await Withdrawals.ReadSignalsAsync(db, [home], stop);
+        _signalReadAt = Environment.Time.GetTimestamp();
+        if (signals.TryGetValue(home, out Guid signal))
+            Sweep.OnSignal(signal);
     }
 
     // The application may have no health check, or nobody may call it.

@@ -34,19 +34,9 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
     public async Task<RelayProgress> StepAsync(DbContext db, CancellationToken stop)
     {
-        MeshStatus status = sender.Mesh.GetStatus();
-        _lease.SetLinked(!status.IsInFallbackMode && status.ConnectedCount + status.OnDemandLinkCount > 0);
-        OutboxTable table = new(db, network);
-        if (!await _lease.ObserveAsync(db, stop))
-            await EndRelayAsync();
-
-        // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
-        if (await table.ReadKindsAsync(stop) is not { } kinds)
-            return RelayProgress.Empty;
-        if (!await _lease.TryHoldAsync(db, stop))
-            return RelayProgress.Waiting;
-        _relay ??= new(sender.Mesh, network, environment, sender.Wake) { IsInMemory = IsInMemory };
-        return await _relay.StepAsync(table, kinds, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
+        RelayProgress progress = await SendAsync(db, stop);
+        bool hasSwept = await sender.Sweep.StepAsync(db, isSending: _relay is not null, stop);
+        return hasSwept ? RelayProgress.Ready : progress;
     }
 
     /// <summary>Stops sending, and lets another instance take over at once. It never fails.</summary>
@@ -69,6 +59,23 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
         {
             environment.Logger.OutboxLeaseKept(error, environment.Options.LeaseTimeout);
         }
+    }
+
+    private async Task<RelayProgress> SendAsync(DbContext db, CancellationToken stop)
+    {
+        MeshStatus status = sender.Mesh.GetStatus();
+        _lease.SetLinked(!status.IsInFallbackMode && status.ConnectedCount + status.OnDemandLinkCount > 0);
+        OutboxTable table = new(db, network);
+        if (!await _lease.ObserveAsync(db, stop))
+            await EndRelayAsync();
+
+        // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
+        if (await table.ReadKindsAsync(stop) is not { } kinds)
+            return RelayProgress.Empty;
+        if (!await _lease.TryHoldAsync(db, stop))
+            return RelayProgress.Waiting;
+        _relay ??= new(sender.Mesh, network, environment, sender.Wake) { IsInMemory = IsInMemory };
+        return await _relay.StepAsync(table, kinds, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
     }
 
     private async Task EndRelayAsync()

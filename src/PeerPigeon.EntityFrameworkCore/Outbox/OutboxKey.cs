@@ -7,6 +7,11 @@ internal static class OutboxKey
 
     public static string Of(Guid id) => $"{Prefix}{id:D}";
 
-    public static bool Matches(string key) =>
-        key.StartsWith(Prefix, StringComparison.Ordinal) && Guid.TryParseExact(key.AsSpan(Prefix.Length), "D", out _);
+    public static bool Matches(string key) => TryParse(key, out _);
+
+    public static bool TryParse(string key, out Guid id)
+    {
+        id = default;
+        return key.StartsWith(Prefix, StringComparison.Ordinal) && Guid.TryParseExact(key.AsSpan(Prefix.Length), "D", out id);
+    }
 }

@@ -119,27 +119,17 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     private async Task<bool> ApplyRequestsAsync(OutboxTable table, CancellationToken cancel)
     {
         List<RowHead> rows = await table.ReadRequestedAsync([.. _running.Keys], cancel);
-        await Task.WhenAll(rows.Where(row => row.MessageId is not null).Select(row => WithdrawAsync(row, cancel)));
+
+        // A retry is a new message with the content of the row, so the failed one is purged for it too.
+        await Task.WhenAll(rows.Where(row => row.MessageId is not null)
+            .Select(row => mesh.Queue.WithdrawAsync(row.MessageId!, cancels: row.State == OutboxState.Discarding, cancel)));
         await DiscardAsync(table, rows.Where(row => row.State == OutboxState.Discarding), cancel);
+        if (rows.Exists(row => row.State == OutboxState.Retrying))
+            await table.RecordWithdrawalAsync(deleted: [], environment.Time.GetUtcNow(), cancel);
         await UpdateAsync(
             table, [.. rows.Where(row => row.State == OutboxState.Retrying).Select(row => new RowChange(row, OutboxState.Pending, row.MessageId))],
             cancel);
         return rows.Count == OutboxTable.PageSize;
-    }
-
-    // A retry is a new message with the content of the row, so the failed one is purged for it too.
-    private async Task WithdrawAsync(RowHead row, CancellationToken cancel)
-    {
-        try
-        {
-            if (row.State == OutboxState.Discarding)
-                await mesh.Queue.CancelAsync(row.MessageId!, cancel);
-            await mesh.Queue.PurgeAsync(row.MessageId!, cancel);
-        }
-        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.Conflict)
-        {
-            // This peer keeps nothing of it that could be purged.
-        }
     }
 
     // One page in each interval keeps a large backlog cheap. While pages have outcomes, the next one follows at once.
@@ -148,14 +138,15 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         if (_checkedAt is { } last && environment.Time.GetElapsedTime(last) < environment.Options.PollInterval / 2)
             return false;
         List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, cancel);
-        (RowHead Row, QueuedMessage? Message)[] found = await Task.WhenAll(rows.Select(async row => (row, await FindAsync(row.MessageId!, cancel))));
+        (RowHead Row, QueuedMessage? Message)[] found =
+            await Task.WhenAll(rows.Select(async row => (row, await mesh.Queue.FindAsync(row.MessageId!, cancel))));
 
         // After a switch, the answers came from the queue of another network, which knows none of these messages.
         if (mesh.OriginalNetworkName != network)
             return true;
-        List<Guid> handled =
-            [.. found.Where(one => one.Message is { State: QueueState.Handled, MayHaveMissedMember: false }).Select(one => one.Row.Id)];
-        await table.DeleteAsync(handled, cancel);
+        List<RowHead> handled =
+            [.. found.Where(one => one.Message is { State: QueueState.Handled, MayHaveMissedMember: false }).Select(one => one.Row)];
+        await DeleteHandledAsync(table, handled, cancel);
         await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
         await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
 
@@ -184,22 +175,23 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     private static RowChange Fail(RowHead row, string code, QueuedMessage message) =>
         new(row, OutboxState.Failed, row.MessageId, $"{code}: {message.Reason ?? UnknownReason}");
 
-    private async Task<QueuedMessage?> FindAsync(string messageId, CancellationToken cancel)
+    // A retried row may have left a copy with a former sender, which could not tell it from the current one.
+    private async Task DeleteHandledAsync(OutboxTable table, List<RowHead> handled, CancellationToken cancel)
     {
-        try
-        {
-            return await mesh.Queue.GetAsync(messageId, cancel);
-        }
-        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.NetworkChanged)
-        {
-            return null;
-        }
+        List<Guid> retried = [.. handled.Where(row => row.Retries > 0).Select(row => row.Id)];
+        if (retried.Count > 0)
+            await table.RecordWithdrawalAsync(retried, environment.Time.GetUtcNow(), cancel);
+        await table.DeleteAsync(handled.ConvertAll(row => row.Id), cancel);
     }
 
     private async Task DiscardAsync(OutboxTable table, IEnumerable<RowHead> rows, CancellationToken cancel)
     {
         List<RowHead> discarded = [.. rows];
-        await table.DeleteAsync(discarded.ConvertAll(row => row.Id), cancel);
+        if (discarded.Count == 0)
+            return;
+        List<Guid> ids = discarded.ConvertAll(row => row.Id);
+        await table.RecordWithdrawalAsync(ids, environment.Time.GetUtcNow(), cancel);
+        await table.DeleteAsync(ids, cancel);
         discarded.ForEach(row => environment.Logger.OutboxMessageDiscarded(row.Id, row.Topic));
     }
 

@@ -21,6 +21,8 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
 
     public OutboxMonitor Monitor { get; } = new(undecorated, environment.ContextType);
 
+    public QueueSweep Sweep { get; } = new(mesh, undecorated.View);
+
     protected OutboxEnvironment Environment => environment;
 
     /// <exception cref="InvalidOperationException">The outbox must not use this home network.</exception>

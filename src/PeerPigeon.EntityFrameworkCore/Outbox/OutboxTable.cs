@@ -95,6 +95,10 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
             },
             cancel);
 
+    /// <summary>Notifies the former senders of rows that are about to be retried or deleted.</summary>
+    public Task RecordWithdrawalAsync(List<Guid> deleted, DateTimeOffset now, CancellationToken cancel) =>
+        Withdrawals.RecordAsync(db, network, deleted, now, cancel);
+
     /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
         ids.Count == 0 ? Task.CompletedTask : db.DeleteAsync(db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)), cancel);
@@ -140,16 +144,17 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     private static Expression ParameterOf<T>(T value) => ((Expression<Func<T>>)(() => value)).Body;
 
     private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
-        .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error)).ToListAsync(cancel);
+        .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.Retries, row.MessageId, row.Error))
+        .ToListAsync(cancel);
 }
 
 /// <summary>The states in which a network has rows. A request is a retry or a discard.</summary>
 internal sealed record RowKinds(bool HasPending, bool HasEnqueued, bool HasFailed, bool HasRequests);
 
 /// <summary>A row without its content.</summary>
-internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState State, string? MessageId, string? Error)
+internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState State, int Retries, string? MessageId, string? Error)
 {
-    public static RowHead Of(OutboxMessage row) => new(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error);
+    public static RowHead Of(OutboxMessage row) => new(row.Sequence, row.Id, row.Topic, row.State, row.Retries, row.MessageId, row.Error);
 }
 
 /// <summary>The new values of a row.</summary>

@@ -18,6 +18,9 @@ public sealed class QueuedContent(ReadOnlyMemory<byte> payload, PayloadSerialize
     /// <inheritdoc cref="CallOptions.DeduplicationKey" />
     public string? DeduplicationKey { get; init; }
 
+    /// <summary>When an outbox saved the message; null for any other.</summary>
+    internal DateTimeOffset? CreatedAt { get; init; }
+
     /// <summary>Deserializes the value.</summary>
     /// <param name="serializer">The one that it was enqueued with, if that was not the serializer of the mesh.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>.</exception>

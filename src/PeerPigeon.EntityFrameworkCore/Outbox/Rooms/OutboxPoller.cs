@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -13,7 +14,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
     private readonly StallWatch _stall;
     private readonly Task _run;
     private long _polls;
-    private long? _cleanedAt;
+    private long? _cleanedAt, _signalsReadAt;
 
     public OutboxPoller(OutboxEnvironment environment)
     {
@@ -91,6 +92,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
             .ToDictionaryAsync(summary => summary.Network, StringComparer.Ordinal, stop);
         foreach (RoomOutbox room in rooms)
             room.OnPolled(networks.GetValueOrDefault(room.Mesh.OriginalNetworkName.WireName));
+        await ReadSignalsIfDueAsync(db, rooms, stop);
 
         if (_cleanedAt is { } last && _environment.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
             return;
@@ -99,6 +101,21 @@ internal sealed class OutboxPoller : IAsyncDisposable
         _cleanedAt = _environment.Time.GetTimestamp();
         if (await CallerKeys.CleanUpSomeAsync(db, _environment.Time.GetUtcNow(), stop))
             _cleanedAt = null;
+    }
+
+    // A room without rows may still have the copy of one that another replica has discarded.
+    private async Task ReadSignalsIfDueAsync(DbContext db, RoomOutbox[] rooms, CancellationToken stop)
+    {
+        if (_signalsReadAt is { } last && _environment.Time.GetElapsedTime(last) < _environment.Options.RetryDelay)
+            return;
+        _signalsReadAt = _environment.Time.GetTimestamp();
+        RoomOutbox[] queuing = Array.FindAll(rooms, room => room.Sweep.HasCandidates);
+        Dictionary<NetworkName, Guid> signals = await Withdrawals.ReadSignalsAsync(db, queuing.Select(room => room.Mesh.OriginalNetworkName), stop);
+        foreach (RoomOutbox room in queuing)
+        {
+            if (signals.TryGetValue(room.Mesh.OriginalNetworkName, out Guid signal))
+                room.OnSignal(signal);
+        }
     }
 }
 

@@ -105,6 +105,14 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
             Wake();
     }
 
+    /// <param name="signal">The version of the network's <see cref="Withdrawals"/>.</param>
+    public void OnSignal(Guid signal)
+    {
+        bool isSweepDue = Sweep.OnSignal(signal);
+        if (isSweepDue)
+            Wake();
+    }
+
     public void OnPollFailed(Exception error)
     {
         _pollError = error;

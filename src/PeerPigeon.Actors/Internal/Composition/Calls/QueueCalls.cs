@@ -21,6 +21,7 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
         return new(payload.Bytes, view.Serializer)
         {
             Headers = MessageMetadata.Strip(payload.Headers), DeduplicationKey = MessageMetadata.KeyOf(payload),
+            CreatedAt = MessageMetadata.CreationOf(payload),
         };
     }
 
