@@ -47,8 +47,8 @@ public static class MeshDatabaseServices
     }
 
     /// <summary>
-    /// Adds a check that is degraded while the outbox has messages that have failed, keep failing, cannot be enqueued, or belong to another network.
-    /// With rooms, it names those that have such messages, or cannot use their database.
+    /// Adds a check that is degraded while the outbox has messages that have failed, keep failing, are stalled, cannot be enqueued, or belong to
+    /// another network. With rooms, it names those that have such messages, or cannot use their database.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="name">The name of the check.</param>

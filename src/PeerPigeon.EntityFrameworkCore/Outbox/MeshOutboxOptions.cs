@@ -27,6 +27,12 @@ public sealed class MeshOutboxOptions
     /// </summary>
     public TimeSpan LeaseTimeout { get; set => field = Check(value); } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// How long a due message may wait before the outbox is reported as stalled. The time for which its addressee is offline does not count. The
+    /// default is 10 minutes.
+    /// </summary>
+    public TimeSpan StallTimeout { get; set => field = Check(value); } = TimeSpan.FromMinutes(10);
+
     private static TimeSpan Check(TimeSpan value, [CallerMemberName] string name = "") =>
         value >= TimeSpan.FromMilliseconds(1) && value <= TimeSpan.FromDays(1)
             ? value

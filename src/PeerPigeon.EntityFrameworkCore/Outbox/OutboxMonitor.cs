@@ -4,8 +4,10 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Finds what needs an operator, and reports it as a problem of the peer, so that the admins see it. It is thread-safe.</summary>
-internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
+internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment environment)
 {
+    private readonly OverdueRows _overdue = new(mesh, environment);
+
     // An error of the database cannot be saved in a row.
     private volatile string? _failure;
     private volatile OutboxReport _latest = OutboxReport.Empty;
@@ -28,10 +30,11 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
 
     public void OnSucceeded() => _failure = null;
 
-    public void Publish(OutboxReport report)
+    /// <summary>Replaces a check, for an outbox that is known to have no rows.</summary>
+    public void OnEmpty()
     {
-        _latest = report;
-        mesh.ReportOutbox(contextType, report.Problems);
+        _overdue.Clear();
+        Publish(OutboxReport.Empty);
     }
 
     /// <param name="table">The rows of the home network.</param>
@@ -60,6 +63,10 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
             problems.Add($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}");
         if (foreign > 0)
             problems.Add($"{foreign} outbox messages belong to another network; return there, or discard them");
+        if (total == failed)
+            _overdue.Clear();
+        else if (await _overdue.CheckAsync(table, cancellationToken) is { } stall)
+            problems.Add(stall);
         OutboxReport report = new(total, failed, failing, deferred, foreign, [.. problems]);
         Publish(report);
         return report;
@@ -67,5 +74,11 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, Type contextType)
         Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
             .OrderBy(row => row.Error!.EndsWith(OutboxRelay.UnknownReason)).ThenBy(row => row.Sequence)
             .Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
+    }
+
+    private void Publish(OutboxReport report)
+    {
+        _latest = report;
+        mesh.ReportOutbox(environment.ContextType, report.Problems);
     }
 }

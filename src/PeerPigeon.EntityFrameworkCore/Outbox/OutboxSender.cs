@@ -19,7 +19,7 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
 
     public MeshView View => undecorated.View;
 
-    public OutboxMonitor Monitor { get; } = new(undecorated, environment.ContextType);
+    public OutboxMonitor Monitor { get; } = new(undecorated, environment);
 
     public QueueSweep Sweep { get; } = new(mesh, undecorated.View);
 

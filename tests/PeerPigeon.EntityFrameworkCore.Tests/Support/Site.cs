@@ -85,5 +85,10 @@ public sealed class Clock : TimeProvider
 {
     public TimeSpan Error { get; set; }
 
-    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Error;
+    /// <summary>Time that seems to have passed, also for timestamps. It fires no timer.</summary>
+    public TimeSpan Skipped { get; set; }
+
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Error + Skipped;
+
+    public override long GetTimestamp() => base.GetTimestamp() + (long)(Skipped.TotalSeconds * TimestampFrequency);
 }

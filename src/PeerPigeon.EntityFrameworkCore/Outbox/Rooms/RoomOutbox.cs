@@ -221,7 +221,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
         int foreign = await CountForeignAsync(db, registration, stop);
         if (foreign == 0)
         {
-            Monitor.Publish(OutboxReport.Empty);
+            Monitor.OnEmpty();
             return RelayProgress.Empty;
         }
 
