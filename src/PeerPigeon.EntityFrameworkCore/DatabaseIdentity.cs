@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -7,6 +8,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal static class DatabaseIdentity
 {
     private static readonly string[] Credentials = ["Password", "Pwd", "Psw", "Username", "User Name", "User ID", "UserId", "User", "Uid"];
+
+    // Each message asks for an address, and the contexts of one database usually share the instance of their connection string.
+    private static readonly ConditionalWeakTable<string, string> WithoutCredentials = [];
 
     /// <summary>The table and the connection string without credentials. It needs no connection, but one database can have many addresses.</summary>
     public static string AddressOf(DbContext db) => AddressOf<OutboxMessage>(db);
@@ -38,10 +42,16 @@ internal static class DatabaseIdentity
         // A provider for unit tests has no connection.
         if (!db.Database.IsRelational())
             return "";
-        DbConnectionStringBuilder connection = new() { ConnectionString = db.Database.GetDbConnection().ConnectionString };
+        string connection = WithoutCredentials.GetValue(db.Database.GetDbConnection().ConnectionString ?? "", RemoveCredentials);
+        return $"{db.Model.FindEntityType(typeof(TRow))?.GetSchemaQualifiedTableName()}\n{connection}";
+    }
+
+    private static string RemoveCredentials(string connectionString)
+    {
+        DbConnectionStringBuilder connection = new() { ConnectionString = connectionString };
         foreach (string keyword in Credentials)
             connection.Remove(keyword);
-        return $"{db.Model.FindEntityType(typeof(TRow))?.GetSchemaQualifiedTableName()}\n{connection.ConnectionString}";
+        return connection.ConnectionString;
     }
 
     // A connection pooler can offer a database under other names.

@@ -1,9 +1,5 @@
-using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Metadata;
-using Microsoft.EntityFrameworkCore.Storage;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -13,34 +9,30 @@ internal static class RacingInserts
 {
     /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
     public static Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)
-        where TRow : class
+        where TRow : class => SqlTable.Find<TRow>(db) is { } table
+        ? db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, row, token), cancel)
+        : SaveAsync(db, row, existing, cancel);
+
+    /// <summary>A statement that inserts those rows whose keys are new. It waits for a transaction that is inserting the same key.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="rows">A <c>VALUES</c> clause from <see cref="ValuesOf"/>, or a query of one.</param>
+    public static string InsertInto(SqlTable table, string rows) =>
+        $"INSERT INTO {table.Name} ({string.Join(", ", table.Columns.Select(column => column.Name))}) {rows} ON CONFLICT DO NOTHING";
+
+    /// <summary>Binds the values of some entities, and returns their <c>VALUES</c> clause.</summary>
+    public static string ValuesOf(this SqlBatch sql, SqlTable table, IEnumerable<object> rows)
     {
-        // Only SaveChanges fills the columns that an application has added to all of its entities.
-        IEntityType entity = db.Model.FindEntityType(typeof(TRow))!;
-        bool hasAddedColumns = entity.GetProperties().Any(property => property.IsShadowProperty());
-        bool canSkipConflict = db.IsOnPostgres() || db.IsOnSqlite();
-        return canSkipConflict && !hasAddedColumns
-            ? db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, entity, row, token), cancel)
-            : SaveAsync(db, row, existing, cancel);
+        return $"VALUES {string.Join(", ", rows.Select(row => $"({BindRow(row)})"))}";
+
+        string BindRow(object row) =>
+            string.Join(", ", table.Columns.Select(column => sql.Bind(column, column.Property.GetGetter().GetClrValue(row))));
     }
 
-    private static async Task<bool> InsertUnlessPresentAsync(DbContext db, IEntityType entity, object row, CancellationToken cancel)
+    private static async Task<bool> InsertUnlessPresentAsync(DbContext db, SqlTable table, object row, CancellationToken cancel)
     {
-        ISqlGenerationHelper dialect = db.GetService<ISqlGenerationHelper>();
-        ITableMapping mapping = entity.GetTableMappings().Single();
-        List<string> columns = [];
-        List<DbParameter> values = [];
-        await using DbCommand factory = db.Database.GetDbConnection().CreateCommand();
-        foreach (IColumnMapping column in mapping.ColumnMappings)
-        {
-            columns.Add(dialect.DelimitIdentifier(column.Column.Name));
-            values.Add(column.TypeMapping.CreateParameter(factory, $"p{values.Count}", column.Property.GetGetter().GetClrValue(row)));
-        }
-
-        string table = dialect.DelimitIdentifier(mapping.Table.Name, mapping.Table.Schema);
-        string placeholders = string.Join(", ", values.Select(value => dialect.GenerateParameterNamePlaceholder(value.ParameterName)));
-        string sql = $"INSERT INTO {table} ({string.Join(", ", columns)}) VALUES ({placeholders}) ON CONFLICT DO NOTHING";
-        return await db.Database.ExecuteSqlRawAsync(sql, values, cancel) > 0;
+        SqlBatch sql = new(db);
+        sql.Add(InsertInto(table, sql.ValuesOf(table, [row])));
+        return await sql.ExecuteAsync(cancel) > 0;
     }
 
     private static async Task<bool> SaveAsync<TRow>(DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)

@@ -48,9 +48,12 @@ public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
     [Theory, OnPostgres]
     public async Task Consumer_that_is_overtaken_during_its_effect_yields_only_to_an_unnamed_one(Provider provider)
     {
-        foreach (IsolationLevel level in (IsolationLevel[])[IsolationLevel.ReadCommitted, IsolationLevel.RepeatableRead, IsolationLevel.Serializable])
+        IsolationLevel[] levels = [IsolationLevel.ReadCommitted, IsolationLevel.RepeatableRead, IsolationLevel.Serializable];
+
+        // An added column makes the inbox use SaveChanges, as on other providers.
+        foreach ((IsolationLevel level, bool isAudited) in levels.SelectMany(level => ((IsolationLevel, bool)[])[(level, false), (level, true)]))
         {
-            Database database = await NewDatabaseAsync(provider);
+            Database database = await NewDatabaseAsync(provider, isAudited ? options => new AuditedStore(options) : null);
             MeshInbox<Store> slow = NewInbox("billing", level);
 
             Assert.False(await BookAsync(slow, database, Sale(1), _ => BookAsync(NewInbox(name: null), database, Sale(1))));

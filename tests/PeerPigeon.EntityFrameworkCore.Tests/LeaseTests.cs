@@ -87,6 +87,26 @@ public sealed class LeaseTests(Postgres postgres) : DatabaseSpec(postgres)
         }
     }
 
+    [Fact]
+    public async Task Holder_skips_reading_its_lease_only_while_no_other_instance_may_take_it()
+    {
+        await using Store db = (await NewDatabaseAsync()).Open();
+        var day = TimeSpan.FromDays(1);
+        OutboxLease lease = NewLease('a');
+        Assert.False(lease.IsSafelyHeld(day));
+        await HoldsAsync(lease, db, isLinked: true);
+
+        _clock.Seconds = 9;
+        Assert.True(lease.IsSafelyHeld(day));
+        Assert.False(lease.IsSafelyHeld(TimeSpan.FromSeconds(9)));
+        _clock.Seconds = 10;
+        Assert.False(lease.IsSafelyHeld(day));
+
+        // Without a link, it offers the lease.
+        Assert.True(await HoldsAsync(lease, db, isLinked: false));
+        Assert.False(lease.IsSafelyHeld(day));
+    }
+
     private static async Task<bool> HoldsAsync(OutboxLease lease, Store db, bool isLinked)
     {
         lease.SetLinked(isLinked);

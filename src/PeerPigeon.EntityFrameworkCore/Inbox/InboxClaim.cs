@@ -7,79 +7,65 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// An unnamed consumer knows only the shared key. It may be an older instance of a named one, so a named consumer both honours that key and
 /// writes it. A marker beside the shared key tells other named consumers that it does not apply to them.
 /// </remarks>
-internal sealed class InboxClaim(DbContext db, IEnumerable<InboxEntry> candidates)
+internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candidates)
 {
     private readonly Guid[] _ids = [.. candidates.SelectMany(entry => (Guid[])[entry.Own, entry.Shared, entry.Marker])];
-    private HashSet<Guid> _stored = [];
-    private InboxEntry[] _claimed = [];
-
-    /// <summary>Whether the last read has found every key of <see cref="InsertOwnKeysAsync"/>.</summary>
-    public bool IsHeld => Array.TrueForAll(_claimed, HasOwnKey);
 
     /// <summary>Whether the insertion of a key has failed, perhaps because another transaction was first.</summary>
-    public bool HasFailed { get; private set; }
+    public bool HasFailed { get; protected set; }
 
-    public bool HasOwnKey(InboxEntry entry) => _stored.Contains(entry.Own);
+    /// <summary>False if the claim has seen that no keys of its messages' times have been deleted.</summary>
+    public bool MayBeBehindHorizon { get; protected set; } = true;
+
+    protected DbContext Db => db;
+
+    /// <summary>The keys that the last look at the table has found.</summary>
+    protected HashSet<Guid> Stored { get; set; } = [];
+
+    /// <summary>The messages whose own keys this transaction has inserted.</summary>
+    protected InboxEntry[] Claimed { get; set; } = [];
+
+    /// <summary>Chooses the quickest way that the database and its model allow. All store the same keys.</summary>
+    public static InboxClaim Create(DbContext db, IReadOnlyCollection<InboxEntry> candidates) =>
+        candidates.Count <= SqlClaim.MaxMessages && SqlTable.Find<InboxKey>(db) is { } keys && SqlTable.Find<InboxHorizon>(db) is { } horizon
+            ? new SqlClaim(db, candidates, keys, horizon)
+            : new EntityClaim(db, candidates);
+
+    public bool HasOwnKey(InboxEntry entry) => Stored.Contains(entry.Own);
 
     /// <summary>Whether this consumer is named, and an unnamed one has handled the message.</summary>
-    public bool IsTakenByUnnamed(InboxEntry entry) => entry.Own != entry.Shared && _stored.Contains(entry.Shared) && !_stored.Contains(entry.Marker);
+    public bool IsTakenByUnnamed(InboxEntry entry) => entry.IsNamed && Stored.Contains(entry.Shared) && !Stored.Contains(entry.Marker);
 
-    public async Task ReadAsync(CancellationToken cancel)
-    {
-        Guid[] ids = _ids;
-        _stored = await db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancel);
-    }
+    /// <summary>Inserts the missing own keys. Call it before the effect, so that another instance of the consumer waits here.</summary>
+    /// <remarks>Afterwards, <see cref="HasOwnKey"/> and <see cref="IsTakenByUnnamed"/> identify the repetitions.</remarks>
+    /// <param name="entries">At least one durable message. Their keys differ.</param>
+    /// <param name="cancel">Cancels the statements.</param>
+    /// <returns>False if it has also inserted the key of a repetition, so that the transaction has to be rolled back.</returns>
+    public abstract Task<bool> TryClaimAsync(InboxEntry[] entries, CancellationToken cancel);
 
-    /// <summary>Call it before the effect, so that another instance of the consumer waits here for the end of this transaction.</summary>
-    public Task InsertOwnKeysAsync(IEnumerable<InboxEntry> entries, CancellationToken cancel)
-    {
-        _claimed = [.. entries];
-        return InsertAsync(Array.ConvertAll(_claimed, entry => entry.RowOf(entry.Own)), cancel);
-    }
+    /// <summary>Inserts the shared keys. Call it after the effect, so that a slow consumer does not hold up the others.</summary>
+    /// <remarks>It always runs a statement, which fails in an aborted transaction. PostgreSQL would take a COMMIT for a rollback.</remarks>
+    /// <returns>False if the transaction has lost its own keys.</returns>
+    public abstract Task<bool> TryConfirmAsync(CancellationToken cancel);
 
-    /// <summary>Call it after the effect, so that a slow consumer does not hold up the others.</summary>
-    public async Task InsertSharedKeysAsync(CancellationToken cancel)
+    /// <summary>Reads the keys again, and returns whether the claimed ones are still there.</summary>
+    public async Task<bool> IsHeldAsync(CancellationToken cancel)
     {
-        InboxKey[] missing = FindMissingKeys();
-        try
-        {
-            await InsertAsync(missing, cancel);
-        }
-        catch (DbUpdateException error) when (db.Database.AutoSavepointsEnabled && !SqlErrors.IsConflict(error))
-        {
-            // EF Core has returned to its savepoint, so the effect need not run again.
-            await ReadAsync(cancel);
-            if (!IsHeld || FindMissingKeys().Length >= missing.Length)
-                throw;
-            foreach (InboxKey key in missing)
-                db.Entry(key).State = EntityState.Detached;
-            HasFailed = false;
-            await InsertSharedKeysAsync(cancel);
-        }
+        await ReadAsync(cancel);
+        return Array.TrueForAll(Claimed, HasOwnKey);
     }
 
     /// <summary>After a rollback: whether another transaction has committed a key that this one has not seen.</summary>
     public async Task<bool> WasOvertakenAsync(CancellationToken cancel)
     {
-        HashSet<Guid> seen = _stored;
+        HashSet<Guid> seen = Stored;
         await ReadAsync(cancel);
-        return !_stored.IsSubsetOf(seen);
+        return !Stored.IsSubsetOf(seen);
     }
 
-    private InboxKey[] FindMissingKeys() =>
-    [
-        .. _claimed.Where(entry => !_stored.Contains(entry.Shared))
-            .SelectMany(entry => (InboxKey[])[entry.RowOf(entry.Shared), entry.RowOf(entry.Marker)])
-            .Where(key => !_stored.Contains(key.Id)),
-    ];
-
-    private async Task InsertAsync(InboxKey[] keys, CancellationToken cancel)
+    protected async Task ReadAsync(CancellationToken cancel)
     {
-        if (keys.Length == 0)
-            return;
-        db.Set<InboxKey>().AddRange(keys);
-        HasFailed = true;
-        await db.SaveChangesAsync(cancel);
-        HasFailed = false;
+        Guid[] ids = _ids;
+        Stored = await db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancel);
     }
 }

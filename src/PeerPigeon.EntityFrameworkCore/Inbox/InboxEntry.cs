@@ -12,6 +12,8 @@ internal abstract class InboxEntry(Guid shared, string? consumer, DateTimeOffset
 
     public Guid Marker { get; } = InboxKey.MarkerOf(shared);
 
+    public bool IsNamed => Own != Shared;
+
     public DateTimeOffset CreatedAt => createdAt;
 
     public InboxKey RowOf(Guid id) => new() { Id = id, CreatedAt = createdAt };

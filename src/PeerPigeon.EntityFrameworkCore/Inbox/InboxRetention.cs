@@ -16,15 +16,15 @@ internal sealed class InboxRetention(TimeSpan retention, TimeProvider time)
 
     public TimeProvider Time => time;
 
-    /// <summary>Why a message without a stored key must not run; null if it may. Call it after the search for the key.</summary>
-    public async Task<string?> RefuseAsync(DbContext db, DateTimeOffset createdAt, CancellationToken cancel)
+    /// <summary>Why a message without a stored key must not run; null if it may. Call it after the claim.</summary>
+    public async Task<string?> RefuseAsync(DbContext db, InboxClaim claim, DateTimeOffset createdAt, CancellationToken cancel)
     {
         const string Remedy = "check both clocks and whether it has had its effect, and then retry it as a renewed message: "
             + "MeshOutbox.RetryAsync(db, id, renew: true) at the sender";
         DateTimeOffset now = time.GetUtcNow();
         if (now - createdAt > retention)
             return $"it was created at {createdAt:u}, which at {now:u} is beyond the inbox's retention of {retention.TotalDays:0} days; {Remedy}";
-        return await db.AllRows<InboxHorizon>().AnyAsync(horizon => horizon.DeletedThrough >= createdAt, cancel)
+        return claim.MayBeBehindHorizon && await db.AllRows<InboxHorizon>().AnyAsync(horizon => horizon.DeletedThrough >= createdAt, cancel)
             ? $"it was created at {createdAt:u}, and the inbox has deleted the keys of that time; {Remedy}"
             : null;
     }

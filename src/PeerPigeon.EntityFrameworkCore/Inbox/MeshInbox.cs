@@ -140,7 +140,7 @@ public sealed class MeshInbox<TContext>
         await using SharedByKey<TransactionQueue>.Rental queue = _queues.Rent(DatabaseIdentity.InboxAddressOf(db));
         for (var attempt = 1; ; attempt++)
         {
-            InboxClaim claim = new(db, batch.Pending);
+            var claim = InboxClaim.Create(db, batch.Pending);
             try
             {
                 return await queue.Value.RunAsync(() => AttemptAsync(db, batch, claim, cancel), isExclusive, cancel);
@@ -167,7 +167,7 @@ public sealed class MeshInbox<TContext>
     {
         await using IDbContextTransaction transaction = await BeginAsync(db, cancel);
         List<InboxEntry<T>> claimed = await ClaimAsync(batch, claim, cancel);
-        if (claimed.Count == 0 || await DropTooOldAsync(db, batch, cancel))
+        if (claimed.Count == 0 || await DropTooOldAsync(db, batch, claim, cancel))
             return 0;
 
         await batch.Effect(claimed.ConvertAll(entry => entry.Message), cancel);
@@ -183,11 +183,12 @@ public sealed class MeshInbox<TContext>
         // After a rollback by the effect, its remaining changes would be saved without the keys. MySQL also rolls back for a deadlock,
         // which the effect may have caught, and then commits each further statement by itself.
         bool failsAfterRollback = db.IsOnPostgres() || db.IsOnSqlite();
-        if (db.Database.CurrentTransaction != transaction || !failsAfterRollback)
-            await RequireNotAbortedAsync(claim, cancel);
+        bool mayHaveEnded = db.Database.CurrentTransaction != transaction || !failsAfterRollback;
+        if (mayHaveEnded && !await claim.IsHeldAsync(cancel))
+            throw new InvalidOperationException(NotCommitted);
         await db.SaveChangesAsync(cancel);
-        await RequireNotAbortedAsync(claim, cancel);
-        await claim.InsertSharedKeysAsync(cancel);
+        if (!await claim.TryConfirmAsync(cancel))
+            throw new InvalidOperationException(NotCommitted);
         int yielded = batch.Pending.RemoveAll(entry => YieldsToUnnamed(claim, entry));
         if (yielded > 0)
             return 0;
@@ -204,40 +205,31 @@ public sealed class MeshInbox<TContext>
             : db.Database.BeginTransactionAsync(_options.IsolationLevel, cancel);
 
     /// <summary>Drops the repetitions, and inserts the keys of the other messages.</summary>
+    /// <returns>The messages for the effect; none if the transaction has to be rolled back.</returns>
     private async Task<List<InboxEntry<T>>> ClaimAsync<T>(Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
         batch.DropDeclined();
-        if (batch.Pending.Exists(entry => entry.IsDurable))
-            await claim.ReadAsync(cancel);
+        InboxEntry[] durable = [.. batch.Pending.Where(entry => entry.IsDurable).DistinctBy(entry => entry.Own)];
+        bool isClaimed = durable.Length == 0 || await claim.TryClaimAsync(durable, cancel);
         batch.Pending.RemoveAll(entry => entry.IsDurable && (claim.HasOwnKey(entry) || YieldsToUnnamed(claim, entry)));
 
         // A repetition within the batch stays pending, because it has to run if the effect rejects the first.
-        List<InboxEntry<T>> claimed = [.. batch.Pending.DistinctBy(entry => entry.IsDurable ? entry.Own : (object)entry)];
-        await claim.InsertOwnKeysAsync(claimed.Where(entry => entry.IsDurable), cancel);
-        return claimed;
+        return isClaimed ? [.. batch.Pending.DistinctBy(entry => entry.IsDurable ? entry.Own : (object)entry)] : [];
     }
 
     /// <returns>Whether a message has become a dead letter, so that its key has to be rolled back.</returns>
-    private async Task<bool> DropTooOldAsync<T>(TContext db, Batch<T> batch, CancellationToken cancel)
+    private async Task<bool> DropTooOldAsync<T>(TContext db, Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
         int before = batch.Pending.Count;
         foreach (InboxEntry<T> oldest in batch.Pending.Where(entry => entry.IsDurable).OrderBy(entry => entry.CreatedAt).ToArray())
         {
-            if (await Retention.RefuseAsync(db, oldest.CreatedAt, cancel) is not { } reason)
+            if (await Retention.RefuseAsync(db, claim, oldest.CreatedAt, cancel) is not { } reason)
                 break;
             oldest.Message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
             batch.Pending.Remove(oldest);
         }
 
         return batch.Pending.Count < before;
-    }
-
-    // PostgreSQL takes the COMMIT of an aborted transaction for a rollback, and reports no error. A query in it does fail.
-    private static async Task RequireNotAbortedAsync(InboxClaim claim, CancellationToken cancel)
-    {
-        await claim.ReadAsync(cancel);
-        if (!claim.IsHeld)
-            throw new InvalidOperationException(NotCommitted);
     }
 
     private bool YieldsToUnnamed<T>(InboxClaim claim, InboxEntry<T> entry)

@@ -66,8 +66,15 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
         MeshStatus status = sender.Mesh.GetStatus();
         _lease.SetLinked(!status.IsInFallbackMode && status.ConnectedCount + status.OnDemandLinkCount > 0);
         OutboxTable table = new(db, network);
-        if (!await _lease.ObserveAsync(db, stop))
+
+        // Each saved row causes two steps, which need not all read the lease.
+        bool isHeld = _lease.IsSafelyHeld(readWithin: environment.Options.PollInterval / 2) || await _lease.ObserveAsync(db, stop);
+        if (!isHeld)
             await EndRelayAsync();
+
+        // Otherwise the rows that have just been enqueued would look pending, and cause a search.
+        if (_relay is not null)
+            await _relay.RecordBatchesAsync(table, stop);
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
         if (await table.ReadKindsAsync(stop) is not { } kinds)

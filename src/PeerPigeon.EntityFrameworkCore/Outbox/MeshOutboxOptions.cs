@@ -15,7 +15,7 @@ public sealed class MeshOutboxOptions
     /// </summary>
     public bool? UseRooms { get; set; }
 
-    /// <summary>How often the outbox looks for receipts, and for rows of other instances or explicit transactions. The default is 1 second.</summary>
+    /// <summary>How often the outbox looks for receipts, and for rows of other instances. The default is 1 second.</summary>
     public TimeSpan PollInterval { get; set => field = Check(value); } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the outbox waits after the mesh has refused a message, or the database has failed. The default is 10 seconds.</summary>

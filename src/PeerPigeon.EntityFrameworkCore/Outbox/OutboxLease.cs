@@ -19,11 +19,18 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     private readonly string _offer = OfferPrefix + self.ToString()[OfferPrefix.Length..];
     private long _linkedAt = time.GetTimestamp();
     private (string Holder, Guid Version)? _seen;
-    private long _seenAt;
+    private long _seenAt, _readAt;
     private bool _isHeld, _wasHeld, _isLinked;
 
     /// <summary>Whether the stored holder is this peer, perhaps from an earlier run.</summary>
     public bool NamesThisPeer => _seen?.Holder == _self || _seen?.Holder == _offer;
+
+    /// <summary>Whether the lease was read within some time, and no other instance may have taken it since.</summary>
+    public bool IsSafelyHeld(TimeSpan readWithin)
+    {
+        bool isFresh = time.GetElapsedTime(_readAt) < readWithin && time.GetElapsedTime(_seenAt) < timeout / 3;
+        return _isHeld && _seen?.Holder == _self && isFresh;
+    }
 
     /// <summary>Notes whether this instance has a link in the network.</summary>
     public void SetLinked(bool isLinked)
@@ -38,6 +45,7 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     public async Task<bool> ObserveAsync(DbContext db, CancellationToken cancel)
     {
         var stored = await RowOf(db).Select(row => new { row.Holder, row.Version }).SingleOrDefaultAsync(cancel);
+        _readAt = time.GetTimestamp();
         (string, Guid)? current = stored is null ? null : (stored.Holder, stored.Version);
         if (current != _seen)
             (_seen, _seenAt, _isHeld) = (current, time.GetTimestamp(), false);

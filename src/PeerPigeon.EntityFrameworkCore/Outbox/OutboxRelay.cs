@@ -48,13 +48,29 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
         _isReset = true;
 
-        bool mayHaveEnqueued = await RecordBatchesAsync(table, cancel) || kinds.HasEnqueued;
         bool hasMore = kinds.HasRequests && await ApplyRequestsAsync(table, cancel);
         if (kinds.HasPending || kinds.HasRequests)
-            hasMore |= await StartBatchesAsync(table, mayHaveEnqueued, cancel);
-        if (mayHaveEnqueued || kinds.HasFailed)
+            hasMore |= await StartBatchesAsync(table, kinds.HasEnqueued, cancel);
+        if (kinds.HasEnqueued || kinds.HasFailed)
             hasMore |= await CheckOutcomesAsync(table, cancel);
         return hasMore;
+    }
+
+    /// <summary>Stores the results of the batches that have ended. Call it before reading the kinds for a step.</summary>
+    public async Task RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
+    {
+        (string Addressee, OutboxBatch Batch)[] ended =
+            [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
+        await UpdateAsync(table, [.. ended.SelectMany(one => one.Batch.Changes)], cancel);
+        long now = environment.Time.GetTimestamp();
+        foreach ((string addressee, OutboxBatch batch) in ended)
+        {
+            _running.Remove(addressee);
+            foreach (string topic in batch.DeferredTopics)
+                _deferred[(addressee, topic)] = now;
+            if (batch.IsDeferred)
+                _deferred[(addressee, null)] = now;
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -66,7 +82,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
 
-    private async Task<bool> StartBatchesAsync(OutboxTable table, bool mayHaveEnqueued, CancellationToken cancel)
+    private async Task<bool> StartBatchesAsync(OutboxTable table, bool hasEnqueued, CancellationToken cancel)
     {
         foreach (((string, string?) key, long since) in _deferred)
         {
@@ -79,7 +95,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             return false;
 
         List<(string Addressee, string? Topic)> waiting = [.. _deferred.Keys];
-        if (IsInMemory && mayHaveEnqueued)
+        if (IsInMemory && hasEnqueued)
             waiting.AddRange(await MemoryWindow.FindFullAsync(table, cancel));
         List<OutboxMessage> rows = await table.ReadPendingAsync(
             [.. _running.Keys, .. waiting.Where(key => key.Topic is null).Select(key => key.Addressee)],
@@ -94,25 +110,6 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         }
 
         return rows.Count == OutboxTable.PageSize;
-    }
-
-    /// <returns>Whether a batch had ended.</returns>
-    private async Task<bool> RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
-    {
-        (string Addressee, OutboxBatch Batch)[] ended =
-            [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
-        await UpdateAsync(table, [.. ended.SelectMany(one => one.Batch.Changes)], cancel);
-        long now = environment.Time.GetTimestamp();
-        foreach ((string addressee, OutboxBatch batch) in ended)
-        {
-            _running.Remove(addressee);
-            foreach (string topic in batch.DeferredTopics)
-                _deferred[(addressee, topic)] = now;
-            if (batch.IsDeferred)
-                _deferred[(addressee, null)] = now;
-        }
-
-        return ended.Length > 0;
     }
 
     // A running batch may be about to enqueue a discarded row, so the requests for its addressee wait.

@@ -58,5 +58,5 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
     protected async Task PauseAfterFailureAsync(CancellationToken stop) =>
         await Task.Delay(environment.Options.RetryDelay, environment.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private void OnSaved(object? sender, SavedChangesEventArgs saved) => Wake();
+    private void OnSaved(object? sender, SavedChangesEventArgs saved) => CommitWatch.WhenVisible((DbContext)sender!, Wake);
 }

@@ -13,6 +13,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     private const int RowsPerUpdate = 32;
 
+    // A page of such payloads is small enough to be read in vain.
+    private const int SmallPayloadBytes = 4096;
+
     private readonly string _network = network.WireName;
 
     public IQueryable<OutboxMessage> Rows => db.AllRows<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
@@ -48,18 +51,39 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     public async Task<List<OutboxMessage>> ReadPendingAsync(string[] skippedAddressees, string[] skippedTopics, long bytes, CancellationToken cancel)
     {
         IQueryable<OutboxMessage> pending = Rows.Where(row => row.State == OutboxState.Pending).OrderBy(row => row.Sequence);
-        List<long> chosen = [];
-        foreach (var row in await pending
+        var page = await pending
             .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
-            .Select(row => new { row.Sequence, row.Network, row.Payload.Length }).Take(PageSize).ToListAsync(cancel))
+            .Take(PageSize)
+            .Select(row => new
+            {
+                row.Payload.Length,
+                SmallPayload = row.Payload.Length <= SmallPayloadBytes ? row.Payload : null,
+                Row = new OutboxMessage
+                {
+                    Sequence = row.Sequence, Id = row.Id, Network = row.Network, Addressee = row.Addressee, Topic = row.Topic,
+                    CreatedAt = row.CreatedAt, State = row.State, Retries = row.Retries, MessageId = row.MessageId, Error = row.Error,
+                    Options = row.Options,
+                },
+            })
+            .ToListAsync(cancel);
+
+        List<OutboxMessage> chosen = [];
+        var isComplete = true;
+        foreach (var found in page)
         {
-            RequireOwn(row.Network);
-            chosen.Add(row.Sequence);
-            if ((bytes -= row.Length) <= 0)
+            RequireOwn(found.Row.Network);
+            found.Row.Payload = found.SmallPayload ?? [];
+            isComplete &= found.SmallPayload is not null;
+            chosen.Add(found.Row);
+            bytes -= found.Length;
+            if (bytes <= 0)
                 break;
         }
 
-        return chosen.Count == 0 ? [] : await pending.Where(row => chosen.Contains(row.Sequence)).ToListAsync(cancel);
+        if (isComplete)
+            return chosen;
+        List<long> sequences = chosen.ConvertAll(row => row.Sequence);
+        return await pending.Where(row => sequences.Contains(row.Sequence)).ToListAsync(cancel);
     }
 
     /// <summary>Reads a page of the rows that the application has retried or discarded.</summary>
@@ -82,18 +106,15 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     }
 
     /// <summary>Applies changes in one transaction. None of them overwrites a retry or a discard that came after its row was read.</summary>
-    public Task UpdateAsync(IReadOnlyCollection<RowChange> changes, CancellationToken cancel) => changes.Count == 0
-        ? Task.CompletedTask
-        : db.Database.CreateExecutionStrategy().ExecuteAsync(
-            async token =>
-            {
-                await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(token);
-                foreach (RowChange[] alike in changes.GroupBy(change => (Before: change.Row.State, change.State, change.Error))
-                    .SelectMany(group => group.Chunk(RowsPerUpdate)))
-                    await UpdateAlikeAsync(alike, token);
-                await transaction.CommitAsync(token);
-            },
-            cancel);
+    public async Task UpdateAsync(IReadOnlyCollection<RowChange> changes, CancellationToken cancel)
+    {
+        RowChange[][] statements =
+            [.. changes.GroupBy(change => (Before: change.Row.State, change.State, change.Error)).SelectMany(group => group.Chunk(RowsPerUpdate))];
+        if (statements.Length == 1)
+            await db.Database.CreateExecutionStrategy().ExecuteAsync(token => UpdateAlikeAsync(statements[0], token), cancel);
+        else if (statements.Length > 1)
+            await db.Database.CreateExecutionStrategy().ExecuteAsync(token => UpdateTogetherAsync(statements, token), cancel);
+    }
 
     /// <summary>Notifies the former senders of rows that are about to be retried or deleted.</summary>
     public Task RecordWithdrawalAsync(List<Guid> deleted, DateTimeOffset now, CancellationToken cancel) =>
@@ -111,6 +132,14 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         throw new InvalidOperationException(
             $"the database takes the network '{rowNetwork}' for '{_network}', and would mix their messages; give the column Network of "
             + "PeerPigeonOutbox and PeerPigeonOutboxLease a binary collation");
+    }
+
+    private async Task UpdateTogetherAsync(RowChange[][] statements, CancellationToken cancel)
+    {
+        await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancel);
+        foreach (RowChange[] alike in statements)
+            await UpdateAlikeAsync(alike, cancel);
+        await transaction.CommitAsync(cancel);
     }
 
     /// <summary>Applies changes that differ only in their rows and message ids, in one statement.</summary>

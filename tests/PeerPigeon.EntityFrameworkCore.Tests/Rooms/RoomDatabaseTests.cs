@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -53,14 +54,14 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         await UntilPolledAsync(backend, 2);
         await backend.Rooms.Rooms[0].DisposeAsync();
 
-        // SaveChanges wakes the room too early, so only a poll finds the row.
+        // EF Core does not see this commit, so only a poll finds the row.
         await backend.UseAsync(globex, (outbox, db) => db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
         {
             await using var transaction = await db.Database.BeginTransactionAsync();
             outbox.Add(db, Backend.Till, "sales.a", 1);
             await db.SaveChangesAsync();
             await UntilPolledAsync(backend, 3);
-            await transaction.CommitAsync();
+            await transaction.GetDbTransaction().CommitAsync();
             return true;
         }));
         await UntilSentAsync(globex);

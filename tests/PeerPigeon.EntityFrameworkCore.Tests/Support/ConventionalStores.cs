@@ -63,3 +63,14 @@ public sealed class UnconvertedStore(DbContextOptions<Store> options) : Timestam
             property.SetValueConverter((ValueConverter?)null);
     }
 }
+
+/// <summary>Adds a column to all tables, so that only <c>SaveChanges</c> can write them.</summary>
+public sealed class AuditedStore(DbContextOptions<Store> options) : Store(options)
+{
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        base.OnModelCreating(modelBuilder);
+        foreach (IMutableEntityType entity in modelBuilder.Model.GetEntityTypes())
+            entity.AddProperty("ChangedBy", typeof(int));
+    }
+}

@@ -25,6 +25,8 @@ public sealed class Site(TestMachine machine, Database database)
 
     public Clock Clock { get; } = new();
 
+    public TimeSpan PollInterval { get; set; } = Interval;
+
     public TimeSpan LeaseTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs inside the effect, after the booking has been saved.</summary>
@@ -42,7 +44,12 @@ public sealed class Site(TestMachine machine, Database database)
         builder.Logging.AddProvider(Warnings);
         builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddScoped(_ => database.Open())
             .AddMeshInbox<Store>(inbox => inbox.ConsumerName = "bookkeeping")
-            .AddMeshOutbox<Store>(outbox => (outbox.PollInterval, outbox.RetryDelay, outbox.LeaseTimeout) = (Interval, 2 * Interval, LeaseTimeout))
+            .AddMeshOutbox<Store>(outbox =>
+            {
+                outbox.PollInterval = PollInterval;
+                outbox.RetryDelay = 2 * Interval;
+                outbox.LeaseTimeout = LeaseTimeout;
+            })
             .AddMeshHandler("sales.*", BookAsync)
             .AddHealthChecks().AddMeshOutbox<Store>();
         await builder.Build().StartAsync();
