@@ -18,6 +18,7 @@ MIXED_VERSIONS = {
     "capabilities": ["0.4.0", "0.5.0", "0.6.0"],
     "transport": ["0.4.0", "0.5.0", "0.6.0"],
     "downgrade": ["0.4.0", "0.5.0"],
+    "scheduling": ["0.6.0"],
     "managed": ["0.4.0"],
     "fallback": ["0.4.0"],
     "counters": ["0.4.0"],

@@ -11,6 +11,9 @@ internal sealed class DocumentFile : IDisposable
     private const string SelectEntries = $"{SelectAll} WHERE network = $network";
     private const int RowsPerCheck = 256, SparePages = 4096;
 
+    // A tool does not know the peer's own limit, which must not keep data from it.
+    private const long NoLimit = 1L << 40;
+
     private readonly SqliteConnection _connection;
     private readonly DiskReserve _reserve;
     private readonly FileShrinker _shrinker;
@@ -68,8 +71,6 @@ internal sealed class DocumentFile : IDisposable
         if (!File.Exists(file))
             return;
 
-        // The peer's own limit is unknown here, and must not keep data from it.
-        const long NoLimit = 1L << 40;
         LossReport losses = new(file, warn);
         using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, losses);
         try
@@ -79,6 +80,25 @@ internal sealed class DocumentFile : IDisposable
         catch (SqliteException error)
         {
             throw new RecordStorageException(SqliteFaults.Refused(file, error), error);
+        }
+    }
+
+    /// <summary>Reads the heads of the durable messages of all networks in a file that is not in use.</summary>
+    public static IEnumerable<byte[]> ReadQueueHeads(string file, Action<string> warn)
+    {
+        if (!File.Exists(file))
+            yield break;
+
+        using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, new LossReport(file, warn));
+        foreach (NetworkName network in open.Queue.ListNetworks())
+        {
+            IReadOnlyList<QueueRow> page = open.Queue.Load(network, after: 0);
+            while (page.Count > 0)
+            {
+                foreach (QueueRow row in page)
+                    yield return row.Head!;
+                page = open.Queue.Load(network, after: page.Max(row => row.Number));
+            }
         }
     }
 

@@ -63,6 +63,13 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return Changed(id, await Queue.CancelAsync(id, stop));
     }
 
+    public async Task<JObject> RejectAsync(CommandFields fields, CancellationToken stop)
+    {
+        string id = fields.Text("messageId");
+        await Queue.RejectAsync(id, stop);
+        return Changed(id, QueueState.Rejected);
+    }
+
     public async Task<JObject> RetryAsync(CommandFields fields, CancellationToken stop)
     {
         (string? id, FailedQuery query) = QueueFields.RetriedMessages(fields);

@@ -10,12 +10,14 @@ internal static class QueueFields
     /// <summary>The <c>state</c> that selects dead, rejected and expired messages.</summary>
     public const string Failed = "failed";
 
+    private const long MinTimeMs = 100_000_000_000;
+
     public static IReadOnlyList<string> FailedStates { get; } = ["dead", "rejected", "expired", Failed];
 
     /// <summary><c>to</c> or <c>tag</c>. Without both, any worker is meant, so a field that may be a misspelt addressee is refused.</summary>
     public static To Addressee(CommandFields fields) => MessagingFields.Selection(
         fields, "topic", "content", "expiresInSeconds", "noExpiry", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs",
-        "acceptChangedId");
+        "acceptChangedId", "cancelOnWorkTimeout", "notBefore", "orderingKey");
 
     /// <summary><c>expiresInSeconds</c> or <c>noExpiry</c>; null without both.</summary>
     public static TimeSpan? Lifetime(CommandFields fields) =>
@@ -31,7 +33,7 @@ internal static class QueueFields
     public static TimeSpan RequiredLifetime(CommandFields fields) =>
         Lifetime(fields) ?? TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, MaxExpirySeconds));
 
-    /// <summary><c>headers</c>, <c>dedupKey</c>, <c>maxAttempts</c>, <c>strictOrder</c>, <c>workTimeoutMs</c>, <c>acceptChangedId</c>.</summary>
+    /// <summary><c>headers</c>, and a field for each durable option.</summary>
     public static CallOptions EnqueueOptions(CommandFields fields) => MessagingFields.SendOptions(fields) with
     {
         DeduplicationKey = CheckKey(fields.WithoutLookalikeOf("dedupKey").OptionalText("dedupKey")),
@@ -39,11 +41,14 @@ internal static class QueueFields
         StrictOrder = fields.OptionalFlag("strictOrder"),
         TimeLimit = fields.OptionalNumber("workTimeoutMs", 1, MaxWorkTimeoutMs) is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
         AcceptChangedId = fields.OptionalFlag("acceptChangedId"),
+        CancelOnWorkTimeout = fields.Has("cancelOnWorkTimeout") ? fields.Flag("cancelOnWorkTimeout") : null,
+        NotBefore = NotBefore(fields),
+        OrderingKey = CheckKey(fields.WithoutLookalikeOf("orderingKey").OptionalText("orderingKey"), "ordering"),
     };
 
     /// <exception cref="MeshException">The key is empty or too long.</exception>
-    public static string? CheckKey(string? key) => key is { Length: 0 or > CallOptions.MaxKeyLength }
-        ? throw Bad($"the deduplication key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
+    public static string? CheckKey(string? key, string kind = "deduplication") => key is { Length: 0 or > CallOptions.MaxKeyLength }
+        ? throw Bad($"the {kind} key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
         : key;
 
     /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
@@ -81,6 +86,12 @@ internal static class QueueFields
         fields.Has("messageId") && !Array.Exists(["all", "expiresInSeconds", "noExpiry"], fields.Has)
             ? (fields.Text("messageId"), new())
             : FailedMessages(fields, Failed, "expiresInSeconds", "noExpiry");
+
+    // The lower limit refuses a time in seconds, which would lie in 1970, so that the message would run at once.
+    private static DateTimeOffset? NotBefore(CommandFields fields) =>
+        fields.WithoutLookalikeOf("notBefore").OptionalNumber("notBefore", MinTimeMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : null;
 
     // A name, an id, or * for all.
     private static To? Sender(CommandFields fields) => fields.OptionalText("from") is not { } from ? default(To?)

@@ -26,6 +26,8 @@ internal static class SelectorFields
         ["requireEncryption"] = ["requireencrypted", "encryptionrequired"],
         ["readers"] = ["readerid"],
         ["dedupKey"] = ["dedupekey", "deduplicationkey"],
+        ["notBefore"] = ["delay", "delayms", "delayseconds", "dueat", "runat", "deliverat"],
+        ["orderingKey"] = ["orderkey", "partitionkey"],
         ["acceptDurable"] = ["durable"],
     };
 
@@ -61,7 +63,9 @@ internal static class SelectorFields
     private static string? Find(this CommandFields fields, string selector) => fields.Has(selector) ? selector : fields.FindLookalike(selector);
 
     private static string? FindLookalike(this CommandFields fields, string selector) =>
-        fields.Names.FirstOrDefault(name => name is not ("id" or "cmd" or "content" or "topic" or "owned") && name != selector && Resembles(name, selector));
+        fields.Names
+            .Where(name => name is not ("id" or "cmd" or "content" or "topic" or "owned"))
+            .FirstOrDefault(name => name != selector && Resembles(name, selector));
 
     private static bool Resembles(string name, string selector)
     {

@@ -39,6 +39,7 @@ internal static partial class MeshJson
         ["bytes"] = message.Bytes,
         ["copies"] = message.Copies,
         ["enqueuedAt"] = message.EnqueuedAt.ToUnixTimeMilliseconds(),
+        ["notBefore"] = message.NotBefore?.ToUnixTimeMilliseconds(),
         ["expiresAt"] = ExpiryOf(message.ExpiresAt),
         ["finishedAt"] = message.FinishedAt?.ToUnixTimeMilliseconds(),
         ["hasContent"] = message.HasContent,
@@ -67,6 +68,7 @@ internal static partial class MeshJson
         ["incoming"] = new JArray(usage.Incoming.Select(Of)),
         ["custody"] = new JArray(usage.Custody.Select(Of)),
         ["maxBytes"] = usage.MaxBytes,
+        ["scheduled"] = usage.Outgoing.Sum(depth => depth.Scheduled),
         ["blocked"] = new JArray(usage.Blocked.Select(Of)),
         ["held"] = new JArray(usage.Held.Select(depth => new JObject
         {
@@ -104,6 +106,7 @@ internal static partial class MeshJson
         json["cancelled"] = depth.Cancelled;
         json["failed"] = depth.Failed;
         json["evicted"] = depth.Evicted;
+        json["scheduled"] = depth.Scheduled;
         return json;
     }
 }

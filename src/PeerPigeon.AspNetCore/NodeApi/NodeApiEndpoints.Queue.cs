@@ -67,6 +67,13 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 507],
         },
+        new("POST", "/api/queue/reject", "Reject an incoming message that keeps failing", Command(() => _commands.Queue.RejectAsync))
+        {
+            Description = "`GET /api/queue/messages?from=*` lists such messages. The content is kept, so that it can be retried or purged.",
+            Body = typeof(QueuedRequest),
+            Responses = [(200, typeof(QueueStateBody), Json)],
+            Problems = [400, 404, 409, 503, 507],
+        },
         new("POST", "/api/queue/retry", "Enqueue failed messages again", Command(() => _commands.Queue.RetryAsync))
         {
             Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",

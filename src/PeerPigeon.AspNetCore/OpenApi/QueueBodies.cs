@@ -22,6 +22,12 @@ internal sealed record EnqueueRequest(
     bool StrictOrder = false,
     [property: Description("The time limit of each attempt, up to one day. Without it, work also goes to another worker after five minutes.")]
     int? WorkTimeoutMs = null,
+    [property: Description("Whether `workTimeoutMs` cancels the handler. The default is the setting `storage.cancel-on-work-timeout`.")]
+    bool? CancelOnWorkTimeout = null,
+    [property: Description("When it becomes due, in ms since the Unix epoch, and before its expiry. Not with `strictOrder` or `orderingKey`.")]
+    long? NotBefore = null,
+    [property: Description("Work with the same key runs in order, one at a time. Only for work, and not with `strictOrder`.")]
+    string? OrderingKey = null,
     [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
@@ -48,7 +54,8 @@ internal sealed record QueuedBody(
     [property: Description("For work, the id of the member to which it was last assigned.")] string? Worker,
     [property: Description("Its size, as quotas count it.")] int Bytes,
     [property: Description("While it waits, how many other members have confirmed a copy since this peer started.")] int Copies,
-    [property: Description("When it was enqueued.")] long EnqueuedAt,
+    [property: Description("When it was enqueued, or when a scheduled message became due.")] long EnqueuedAt,
+    [property: Description("When a scheduled message becomes due; null once it is.")] long? NotBefore,
     [property: Description("When it expires; null if it does not.")] long? ExpiresAt,
     [property: Description("When this peer learned its outcome; null while it waits.")] long? FinishedAt,
     [property: Description("Whether its content is kept, so that it can be read and, if it has failed, retried.")] bool HasContent,
@@ -70,6 +77,7 @@ internal sealed record QueueUsageBody(
     [property: Description("The messages that wait for this peer's handlers, by sender.")] QueueDepthBody[] Incoming,
     [property: Description("The messages that this peer keeps for other members, by addressee.")] QueueDepthBody[] Custody,
     [property: Description("The limit for each of the three: storage.queue-bytes.")] long MaxBytes,
+    [property: Description("The outgoing messages that are not due yet.")] int Scheduled,
     [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked,
     [property: Description("The senders whose messages need an operator at this peer.")] HeldBody[] Held);
 
@@ -109,7 +117,8 @@ internal sealed record AddresseeBody(
     [property: Description("Expired messages.")] long Expired,
     [property: Description("Cancelled messages.")] long Cancelled,
     [property: Description("The dead, rejected and expired messages that are kept now.")] int Failed,
-    [property: Description("Rejected and expired messages whose content was erased to make room.")] long Evicted);
+    [property: Description("Rejected and expired messages whose content was erased to make room.")] long Evicted,
+    [property: Description("The waiting messages that are not due yet.")] int Scheduled);
 
 [Description("Selects one durable message.")]
 internal sealed record QueuedRequest([property: Description("Its id.")] string MessageId);

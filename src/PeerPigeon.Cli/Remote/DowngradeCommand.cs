@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
@@ -15,13 +16,14 @@ internal static class DowngradeCommand
     {
         Option<string?> state = CliOptions.Directory("--state", "The state directory of a stopped peer");
         state.Required = true;
-        Verb verb = new("downgrade", "Prepare a state directory for version 0.5.0 or 0.4.0.") { state, NodeUrl.Json };
+        Verb verb = new("downgrade", "Prepare a state directory for version 0.6.0, 0.5.0 or 0.4.0.") { state, NodeUrl.Json };
         verb.Sections =
         [
             ("Examples", ["pigeon downgrade --state shop"]),
             ("The directory",
             [
                 "Nothing is lost, and this version still opens the result. The rooms in DIR/rooms are included.",
+                "It changes nothing while a message is scheduled or has an ordering key, because those versions would not send it.",
                 "Each database changes in one transaction, so the command can be repeated after any failure.",
             ]),
             ("With --json", ["One downgraded line for each database: file."]),
@@ -35,11 +37,15 @@ internal static class DowngradeCommand
     {
         try
         {
-            foreach (string directory in FindStateDirectories(root))
+            Action<string> warn = warning => env.Error.WriteLine(Printable.Of($"pigeon downgrade: warning: {warning}"));
+            string[] directories = FindStateDirectories(root);
+            foreach (string directory in directories)
+                RequireNoGuardedMessages(directory, warn);
+            foreach (string directory in directories)
             {
                 string file = Path.Combine(directory, SqliteDocumentStorage.FileName);
                 using (PeerState.Lock(directory))
-                    DocumentFile.Downgrade(file, warning => env.Error.WriteLine(Printable.Of($"pigeon downgrade: warning: {warning}")));
+                    DocumentFile.Downgrade(file, warn);
 
                 if (isJson)
                     env.WriteEvent("downgraded", new JObject { ["file"] = file });
@@ -53,6 +59,28 @@ internal static class DowngradeCommand
         {
             throw new CliException(ExitCodes.Failed, Printable.Of($"pigeon downgrade: {error.Message}"), error);
         }
+    }
+
+    private static void RequireNoGuardedMessages(string directory, Action<string> warn)
+    {
+        OutgoingMessage? first = null;
+        var count = 0;
+        using (PeerState.Lock(directory))
+        {
+            IEnumerable<byte[]> heads = DocumentFile.ReadQueueHeads(Path.Combine(directory, SqliteDocumentStorage.FileName), warn);
+            foreach (OutgoingMessage message in heads.Select(head => GuardedRows.ReadUnfinished(head)).OfType<OutgoingMessage>())
+            {
+                first ??= message;
+                count++;
+            }
+        }
+
+        if (first is null)
+            return;
+        throw new IOException(
+            $"'{directory}' has {Counted.Of(count, "durable message")} with a due time or an ordering key, such as {first.MessageId} on "
+            + $"'{first.Topic}', which earlier versions would keep but not send; start this version, and let them finish, or cancel or purge them. "
+            + "Nothing has been changed");
     }
 
     private static string[] FindStateDirectories(string root)

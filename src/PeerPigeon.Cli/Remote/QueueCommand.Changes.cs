@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Serialization;
@@ -10,7 +11,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The subcommands that change the queue: add, cancel, retry, purge, decrypt, release and discard.
+// The subcommands that change the queue: add, cancel, reject, retry, purge, decrypt, release and discard.
 internal static partial class QueueCommand
 {
     private const int DefaultExpirySeconds = 86_400;
@@ -25,6 +26,8 @@ internal static partial class QueueCommand
     };
 
     private static readonly Argument<string[]> FailedIds = new("ID") { Description = "The ids of failed messages", Arity = ArgumentArity.ZeroOrMore };
+
+    private static readonly Argument<string[]> RejectedIds = new("ID") { Description = "The ids of the messages", Arity = ArgumentArity.OneOrMore };
 
     private static readonly Argument<string> OldState = new("DIR") { Description = "The replaced machine's state directory, or a copy of it" };
 
@@ -64,6 +67,21 @@ internal static partial class QueueCommand
     private static readonly Option<int?> WorkTimeout = CliOptions.Number(
         "--work-timeout", 1, QueueFields.MaxWorkTimeoutMs / 1000, "seconds", "Seconds after which an attempt is cancelled and counts as failed");
 
+    private static readonly Option<string?> CancelOnWorkTimeout = new Option<string?>("--cancel-on-work-timeout")
+    {
+        Description = "Whether --work-timeout cancels the handler [default: the peer's storage.cancel-on-work-timeout]", HelpName = "on|off",
+    }.AcceptOnlyFromAmong("on", "off");
+
+    private static readonly Option<string?> NotBefore = new("--not-before")
+    {
+        Description = "Keep it until this time, such as 2030-05-01T09:00+02:00; by default it then expires a day later", HelpName = "TIME",
+    };
+
+    private static readonly Option<string?> OrderingKey = new("--ordering-key")
+    {
+        Description = "Run the work with this key in order, one at a time", HelpName = "KEY",
+    };
+
     private static readonly Option<bool> AcceptChangedId = new("--accept-changed-id")
     {
         Description = "Send although the name now belongs to another id",
@@ -74,8 +92,8 @@ internal static partial class QueueCommand
         NodeVerb.Sub(
             "queue", "add", "Send a durable message to a member or a work queue, and print its id.", env, AddAsync, [Topic, ValueInput.Text],
             [
-                Member, Tag, Role, AnyWorker, ToAll, ExpiresIn, NoExpiry, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, AcceptChangedId, Wait,
-                HeaderOption.Option, ValueInput.File, ValueInput.AsText,
+                Member, Tag, Role, AnyWorker, ToAll, ExpiresIn, NoExpiry, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, CancelOnWorkTimeout,
+                NotBefore, OrderingKey, AcceptChangedId, Wait, HeaderOption.Option, ValueInput.File, ValueInput.AsText,
             ],
             [
                 "pigeon queue add reboot '{}' --to edge-1 --expires-in 3600",
@@ -91,6 +109,9 @@ internal static partial class QueueCommand
             CancelAsync, [Ids], [CancelledTopic, MemberOption.Option, MemberRole, MemberRoleAlias],
             ["pigeon queue cancel ID", "pigeon queue cancel ID --member shop-31", "pigeon queue cancel --topic reports --member-role shop"],
             ["One message-changed line for each: messageId, state."], RoleHelp),
+        NodeVerb.Sub(
+            "queue", "reject", "At their addressee, reject incoming messages that keep failing.", env, RejectAsync, [RejectedIds], [],
+            ["pigeon queue list --incoming", "pigeon queue reject ID"], ["One message-changed line for each: messageId, state."]),
         NodeVerb.Sub(
             "queue", "retry", "Enqueue dead, rejected or expired messages again, in order: by id, those of one addressee, or all.", env, RetryAsync,
             [FailedIds],
@@ -129,11 +150,15 @@ internal static partial class QueueCommand
         request["topic"] = NodeVerb.Validate(Name, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
         request["dedupKey"] = NodeVerb.Validate(Name, () => QueueFields.CheckKey(parsed.GetValue(DedupKey)));
         request["headers"] = HeaderOption.Read(Name, parsed);
-        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["expiresInSeconds"] = DefaultExpirySeconds });
+        DateTimeOffset? due = ReadNotBefore(Name, parsed);
+        double untilDue = Math.Max((due - env.Time.GetUtcNow())?.TotalSeconds ?? 0, 0);
+        long defaultExpiry = Math.Min(DefaultExpirySeconds + (long)untilDue, QueueFields.MaxExpirySeconds);
+        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["expiresInSeconds"] = defaultExpiry });
         request["maxAttempts"] = parsed.GetValue(MaxAttempts);
         request["strictOrder"] = parsed.GetValue(StrictOrder);
         request["workTimeoutMs"] = parsed.GetValue(WorkTimeout) * 1000;
         request["acceptChangedId"] = parsed.GetValue(AcceptChangedId);
+        await AddNewerOptionsAsync(Name, request, due, node, parsed);
         request["content"] = await ValueInput.ReadAsync(Name, parsed, env, node.Stopping);
 
         JObject sent = await node.PostAsync(isForAll ? "api/enqueue/all" : "api/enqueue", request, ("messageId", JTokenType.String));
@@ -160,6 +185,47 @@ internal static partial class QueueCommand
             await ReportAsync(Name, node, NodeJson.Raw(sent["messageId"])!, parsed, env);
         }
     }
+
+    private static DateTimeOffset? ReadNotBefore(string verb, ParseResult parsed)
+    {
+        if (parsed.GetValue(NotBefore) is not { } text)
+            return null;
+
+        // Without an offset, the tool and its user could mean different time zones.
+        string[] formats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+        string withOffset = text.EndsWith('Z') ? $"{text[..^1]}+00:00" : text;
+        return DateTimeOffset.TryParseExact(withOffset, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset time)
+            ? time
+            : throw Usage.Error(verb, $"--not-before is '{text}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
+    }
+
+    private static async Task AddNewerOptionsAsync(string verb, JObject request, DateTimeOffset? due, NodeClient node, ParseResult parsed)
+    {
+        JObject options = [];
+        if (due is { } time)
+            options["notBefore"] = time.ToUnixTimeMilliseconds();
+        if (parsed.GetValue(OrderingKey) is { } key)
+            options["orderingKey"] = NodeVerb.Validate(verb, () => QueueFields.CheckKey(key, "ordering"));
+        if (parsed.GetValue(CancelOnWorkTimeout) is { } cancels)
+            options["cancelOnWorkTimeout"] = cancels == "on";
+        if (options.Count == 0)
+            return;
+
+        // An older peer ignores fields that it does not know, and would send the message at once.
+        JObject usage = await ReadUsageAsync(node, MemberOption.OwnApi);
+        if (!usage.ContainsKey("scheduled"))
+        {
+            throw new CliException(
+                ExitCodes.Failed,
+                $"pigeon {verb}: the peer runs version 0.6.0 or earlier, which lacks --not-before, --ordering-key and --cancel-on-work-timeout; "
+                + "upgrade it");
+        }
+
+        request.Merge(options);
+    }
+
+    private static Task RejectAsync(NodeClient node, ParseResult parsed, CliEnvironment env) =>
+        ChangeAsync(new Change("reject", "rejected", QueueState.Rejected), parsed.GetValue(RejectedIds)!, node, parsed, env);
 
     private static Task CancelAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -269,7 +335,8 @@ internal static partial class QueueCommand
         {
             throw Usage.Error(
                 "queue decrypt",
-                $"'{parsed.GetValue(OldState)}' has no {PeerState.KeyFileName}; give a state directory, or first run pigeon restore FILE --state DIR");
+                $"'{parsed.GetValue(OldState)}' has no {PeerState.KeyFileName}; "
+                + "give a state directory, or first run pigeon restore FILE --state DIR");
         }
         catch (Exception error) when (error is IOException or InvalidDataException)
         {

@@ -16,7 +16,7 @@ internal static partial class QueueCommand
 
     private const string MessageFields =
         "messageId, to, addressee, from, sender, topic, state, attempts, reason, worker, bytes, copies, hasContent, parentId, parts, "
-        + "and enqueuedAt, expiresAt and finishedAt (ms since 1970).";
+        + "and enqueuedAt, notBefore, expiresAt and finishedAt (ms since 1970).";
 
     private static readonly Argument<string> Id = new("ID") { Description = "The id of the message, as pigeon queue add or list shows it" };
 
@@ -29,7 +29,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<bool> Incoming = new("--incoming")
     {
-        Description = "The incoming messages that need an operator instead, because their sender was removed or may have lost them",
+        Description = "The incoming messages that need an operator instead: they keep failing, or their sender was removed or may have lost them",
     };
 
     private static readonly Option<string?> From = new("--from") { Description = "The same for one sender", HelpName = "NAME" };
@@ -88,7 +88,7 @@ internal static partial class QueueCommand
                 "held      the senders whose messages need an operator at this peer, if there are any",
             ]),
             RoleHelp,
-            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked, held and maxBytes, as in GET /api/queue."]));
+            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked, held, scheduled and maxBytes, as in GET /api/queue."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
         return verb;
     }
@@ -131,8 +131,9 @@ internal static partial class QueueCommand
         void WritePart(string part, string role, params string[] outcomes)
         {
             JObject[] rows = [.. NodeJson.Objects(usage[part])];
+            string scheduled = rows.Sum(row => Count(row, "scheduled")) is > 0 and var count ? $" ({count} scheduled)" : "";
             env.Out.WriteLine(
-                $"{part}: {rows.Sum(row => Count(row, "waiting"))} waiting, "
+                $"{part}: {rows.Sum(row => Count(row, "waiting"))} waiting{scheduled}, "
                 + $"{ProgressText.Bytes(rows.Sum(row => Count(row, "bytes")))} of {ProgressText.Bytes(Count(usage, "maxBytes"))}");
             WriteTable(env, [role, "waiting", "size", "oldest", .. outcomes], rows.Select(row => (string[])
             [
@@ -142,6 +143,10 @@ internal static partial class QueueCommand
             ]));
         }
     }
+
+    private static string ReasonOf(JObject message) => NodeJson.Number(message["notBefore"]) is { } due
+        ? $"due {DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp((long)due, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}"
+        : NodeJson.Text(message["reason"]);
 
     private static Task<JObject> ReadUsageAsync(NodeClient node, string api) =>
         node.GetAsync($"{api}/queue", ("outgoing", JTokenType.Array), ("maxBytes", JTokenType.Integer));
@@ -283,7 +288,7 @@ internal static partial class QueueCommand
         [
             NodeJson.Text(message["messageId"]), NodeJson.Text(message[other]), NodeJson.Text(message["topic"]),
             NodeJson.Text(message["state"]),
-            $"{Count(message, "attempts")}", Duration(now - NodeJson.Number(message["enqueuedAt"])), NodeJson.Text(message["reason"]),
+            $"{Count(message, "attempts")}", Duration(now - NodeJson.Number(message["enqueuedAt"])), ReasonOf(message),
         ]));
     }
 

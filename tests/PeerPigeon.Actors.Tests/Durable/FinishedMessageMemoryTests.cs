@@ -18,6 +18,7 @@ public sealed class FinishedMessageMemoryTests(ITestOutputHelper output) : IAsyn
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-").FullName;
     private HostedNetwork _network = null!;
     private IPeerPigeonMesh _receiver = null!;
+    private string[] _settings = [];
 
     public async Task InitializeAsync()
     {
@@ -54,6 +55,16 @@ public sealed class FinishedMessageMemoryTests(ITestOutputHelper output) : IAsyn
         await RunSenderAsync(count, isForAll: false, "repeat");
     }
 
+    [Fact]
+    public async Task Million_scheduled_jobs_fit_also_after_a_restart()
+    {
+        int count = 10_000 * Percent;
+        _settings = ["--PeerPigeon:Storage:QueueBytes=4 GiB", "--PeerPigeon:Dht:Store:FileBytes=4 GiB"];
+
+        await RunSenderAsync(count, isForAll: false, "schedule");
+        await RunSenderAsync(count, isForAll: false, "scheduled");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -83,6 +94,7 @@ public sealed class FinishedMessageMemoryTests(ITestOutputHelper output) : IAsyn
             Path.Combine(AppContext.BaseDirectory, "PeerPigeon.Actors.Worker.dll"), $"--Steps={string.Join(',', steps)}", $"--Count={count}",
             $"--ForAll={isForAll}", $"--PeerPigeon:SignalingUrl={_network.Hub}", "--PeerPigeon:NetworkName=team", "--PeerPigeon:Links=direct",
             "--PeerPigeon:AllowGlobalFallback=false", "--PeerPigeon:Name=sender", $"--PeerPigeon:StatePath={Path.Combine(_directory, "sender")}",
+            .. _settings,
         ];
         ProcessStartInfo start = new("dotnet", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["DOTNET_GCHeapHardLimit"] = "6000000";

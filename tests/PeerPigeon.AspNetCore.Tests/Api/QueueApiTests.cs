@@ -103,7 +103,8 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
     public async Task Mistyped_selector_never_selects_more_messages()
     {
         foreach (string slip in (string[])["""{"name":"edge"}""", """{"target":"edge"}""", """{"tags":"a=b"}""", """{"to":"edge","dedupeKey":"k"}""",
-            """{"to":"edge","tag":"a=b"}""", """{"dedupKey":""}""", """{"maxAttempts":0}""", """{"workTimeoutMs":0}"""])
+            """{"to":"edge","tag":"a=b"}""", """{"dedupKey":""}""", """{"maxAttempts":0}""", """{"workTimeoutMs":0}""",
+            """{"notBefore":1900000000}""", """{"to":"edge","not_before":1900000000000}""", """{"orderingKey":""}"""])
         {
             Assert.Equal(MeshErrors.BadCommand, (string?)(await EnqueueAsync(slip, 400))["code"]);
         }

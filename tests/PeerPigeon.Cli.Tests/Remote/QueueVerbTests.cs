@@ -1,4 +1,8 @@
+using System.Globalization;
+using System.Reflection;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
 using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Tests.Remote;
@@ -39,6 +43,60 @@ public sealed class QueueVerbTests : IAsyncLifetime
         Assert.Equal("dead", (string?)Screen.Parse(Assert.Single(await RunAsync(1, "show", id, "--wait", "60", "--json")))["state"]);
         Assert.Equal(["1 dead letter purged"], await RunAsync(0, "purge", id));
         Assert.Equal(["no messages"], await RunAsync(0, "list", "--state", "dead"));
+    }
+
+    [Fact]
+    public async Task Every_durable_option_has_a_flag_and_a_field()
+    {
+        Dictionary<string, (string Flag, string Field)> surfaces = new()
+        {
+            [nameof(CallOptions.AcceptChangedId)] = ("--accept-changed-id", "acceptChangedId"),
+            [nameof(CallOptions.CancelOnWorkTimeout)] = ("--cancel-on-work-timeout", "cancelOnWorkTimeout"),
+            [nameof(CallOptions.DeduplicationKey)] = ("--dedup-key", "dedupKey"),
+            [nameof(CallOptions.Headers)] = ("--header", "headers"),
+            [nameof(CallOptions.MaxAttempts)] = ("--max-attempts", "maxAttempts"),
+            [nameof(CallOptions.NotBefore)] = ("--not-before", "notBefore"),
+            [nameof(CallOptions.OrderingKey)] = ("--ordering-key", "orderingKey"),
+            [nameof(CallOptions.StrictOrder)] = ("--strict-order", "strictOrder"),
+            [nameof(CallOptions.WorkTimeout)] = ("--work-timeout", "workTimeoutMs"),
+        };
+        string[] ofOtherCalls = ["Idempotent", "IncludeAbsent", "InGlobal", "Serializer", "Timeout"];
+        const string AllFields = """
+            {"acceptChangedId":true,"cancelOnWorkTimeout":false,"dedupKey":"k","headers":{"a":"b"},"maxAttempts":2,"notBefore":1900000000000,
+             "orderingKey":"o","strictOrder":true,"workTimeoutMs":5}
+            """;
+        PropertyInfo[] options = typeof(CallOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance);
+        string help = string.Join('\n', await RunAsync(0, "add", "--help"));
+
+        Assert.Equivalent(options.Select(option => option.Name).Except(ofOtherCalls), surfaces.Keys, strict: true);
+        Assert.All(options.Where(option => surfaces.ContainsKey(option.Name)), option =>
+        {
+            (string flag, string field) = surfaces[option.Name];
+            JObject request = new() { [field] = JObject.Parse(AllFields)[field] };
+            CallOptions parsed = QueueFields.EnqueueOptions(CommandFields.Of(request));
+            Assert.NotEqual(option.GetValue(CallOptions.Default), option.GetValue(parsed));
+            Assert.Contains(flag, help, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public async Task Message_is_scheduled_listed_and_cancelled()
+    {
+        DateTimeOffset due = DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().AddDays(3).ToUnixTimeSeconds());
+        string time = due.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        string id = (await RunAsync(0, "add", "jobs", "1", "--to", "edge", "--not-before", time, "--cancel-on-work-timeout", "off"))[0];
+
+        Assert.Equal(due, (await _peers.First.Queue.GetAsync(id)).NotBefore);
+        Assert.StartsWith("outgoing: 1 waiting (1 scheduled)", (await RunAsync(0))[0], StringComparison.Ordinal);
+        Assert.Contains($"due {due:u}", (await RunAsync(0, "list"))[1], StringComparison.Ordinal);
+        Assert.Equal([$"{id} cancelled"], await RunAsync(0, "cancel", id));
+        await RunAsync(2, "add", "jobs", "1", "--to", "edge", "--not-before", time[..^1]);
+        await RunAsync(1, "add", "jobs", "1", "--to", "edge", "--not-before", time, "--expires-in", "60");
+        Assert.Contains("but the message expires", _error, StringComparison.Ordinal);
+        await RunAsync(1, "add", "jobs", "1", "--to", "edge", "--ordering-key", "a");
+        Assert.Contains("applies only to work", _error, StringComparison.Ordinal);
+        await RunAsync(1, "reject", id);
+        Assert.Contains("keeps failing at this peer", _error, StringComparison.Ordinal);
     }
 
     [Fact]

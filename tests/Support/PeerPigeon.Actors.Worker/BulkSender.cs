@@ -13,6 +13,8 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
         int result = step switch
         {
             "send" => await SendAsync(),
+            "schedule" => await ScheduleAsync(),
+            "scheduled" => await CountScheduledAsync(),
             "repeat" => await RepeatAsync(),
             "list" => await ListAsync(),
             "retry" => await mesh.Queue.RetryAllAsync(),
@@ -42,6 +44,21 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
         await DrainAsync();
         return added;
     }
+
+    // The due times are scattered over a day.
+    private async Task<int> ScheduleAsync()
+    {
+        DateTimeOffset tomorrow = TimeProvider.System.GetUtcNow().AddDays(1);
+        foreach (int[] numbers in Enumerable.Range(0, count).Chunk(Batch))
+        {
+            await mesh.EnqueueBatchAsync(numbers.Select(number => new MeshPubSub.Enqueue(
+                To.Any, "reminders", number, TimeSpan.FromDays(7), new CallOptions { NotBefore = tomorrow.AddSeconds(number * 7919L % 86_400) })));
+        }
+
+        return await CountScheduledAsync();
+    }
+
+    private async Task<int> CountScheduledAsync() => (await mesh.Queue.GetUsageAsync()).Outgoing.Sum(queue => queue.Scheduled);
 
     // Counts a sample of a hundred keys, each for a hundredth of all.
     private async Task<int> RepeatAsync()

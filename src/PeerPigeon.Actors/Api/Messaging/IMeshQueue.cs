@@ -29,6 +29,11 @@ public interface IMeshQueue
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>.</exception>
     Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default);
 
+    /// <summary>At its addressee, rejects a message that keeps failing, as its handler could. Later messages of its topic then run.</summary>
+    /// <remarks><see cref="QueueQuery.From"/> lists such messages. The content is kept, so that it can be retried or purged.</remarks>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: no such message keeps failing here.</exception>
+    Task RejectAsync(string messageId, CancellationToken cancellationToken = default) => throw NotSupported();
+
     /// <summary>Enqueues a dead, rejected or expired message again, behind the waiting ones. Its attempts and lifetime start again.</summary>
     /// <remarks>It keeps its id. If its addressee has been removed from a managed network, it goes to the member that has the name now.</remarks>
     /// <exception cref="MeshException">
@@ -105,7 +110,8 @@ public sealed record QueueQuery
 
     /// <summary>
     /// Selects incoming messages instead, by their sender, or with <see cref="Actors.To.All"/> from all senders. Only those that need an operator
-    /// are listed: the failed ones that their sender may no longer have, and those of a removed member that wait for an admin's decision.
+    /// are listed: those that keep failing, the failed ones that their sender may no longer have, and those of a removed member that wait for an
+    /// admin's decision.
     /// </summary>
     public To? From { get; init; }
 
@@ -169,8 +175,11 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
     /// <summary>For a waiting message, how many other members have confirmed a copy since this peer started.</summary>
     public int Copies { get; init; }
 
-    /// <summary>When it was enqueued.</summary>
+    /// <summary>When it was enqueued, or for a scheduled message that has become due, when that was.</summary>
     public DateTimeOffset EnqueuedAt { get; init; }
+
+    /// <summary>For a waiting message that is not due yet, its <see cref="CallOptions.NotBefore"/>; otherwise null.</summary>
+    public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>When it expires; <see cref="DateTimeOffset.MaxValue"/> if it does not.</summary>
     public DateTimeOffset ExpiresAt { get; init; }
@@ -211,10 +220,13 @@ public sealed record QueueDepth(string Member, PeerId? Id)
     /// <summary>The number of waiting messages.</summary>
     public int Waiting { get; init; }
 
+    /// <summary>How many of them are scheduled, and not due yet.</summary>
+    public int Scheduled { get; init; }
+
     /// <summary>Their size, as quotas count it.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>How long the oldest has waited; null if none is waiting.</summary>
+    /// <summary>How long the oldest has waited; null if none is waiting. A sender leaves out those that are not due for over a minute.</summary>
     public TimeSpan? OldestAge { get; init; }
 
     /// <summary>The number of dead letters that are kept now.</summary>

@@ -66,6 +66,29 @@ public sealed record CallOptions
     public bool StrictOrder { get; init; }
 
     /// <summary>
+    /// Runs this peer's work with the same key and selection in order and one at a time, on any topic and at any worker. Different keys run in
+    /// parallel, and a failing job holds back only its own. A key has up to 1,024 characters, and is case-sensitive.
+    /// </summary>
+    /// <remarks>It is refused for a named addressee, for <c>EnqueueAllAsync</c>, and together with <see cref="StrictOrder"/>.</remarks>
+    public string? OrderingKey
+    {
+        get;
+        init => field = value is null or { Length: > 0 and <= MaxKeyLength }
+            ? value
+            : throw new ArgumentException($"OrderingKey has {value.Length} characters; use 1 to {MaxKeyLength}, or null", nameof(value));
+    }
+
+    /// <summary>
+    /// Schedules a durable message. Its sender keeps it on disk until this time on its own clock, and must be running then. Meanwhile it can be
+    /// listed and cancelled, and holds up no other message. A time in the past means now.
+    /// </summary>
+    /// <remarks>
+    /// It must be before the message's expiry, which counts from the call. It is refused together with <see cref="StrictOrder"/> or
+    /// <see cref="OrderingKey"/>.
+    /// </remarks>
+    public DateTimeOffset? NotBefore { get; init; }
+
+    /// <summary>
     /// The time limit of each attempt of a durable message, up to one day. After it, the handler's token is cancelled and the attempt fails.
     /// </summary>
     /// <remarks>
@@ -151,6 +174,18 @@ public sealed record ReceiveOptions
 
     /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>
     public int? MaxAttempts { get; init => field = CheckAttempts(value); }
+
+    /// <summary>
+    /// The longest delay before a failed durable message is delivered again, from one second to one day. The delay starts at one second, and
+    /// doubles up to this. The default is one minute.
+    /// </summary>
+    public TimeSpan MaxRetryDelay
+    {
+        get;
+        init => field = value >= TimeSpan.FromSeconds(1) && value <= CallOptions.MaxTimeout
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxRetryDelay must be from one second to one day");
+    } = RetryPolicy.DefaultMaxDelay;
 
     /// <summary>Whether any peer in the global network can reach the subscription or handler during a fallback. The default is false.</summary>
     public bool InGlobal { get; init; }

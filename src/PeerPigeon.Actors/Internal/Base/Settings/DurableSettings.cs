@@ -26,6 +26,9 @@ internal sealed record DurableSettings
     /// <summary>Whether the time limit of a durable message cancels its handler, unless the call says otherwise.</summary>
     public required bool CancelOnWorkTimeout { get; init; }
 
+    /// <summary>How long a due message may wait for a member that is present before that is a problem; zero for no limit.</summary>
+    public required TimeSpan StallAfter { get; init; }
+
     public static DurableSettings Read(SettingsReader read) => new()
     {
         QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
@@ -34,5 +37,6 @@ internal sealed record DurableSettings
         ForgetAbsentAfter = read.Days("storage.forget-absent-after", 0, 36_500),
         QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
         CancelOnWorkTimeout = read.Switch("storage.cancel-on-work-timeout"),
+        StallAfter = read.TimeOrZero("storage.queue-stall-after"),
     };
 }

@@ -49,6 +49,8 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
 
     public Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) => Refuse<int>("purged");
 
+    public Task RejectAsync(string messageId, CancellationToken cancellationToken = default) => Refuse<int>("rejected");
+
     public Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default) => Refuse<int>("decrypted");
 
     private Task<RemoteReply> RunAsync(RemoteRequest request, CancellationToken cancellationToken) =>

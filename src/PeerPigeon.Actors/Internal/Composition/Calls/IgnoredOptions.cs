@@ -84,6 +84,8 @@ internal sealed class IgnoredOptions
         ReportIf(options.DeduplicationKey is not null, "CallOptions.DeduplicationKey", call, Durable);
         ReportIf(options.MaxAttempts is not null, "CallOptions.MaxAttempts", call, Durable);
         ReportIf(options.StrictOrder, "CallOptions.StrictOrder", call, Durable);
+        ReportIf(options.OrderingKey is not null, "CallOptions.OrderingKey", call, Durable);
+        ReportIf(options.NotBefore is not null, "CallOptions.NotBefore", call, Durable);
         ReportIf(options.TimeLimit is not null, "CallOptions.WorkTimeout", call, Durable);
         ReportIf(options.CancelOnWorkTimeout is not null, "CallOptions.CancelOnWorkTimeout", call, Durable);
     }

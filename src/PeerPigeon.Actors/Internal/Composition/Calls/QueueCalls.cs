@@ -31,6 +31,9 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
     public Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default) =>
         AskAsync<QueueState>(new CancelMessage(Required(messageId)), cancellationToken);
 
+    public Task RejectAsync(string messageId, CancellationToken cancellationToken = default) =>
+        AskAsync<QueueState>(new RejectMessage(Required(messageId)), cancellationToken);
+
     public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
         AskAsync<Total>(new RetryMessages(Required(messageId), new FailedQuery(), Lifetime: null), cancellationToken);
 

@@ -38,6 +38,9 @@ internal static class DurableProtocol
     /// <summary>Answered with the <see cref="QueueState"/>.</summary>
     public sealed record CancelMessage(string MessageId) : IQueueCommand;
 
+    /// <inheritdoc cref="CancelMessage" />
+    public sealed record RejectMessage(string MessageId) : IQueueCommand;
+
     /// <summary>Retries one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
     public sealed record RetryMessages(string? MessageId, FailedQuery Query, long? Lifetime) : IQueueCommand;
 

@@ -50,14 +50,14 @@ internal sealed class DurableQueues
         _ = new V030Inbox(context, V030Store, _inbox);
         _reports = new(context, _outbox, _forwarder, v030Outbox.WasHandled);
         _loader = new(context, _outbox);
-        _dispatcher = new(context, _outbox, _receivers, _held);
+        _dispatcher = new(context, _outbox, _receivers, _held, Describe);
         _runner = new(context, _inbox, _receivers);
         PredecessorMessages predecessor = new(context, _inbox);
         _intake = new(context, _held, _inbox, predecessor, _outbox, _dispatcher, context.IsBlocked);
         _copies = new(context, _forwarder, _dispatcher, v030Outbox.IsWriting);
         InboxCommands incoming = new(context, _inbox, _held);
         BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
-        _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher.Warnings, _former);
+        _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher, _former);
         _addresses.Temporary.Changed += _monitor.PublishSoon;
         _receivers.BlocksChanged += _monitor.PublishSoon;
         v030Outbox.Written += _copies.Review;
@@ -224,7 +224,7 @@ internal sealed class DurableQueues
     private bool TryLoad(QueueRow row)
     {
         var fields = new BinaryFieldReader(row.Head);
-        var kind = (RowKind)fields.ReadCount();
+        RowKind kind = RowKinds.Read(ref fields);
         return kind switch
         {
             RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _loader.Load(kind, row.Number, ref fields),

@@ -51,7 +51,7 @@ internal sealed class OtherNetworkQueues
         {
             hasRows = true;
             var fields = new BinaryFieldReader(row.Head);
-            var kind = (RowKind)fields.ReadCount();
+            RowKind kind = RowKinds.Read(ref fields);
 
             // Archived messages are not read, but the ledger has their streams.
             if (kind == RowKind.Outcomes && fields.ReadPeer() == OutcomeLedger.Own)

@@ -201,6 +201,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
     private object Apply(IQueueCommand command) => command switch
     {
         CancelMessage m => Outgoing.Cancel(m.MessageId),
+        RejectMessage m => Incoming.Reject(m.MessageId),
         RetryMessages m => Incoming.Retry(m),
         PurgeMessages m => Incoming.Purge(m),
         DecryptMessages m => new Total(Predecessor.Decrypt(m.OldKey)),

@@ -17,13 +17,14 @@ internal sealed class QueueMonitor
     private readonly HeldItems _held;
     private readonly BlockedTopics _blocked;
     private readonly WorkWarnings _work;
+    private readonly QueueStalls _stalls;
     private readonly FormerAddressees _former;
     private MonotonicTime? _reportedAt;
     private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
-        BlockedTopics blocked, WorkWarnings work, FormerAddressees former)
+        BlockedTopics blocked, WorkDispatcher dispatcher, FormerAddressees former)
     {
         _context = context;
         _outbox = outbox;
@@ -32,12 +33,13 @@ internal sealed class QueueMonitor
         _incoming = incoming;
         _held = held;
         _blocked = blocked;
-        _work = work;
+        _work = dispatcher.Warnings;
+        _stalls = dispatcher.Stalls;
         _former = former;
         context.Journal.Committed += PublishSoon;
         context.Members.Changed += () =>
         {
-            if (held.FindSuccessors().Any())
+            if (held.FindSuccessors().Any() || _stalls.HasWaiting)
                 PublishSoon();
         };
     }
@@ -60,10 +62,11 @@ internal sealed class QueueMonitor
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Now - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
+        string? stall = _stalls.Review();
         string?[] warnings =
         [
             OutgoingWarning(), StrandedWarning(), _former.DescribeAbandoned(_outbox.Table), RoleWarning(), held,
-            BlockedTopics.WarningOf(usage.Blocked), _work.Warning,
+            BlockedTopics.WarningOf(usage.Blocked), _work.Warning ?? stall,
         ];
         _context.Queue.Warnings = [.. warnings.OfType<string>()];
         if (held is not null && !_wasHolding)
@@ -71,6 +74,8 @@ internal sealed class QueueMonitor
         _wasHolding = held is not null;
         if (_blocked.MayAge(usage.Blocked) || _incoming.MayAge || _work.MayAge)
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
+        if (_stalls.NextReview is { } delay)
+            clock.Once(_stalls, delay, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
             [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Now - at) })];

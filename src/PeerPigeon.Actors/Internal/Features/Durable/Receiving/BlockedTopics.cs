@@ -18,7 +18,8 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
             {
                 BlockedReason.NoReceiver => first.LastError ?? "the topic has no receiver; register one, or cancel the messages at their senders",
                 BlockedReason.Failing when RetryPolicy.IsTimeLimitReason(first.LastError) => $"{first.LastError}; {RetryPolicy.TimeLimitRemedy}",
-                BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message",
+                BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message"
+                    + " at its sender, or reject a named one here (pigeon queue list --incoming)",
                 _ when first.LastError is { } error => $"{error}; restart this peer",
                 _ => $"{RetryPolicy.LongRunReason}; cancel the message at its sender, or restart this peer",
             }

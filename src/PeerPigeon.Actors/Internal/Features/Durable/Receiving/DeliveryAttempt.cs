@@ -220,9 +220,15 @@ internal sealed record AttemptResult(Outcome? Outcome, ReplyStatus Status, strin
     /// <summary>Whether the application has seen the message, so that the attempt counts.</summary>
     public bool HasRun => Status is not (ReplyStatus.Busy or ReplyStatus.NoHandler or ReplyStatus.Forbidden);
 
+    /// <inheritdoc cref="Decline.IsInherited" />
+    public bool IsInherited { get; init; }
+
     public static AttemptResult NotRun(ReplyStatus status) => new(Outcome: null, status);
 
     public static AttemptResult Of(Delivery delivery, SessionMessage.Reply reply) => Outcome.Of(delivery, reply) is { } outcome
         ? new(outcome, reply.Status)
-        : new(Outcome: null, reply.Status, Outcome.ReasonOf(delivery, reply), delivery.Decline?.RetryAfter);
+        : new(Outcome: null, reply.Status, Outcome.ReasonOf(delivery, reply), delivery.Decline?.RetryAfter)
+        {
+            IsInherited = delivery.Decline?.IsInherited == true,
+        };
 }

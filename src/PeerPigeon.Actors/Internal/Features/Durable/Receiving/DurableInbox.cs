@@ -175,8 +175,14 @@ internal sealed class DurableInbox
             return;
         }
 
-        if (outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && Kept.TryAddUnreadable(message, outcome))
-            return;
+        bool isKept = outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && Kept.TryAddUnreadable(message, outcome);
+        if (!isKept)
+            Complete(message, item.Content, item.SenderKey, outcome);
+    }
+
+    /// <summary>Ends a message that has failed, or that came as a document, and sends the receipt.</summary>
+    public void Complete(IncomingMessage message, MessageContent content, string senderKey, Outcome outcome)
+    {
         _handled.Flush();      // receipts keep their order
         if (message.IsDocument)
             Remove(message);
@@ -184,9 +190,9 @@ internal sealed class DurableInbox
             Kept.Add(message, outcome);
         Announce(message.Key, outcome.State, message.Deadline, message.Custodians);
         if (!message.IsDocument)
-            SendReceipt(message.Key, item.Content.MessageId, item.SenderKey, outcome, message.Deadline);
+            SendReceipt(message.Key, content.MessageId, senderKey, outcome, message.Deadline);
         if (outcome.State != QueueState.Handled)
-            _context.Warn(item.Content.MessageId, $"from {_context.View.LabelOf(message.Key.From)} on '{message.Topic}': {outcome.Reason}");
+            _context.Warn(content.MessageId, $"from {_context.View.LabelOf(message.Key.From)} on '{message.Topic}': {outcome.Reason}");
     }
 
     /// <summary>A receiver has completed a message after its expiry, its cancellation or its time limit.</summary>

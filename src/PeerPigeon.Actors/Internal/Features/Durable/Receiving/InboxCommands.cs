@@ -5,17 +5,21 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Shows the incoming messages that need an operator, and retries or purges the failed ones among them.</summary>
-/// <remarks>Those are the <see cref="KeptMessages"/>, and the messages that wait because their sender has been removed.</remarks>
+/// <remarks>Those are the <see cref="KeptMessages"/>, those that keep failing, and those that wait because their sender has been removed.</remarks>
 internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, HeldItems custody)
 {
     /// <summary>How long a sender may take to confirm a failed message, before health reports it here.</summary>
     public static readonly TimeSpan ConfirmationTime = TimeSpan.FromMinutes(1);
 
+    private const string RejectedByOperator = "an operator has rejected it, because it kept failing";
     private const string DecryptRemedy = "run `pigeon queue decrypt DIR` with that machine's state directory, or with a restored backup of it";
 
     private KeptMessages Kept => inbox.Kept;
 
     private IEnumerable<PeerId> HeldSenders => inbox.Senders.Keys.Select(sender => sender.Id).Where(context.IsOnHold);
+
+    private IEnumerable<IncomingMessage> Failing =>
+        inbox.Senders.Where(sender => !context.IsOnHold(sender.Key.Id)).SelectMany(sender => sender.Value.Failing);
 
     /// <summary>Whether the warning can change merely because time passes.</summary>
     public bool MayAge => Kept.Senders.Any(sender => !IsOverdue(sender));
@@ -23,7 +27,7 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     public IncomingMessage? Find(string messageId) => DurableId.Parse(messageId) is not { } id ? null
         : Kept.Senders.Select(sender => Kept.Find(new ItemKey(sender, context.Self, id)))
             .Concat(HeldSenders.Select(sender => inbox.Find(new ItemKey(sender, context.Self, id))))
-            .FirstOrDefault(message => message is not null);
+            .FirstOrDefault(message => message is not null) ?? FindFailing(id);
 
     /// <exception cref="MeshException">The query's position is not a message id.</exception>
     public QueuedMessage[] List(QueueQuery query)
@@ -32,7 +36,7 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         IEnumerable<IncomingMessage> held = HeldSenders.Select(sender => inbox.Senders[sender]).SelectMany(one => one.Messages.Concat(one.Tails.All));
         return
         [
-            .. Kept.All.Concat(held).Where(message => Matches(message, query.From!.Value, query.State)
+            .. Kept.All.Concat(held).Concat(Failing).Where(message => Matches(message, query.From!.Value, query.State)
                     && (after is null || DurableId.BySequence.Compare(message.Key.Id, after) > 0))
                 .Order(IncomingMessage.InOrder).Take(query.Limit).Select(Describe),
         ];
@@ -44,7 +48,8 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
             To = context.Self, From = message.Key.From, Sender = NameOf(message.Key.From), Attempts = message.Attempts, Bytes = message.Size,
             Reason = message.Failure switch
             {
-                null => "its sender is no longer a member",
+                null when context.IsOnHold(message.Key.From) => "its sender is no longer a member",
+                null => message.Reason.Length > 0 ? message.Reason : null,
                 { Reason: { Length: > 0 } reason } => reason,
                 _ => null,
             },
@@ -62,6 +67,22 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         if (isDamaged)
             throw DurableOutbox.Damaged(message.Key.Id);
         throw new MeshException(MeshErrors.Busy, "the disk cannot be read at the moment; try again");
+    }
+
+    /// <exception cref="MeshException">No such message keeps failing, or it cannot be read.</exception>
+    public QueueState Reject(string messageId)
+    {
+        if (DurableId.Parse(messageId) is not { } id || FindFailing(id) is not { } message)
+        {
+            throw new MeshException(
+                MeshErrors.NotFound,
+                $"no incoming message {Labels.Quote(messageId)} keeps failing at this peer; use an id from `pigeon queue list --incoming`");
+        }
+
+        if (inbox.Read(message, out _) is not var (content, senderKey))
+            throw new MeshException(MeshErrors.Busy, $"message {id} cannot be read at the moment; try again");
+        inbox.Complete(message, content, senderKey, new Outcome(QueueState.Rejected, message.Attempts, RejectedByOperator));
+        return QueueState.Rejected;
     }
 
     /// <exception cref="MeshException">The id is not that of a failed message.</exception>
@@ -141,6 +162,8 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     private static MeshException Encrypted(string code, IncomingMessage message) =>
         new(code, $"message {message.Key.Id} is encrypted for the machine that this one has replaced; {DecryptRemedy}");
 
+    private IncomingMessage? FindFailing(DurableId id) => Failing.FirstOrDefault(message => message.Key.Id == id);
+
     private bool IsOverdue(PeerId sender) => context.Clock.Now - Kept.SinceOf(sender) >= ConfirmationTime;
 
     private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
@@ -157,7 +180,8 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
             return [.. Kept.All.Where(IsChosen).Order(IncomingMessage.InOrder)];
         if (Find(messageId) is { Failure: not null } one)
             return [one];
-        throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
+        string state = Failing.Contains(Find(messageId)) ? "is still being retried; reject it first" : "is held; an admin can release or discard it";
+        throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but {state}");
 
         bool IsChosen(IncomingMessage message)
         {

@@ -44,6 +44,9 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         }
         : null).OfType<BlockedTopic>();
 
+    /// <summary>The messages that keep failing, and so block their topics.</summary>
+    public IEnumerable<IncomingMessage> Failing => _order.Heads.Select(topic => topic.First).Where(first => BlockOf(first) == BlockedReason.Failing);
+
     public IncomingMessage? FirstOf(string topic) => _order.FirstOf(topic);
 
     public int CountOf(string topic) => _order.CountOf(topic);
@@ -356,7 +359,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
         if (IsPassable(message))
             _retriesYieldUntil = context.Clock.Now + (context.Clock.Now - _startedAt);
-        Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts));
+        Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts, receivers.Find(message.Topic, isWork: false)?.Options.MaxRetryDelay));
         if (message.Attempts <= AttemptsAlwaysReported || message.Attempts >= message.ReportedAttempts * 1.25)
             Report(message);
         if (message.Attempts == RetryPolicy.PersistentFailures)

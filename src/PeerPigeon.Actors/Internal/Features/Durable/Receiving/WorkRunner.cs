@@ -15,6 +15,9 @@ internal sealed class WorkRunner
     // For how long senders avoid this worker while it cannot take any work.
     private static readonly TimeSpan UnavailableFor = TimeSpan.FromMinutes(2);
 
+    // A report has no other way to say that work can come back at once, and without having used an attempt.
+    private static readonly TimeSpan Briefly = TimeSpan.FromMilliseconds(1);
+
     private readonly QueueContext _context;
     private readonly DurableInbox _inbox;
     private readonly Receivers _receivers;
@@ -133,7 +136,7 @@ internal sealed class WorkRunner
 
     private void Advance(Line line, Endpoint endpoint)
     {
-        while (!_receivers.Slots.IsFull(endpoint) && line.Jobs.FirstOrDefault(job => _receivers.Slots.HasRoom(endpoint, job.Key.From)) is { } first)
+        while (!_receivers.Slots.IsFull(endpoint) && ChooseNext(line, endpoint) is { } first)
         {
             if (_receivers.Find(first.Topic, isWork: true) != endpoint)
             {
@@ -162,6 +165,18 @@ internal sealed class WorkRunner
             _receivers.Slots.Await(endpoint, line.Advance);
     }
 
+    // Each sender limits only its own retries, so those of several senders could still fill the line.
+    private Job? ChooseNext(Line line, Endpoint endpoint)
+    {
+        IEnumerable<Job> startable = line.Jobs.Where(job => _receivers.Slots.HasRoom(endpoint, job.Key.From));
+        Job? first = startable.FirstOrDefault();
+        if (first is not { Attempt: > 1 } || startable.FirstOrDefault(job => job.Attempt == 1) is not { } firstAttempt)
+            return first;
+
+        int running = _jobs.Values.Count(job => job is { Run: not null, Attempt: > 1 } && job.Endpoint == endpoint);
+        return running < Math.Max(RetryPolicy.RetryShareOf(ReceiverSlots.CapacityOf(endpoint)), 1) ? first : firstAttempt;
+    }
+
     private void OnResult(Job job, AttemptResult result)
     {
         Forget(job);
@@ -173,9 +188,14 @@ internal sealed class WorkRunner
         {
             Report(job, result.Status == ReplyStatus.Busy ? WorkStatus.Busy : WorkStatus.Declined);
         }
+        else if (result.IsInherited)
+        {
+            Report(job, WorkStatus.Busy, Briefly);
+        }
         else
         {
-            Report(job, WorkStatus.Failed, result.RetryAfter ?? RetryPolicy.Backoff(job.Attempt), result.Reason);
+            TimeSpan delay = result.RetryAfter ?? RetryPolicy.Backoff(job.Attempt, job.Endpoint.Options.MaxRetryDelay);
+            Report(job, WorkStatus.Failed, delay, result.Reason);
             if (result.Reason != Decline.Postponed && !job.IsCancelled)
                 CountFailure(job.Topic, result.Reason);
         }

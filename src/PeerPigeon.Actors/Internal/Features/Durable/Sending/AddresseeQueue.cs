@@ -4,14 +4,21 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal sealed class AddresseeQueue
 {
     private readonly long[] _counts = new long[(int)QueueState.Dead + 1];
+    private int _strict;
 
-    /// <summary>The waiting messages that are in memory.</summary>
+    /// <summary>The waiting messages that are in memory, except scheduled ones.</summary>
     public SortedSet<OutgoingMessage> Waiting { get; } = new(OutgoingMessage.InOrder);
 
     /// <summary>The addressee's name when a message was last enqueued; otherwise empty.</summary>
     public string Name { get; private set; } = "";
 
     public long Bytes { get; private set; }
+
+    /// <inheritdoc cref="QueueDepth.Scheduled" />
+    public int Scheduled { get; private set; }
+
+    /// <summary>Whether a waiting message may have <see cref="CallOptions.StrictOrder"/>.</summary>
+    public bool MayHaveStrict => _strict > 0;
 
     /// <inheritdoc cref="QueueDepth.Failed" />
     public int Failed { get; private set; }
@@ -29,7 +36,12 @@ internal sealed class AddresseeQueue
         _counts[(int)message.State] += sign;
         Failed += message.IsFailed ? sign : 0;
         Name = message.Name.Length > 0 && (Name.Length == 0 || message.State == QueueState.Waiting) ? message.Name : Name;
-        if (message.State == QueueState.Waiting && (sign > 0 ? Waiting.Add(message) : Waiting.Remove(message)))
+        if (message.State != QueueState.Waiting)
+            return;
+
+        _strict += (message.Terms & (DeliveryTerms.Strict | DeliveryTerms.Unknown)) != DeliveryTerms.None ? sign : 0;
+        Scheduled += message.IsScheduled ? sign : 0;
+        if (message.IsScheduled || (sign > 0 ? Waiting.Add(message) : Waiting.Remove(message)))
             Bytes += sign * message.Size;
     }
 

@@ -15,6 +15,9 @@ internal sealed class DurableOutbox
     public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
+    // Due times are indexed in whole seconds, and a message needs a moment to run.
+    private const long DueTolerance = 2000;
+
     public static readonly Outcome DamagedOwnCopy = Outcome.Unreadable with { Reason = OwnCopyDamaged };
 
     public static readonly MeshProtocol.Refused EarlierNotStored =
@@ -34,6 +37,7 @@ internal sealed class DurableOutbox
         Window = new(context, Table, forwarder, Open, Expire);
         Successions = new(context, this, addresses);
         Table.Reader.SpilledRead += Window.OnSpilledRead;
+        Window.BecameDue += new ScheduledMessages(context, this).OnDue;
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), DamagedOwnCopy);
@@ -55,7 +59,7 @@ internal sealed class DurableOutbox
     public OutgoingMessage? Find(DurableId id) => FindListed(id) ?? Table.Archive.Find(id) as OutgoingMessage;
 
     /// <summary>Finds a message that is not archived.</summary>
-    public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Find(id);
+    public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Lanes.Find(id);
 
     /// <summary>Takes over a message that an earlier version has stored as a document. Quotas do not apply to it.</summary>
     public void Adopt(PeerId to, string publicKey, MessageContent content, Action<string?> then)
@@ -92,7 +96,7 @@ internal sealed class DurableOutbox
     {
         if (message.State != QueueState.Waiting)
             return;
-        if (!message.IsWork && !_forwarder.IsV030(message.Key.To))
+        if (message is { IsWork: false, IsScheduled: false } && !_forwarder.IsV030(message.Key.To))
             _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], CopiesEndAt(message) - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
     }
@@ -117,11 +121,18 @@ internal sealed class DurableOutbox
         RequireSubscriber(to, message.Topic);
         RequireRoom(to, size: 0);
         MessageContent content = Open(message) ?? throw Damaged(message.MessageId);
-        DurableId id = NextId(to, lifetime ?? message.Lifetime);
+        Resend(message, (to, publicKey), content, lifetime ?? message.Lifetime);
+    }
+
+    /// <summary>Seals a failed or a due message again, and makes it wait behind the others.</summary>
+    public void Resend(OutgoingMessage message, (To To, string Key) addressee, MessageContent content, long lifetime)
+    {
+        (To to, string publicKey) = addressee;
+        DurableId id = NextId(to, lifetime);
         byte[] body = message.Parent is null ? Seal(to, publicKey, id, content with { After = LastWaiting(to) }) : [];
         if (body.Length > 0)
             _context.Journal.Add(message, body, onRefused: null);
-        Requeue(message, (to, publicKey), id, content, body.Length);
+        Requeue(message, addressee, id, content, body.Length, dueAt: 0);
     }
 
     /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
@@ -129,7 +140,8 @@ internal sealed class DurableOutbox
     /// <param name="addressee">Its addressee, and the key for which it is sealed.</param>
     /// <param name="id">The id under which it travels now.</param>
     /// <param name="bodyBytes">The size of its own body; 0 for the part of a fan-out.</param>
-    public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, int bodyBytes)
+    /// <param name="dueAt">See <see cref="OutgoingMessage.DueAt"/>.</param>
+    public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, int bodyBytes, long dueAt)
     {
         DurableId? after = LastWaiting(addressee.To);
         Table.Update(message, () =>
@@ -147,6 +159,7 @@ internal sealed class DurableOutbox
             message.NotBefore = default;
             message.IsSuspended = false;
             message.Extension = 0;
+            message.DueAt = dueAt;
         });
         SendWhenStored(message, isOld: false);
     }
@@ -154,7 +167,11 @@ internal sealed class DurableOutbox
     /// <summary>Returns an action that makes a message fail as it has now, for when the disk refuses its revival.</summary>
     public Action UndoOf(OutgoingMessage failed)
     {
-        var before = new { failed.Id, failed.To, failed.PublicKey, failed.Outcome, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms };
+        var before = new
+        {
+            failed.Id, failed.To, failed.PublicKey, failed.Outcome, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms,
+            failed.OrderingKey,
+        };
         return () =>
         {
             if (failed.State == QueueState.Waiting)
@@ -171,6 +188,7 @@ internal sealed class DurableOutbox
             failed.EnqueuedAt = before.EnqueuedAt;
             failed.FinishedAt = before.FinishedAt;
             failed.Terms = before.Terms;
+            failed.OrderingKey = before.OrderingKey;
         }
     }
 
@@ -297,10 +315,28 @@ internal sealed class DurableOutbox
             SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
         : 0;
 
-    public MessageContent ContentOf(DurableId messageId, Enqueue call)
+    /// <returns>See <see cref="OutgoingMessage.DueAt"/>.</returns>
+    /// <exception cref="MeshException">The options contradict each other, or the message would expire first.</exception>
+    public long DueTimeOf(Enqueue call, bool isWork)
+    {
+        if (Scheduling.FindConflict(call.Options, isWork) is { } conflict)
+            throw new MeshException(MeshErrors.BadContent, conflict);
+        long dueAt = Scheduling.DueTimeOf(call.Options, _context.Now);
+        long expires = Math.Min(_context.Now + call.Lifetime, DurableId.Never);
+        if (dueAt == 0 || dueAt + DueTolerance <= expires)
+            return dueAt;
+        throw new MeshException(
+            MeshErrors.BadContent,
+            $"NotBefore is {call.Options.NotBefore:u}, but the message expires at {DateTimeOffset.FromUnixTimeMilliseconds(expires):u}; "
+            + "its lifetime counts from now, so make it end at least two seconds after the due time");
+    }
+
+    public MessageContent ContentOf(DurableId messageId, Enqueue call, long dueAt)
     {
         bool cancels = call.Options.CancelOnWorkTimeout ?? _context.Settings.CancelOnWorkTimeout;
         TopicPayload payload = cancels ? call.Payload : MessageMetadata.WithoutTimeLimit(call.Payload);
+        if (dueAt > 0)
+            payload = MessageMetadata.CreatedAt(payload, DateTimeOffset.FromUnixTimeMilliseconds(dueAt));
         return new(messageId, _context.View.Status.Name, payload)
         {
             MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
@@ -324,7 +360,7 @@ internal sealed class DurableOutbox
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
     public DurableId? LastWaiting(To to) =>
-        to.MemberId is null ? null : Window.Latest(to, Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id);
+        to.MemberId is null ? null : Window.Lanes.Latest(to, Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id);
 
     /// <exception cref="MeshException">The disk fails, or there is no room for so many more bytes.</exception>
     public void RequireRoom(To to, long size, IJournaled? revived = null)

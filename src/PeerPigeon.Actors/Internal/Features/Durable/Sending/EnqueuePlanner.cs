@@ -44,6 +44,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
             ? new PlannedMessage(request, previous.To, previous.PublicKey)
             : Resolve(request);
         outbox.RequireSubscriber(planned.To, request.Payload.Topic);
+        planned.DueAt = outbox.DueTimeOf(request, isWork: !request.To.IsSingle);
         return planned;
     }
 
@@ -73,7 +74,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
         if (earlier is null)
             outbox.Table.Archive.RequireRoom(keyHash);
         planned.Id = outbox.NextId(planned.To, planned.Request.Lifetime);
-        planned.Content = outbox.ContentOf(earlier?.MessageId ?? planned.Id, planned.Request);
+        planned.Content = outbox.ContentOf(earlier?.MessageId ?? planned.Id, planned.Request, planned.DueAt);
         DurableId? after = _lastIds.GetValueOrDefault(planned.To) ?? outbox.LastWaiting(planned.To);
         planned.Body = outbox.Seal(planned.To, planned.PublicKey, planned.Id, planned.Content with { After = after });
 
@@ -90,7 +91,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
     {
         if (planned.Message.KeyHash != 0)
             _byKey[planned.Message.KeyHash] = planned.Message;
-        if (planned.To.MemberId is not null)
+        if (planned.To.MemberId is not null && planned.DueAt == 0)
             _lastIds[planned.To] = planned.Id;
     }
 
@@ -108,6 +109,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
         {
             From = context.Self, PublicKey = planned.PublicKey, Name = name ?? "", KeyHash = keyHash, EnqueuedAt = context.Now, Size = size,
             MaxAttempts = planned.Content.MaxAttempts, WorkTimeout = request.Options.WorkTimeout, Terms = planned.Content.Terms | addressing,
+            DueAt = planned.DueAt, OrderingKey = planned.OrderingKey,
         };
     }
 
@@ -129,7 +131,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
     {
         foreach (To lane in lanes)
         {
-            if (outbox.Window.FindByKey(lane, hash) is { } spilled)
+            if (outbox.Window.Lanes.FindByKey(lane, hash) is { } spilled)
                 return spilled;
         }
 

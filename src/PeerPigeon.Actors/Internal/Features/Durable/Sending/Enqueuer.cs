@@ -116,7 +116,8 @@ internal sealed class Enqueuer
     {
         planned.UndoRevival = _outbox.UndoOf(planned.Message);
         planned.Message.WorkTimeout = planned.Request.Options.WorkTimeout;
-        _outbox.Requeue(planned.Message, (planned.To, planned.PublicKey), planned.Id, planned.Content, planned.Body.Length);
+        planned.Message.OrderingKey = planned.OrderingKey;
+        _outbox.Requeue(planned.Message, (planned.To, planned.PublicKey), planned.Id, planned.Content, planned.Body.Length, planned.DueAt);
     }
 
     // The journal calls it for each row.

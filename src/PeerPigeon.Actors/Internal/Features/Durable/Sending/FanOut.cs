@@ -23,6 +23,9 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public RowKind Kind => RowKind.FanOut;
 
+    /// <summary>Whether it was scheduled. It and its parts then stay guarded, because neither can be read without the other.</summary>
+    public bool IsGuarded { get; set; }
+
     public DurableId Id => id;
 
     DurableId IArchivable.MessageId => id;
@@ -84,6 +87,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
         for (var state = 0; state < Precedence.Length; state++)
             fanOut._forgotten[state] = fields.ReadCount();
         fanOut.MayLackAddressees = !fields.Remaining.IsEmpty && fields.ReadFlag();
+        fanOut.IsGuarded = !fields.Remaining.IsEmpty && fields.ReadFlag();
         return fields.HasFailed ? null : fanOut;
     }
 
@@ -117,5 +121,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
         foreach (int count in _forgotten)
             output.WriteNumber(count);
         output.WriteFlag(MayLackAddressees);
+        if (IsGuarded)
+            output.WriteFlag(true);
     }
 }

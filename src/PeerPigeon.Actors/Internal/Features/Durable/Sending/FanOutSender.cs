@@ -62,10 +62,11 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     {
         string topic = call.Payload.Topic;
         context.Managed?.Access.Require(Permission.Publish, topic);
+        long dueAt = outbox.DueTimeOf(call, isWork: false);
         UInt128 keyHash = DurableOutbox.HashOf($"\n{call.To.Label}", call);
         if (Table.FindFanOutByKey(keyHash) is { } earlier)
         {
-            Repeat(earlier, call, reply);
+            Repeat(earlier, call, dueAt, reply);
             return;
         }
 
@@ -78,9 +79,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         FanOut fanOut = new(context.Journal.NewRow(), outbox.NextId(To.Any, call.Lifetime), call.To.AsWorkQueue(), topic)
         {
             From = context.Self, Addressees = [.. allowed.Select(member => member.Id)], KeyHash = keyHash, EnqueuedAt = context.Now,
-            MayLackAddressees = doubt is not null,
+            MayLackAddressees = doubt is not null, IsGuarded = dueAt > 0,
         };
-        MessageContent content = outbox.ContentOf(fanOut.Id, call);
+        MessageContent content = outbox.ContentOf(fanOut.Id, call, dueAt);
         byte[] body = Seal(fanOut, content);
         fanOut.Size = body.Length + QueueQuota.Overhead;
         Table.Memory.Require(allowed.Length);
@@ -101,7 +102,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             OutgoingMessage part = new(context.Journal.NewRow(), outbox.NextId(id, call.Lifetime), id, topic)
             {
                 From = context.Self, PublicKey = key, EnqueuedAt = context.Now, MaxAttempts = content.MaxAttempts, Size = QueueQuota.Overhead,
-                Name = name, Parent = fanOut, After = outbox.LastWaiting(id), Terms = terms,
+                Name = name, Parent = fanOut, After = outbox.LastWaiting(id), Terms = terms, DueAt = dueAt,
             };
             Table.Add(part);
             context.Journal.Save(part);
@@ -150,7 +151,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         };
 
     // The parts share their content, so it can change only while none of them is waiting or dead.
-    private void Repeat(FanOut earlier, Enqueue call, Action<object> reply)
+    private void Repeat(FanOut earlier, Enqueue call, long dueAt, Action<object> reply)
     {
         OutgoingMessage[] parts = Table.Reader.PartsOf(earlier);
         (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived =
@@ -162,9 +163,10 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return;
         }
 
-        MessageContent content = outbox.ContentOf(earlier.Id, call);
+        MessageContent content = outbox.ContentOf(earlier.Id, call, dueAt);
         byte[] body = Seal(earlier, content);
         outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier);
+        earlier.IsGuarded |= dueAt > 0;
         int sizeBefore = earlier.Size;
         Action[] undos = Array.ConvertAll(revived, one => outbox.UndoOf(one.Part));
         Table.Resize(earlier, body.Length + QueueQuota.Overhead);
@@ -175,7 +177,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             reply(DurableOutbox.NotStored(error));
         });
         foreach ((OutgoingMessage part, (PeerId id, string key)) in revived)
-            outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, bodyBytes: 0);
+            outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, bodyBytes: 0, dueAt);
         context.Journal.AfterCommit(() => reply(Describe(earlier, parts)));
     }
 

@@ -42,7 +42,7 @@ internal sealed class KeyArchive(QueueContext context)
     public static IArchivable? Read(long row, ReadOnlyMemory<byte> head)
     {
         var fields = new BinaryFieldReader(head);
-        return (RowKind)fields.ReadCount() switch
+        return RowKinds.Read(ref fields) switch
         {
             RowKind.Outgoing or RowKind.Kept => OutgoingMessage.Read(row, ref fields, static text => text),
             RowKind.FanOut => FanOut.Read(row, ref fields),

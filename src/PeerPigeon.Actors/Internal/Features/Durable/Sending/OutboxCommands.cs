@@ -81,7 +81,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         FailedQuery query = command.Query;
         if (query.State is not (null or QueueState.Expired))
             return [];
-        IEnumerable<OutgoingMessage> spilled = outbox.Window.After(id: null, first => reports.Matches(first, query.To)).SelectMany(queue => queue);
+        IEnumerable<OutgoingMessage> spilled =
+            outbox.Window.Lanes.After(id: null, first => reports.Matches(first, query.To)).SelectMany(queue => queue);
         IEnumerable<OutgoingMessage> indexed = Reader.After(id: null, summary => reports.Matches(summary, QueueState.Waiting, query.To));
         return outbox.Table.After(id: null).Concat(indexed).Concat(spilled).Where(message => Matches(message, query));
     }

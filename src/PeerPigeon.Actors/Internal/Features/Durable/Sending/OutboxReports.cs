@@ -121,6 +121,7 @@ internal sealed class OutboxReports
     public IEnumerable<QueueDepth> Depths() => _table.Addressees.Select(queue => new QueueDepth(NameOf(queue.Key), queue.Key.MemberId)
     {
         Waiting = (int)queue.Value[QueueState.Waiting],
+        Scheduled = queue.Value.Scheduled,
         Bytes = queue.Value.Bytes,
         OldestAge = queue.Value.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(_context.Now - oldest.EnqueuedAt, 0)) : null,
         Dead = (int)queue.Value[QueueState.Dead],
@@ -160,6 +161,9 @@ internal sealed class OutboxReports
         }
     }
 
+    private static DateTimeOffset? DueTimeOf(OutgoingMessage message) =>
+        message.IsScheduled ? DateTimeOffset.FromUnixTimeMilliseconds(message.DueAt) : null;
+
     private bool Matches(To to, string storedName, To? selection) => selection switch
     {
         null => true,
@@ -172,7 +176,7 @@ internal sealed class OutboxReports
     private OutgoingMessage[] PartsOf(string parentId) => FindFanOut(parentId) is { } fanOut ? _table.Reader.PartsOf(fanOut) : [];
 
     private IEnumerable<IEnumerable<OutgoingMessage>> Spilled(QueueQuery query, DurableId? after) =>
-        query.State is null or QueueState.Waiting ? _outbox.Window.After(after, message => Matches(message, query.To)) : [];
+        query.State is null or QueueState.Waiting ? _outbox.Window.Lanes.After(after, message => Matches(message, query.To)) : [];
 
     private QueuedMessage Describe(OutgoingMessage message) => new(message.MessageId.ToString(), NameOf(message.To), message.Topic, message.State)
     {
@@ -185,6 +189,7 @@ internal sealed class OutboxReports
         ParentId = message.Parent?.Id.ToString(),
         Copies = message.Item is { } item ? _forwarder.CopiesOf(item) : 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.EnqueuedAt),
+        NotBefore = DueTimeOf(message),
         ExpiresAt = message.ExpiresAt,
         FinishedAt = message.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(message.FinishedAt),
     };
@@ -200,6 +205,7 @@ internal sealed class OutboxReports
         Bytes = fanOut.Size,
         HasContent = fanOut.Users.All > 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
+        NotBefore = parts.Min(DueTimeOf),
         ExpiresAt = fanOut.LastExpiryOf(parts),
         FinishedAt = fanOut.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(fanOut.FinishedAt),
     };

@@ -3,34 +3,57 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Starts this peer's stored messages on their way, and keeps only a window of each queue in memory.</summary>
+/// <summary>Decides what each of this peer's stored messages waits for, and keeps only a window of those that can run in memory.</summary>
 /// <remarks>
-/// A queue is the messages to one addressee, or the work of one selection and topic. Its window is never empty while it has a
-/// <see cref="QueueTail"/>. Each lookup of a spilled message makes a new object, which must not be kept.
+/// <code>
+/// stored ─┬─► Scheduled ──due───────────────┐
+///         ├─► Blocked ────first of its key──┤
+///         └─────────────────────────────────┴─► Queue ──► sent, or assigned ──failed──┬─► Retries ──► assigned
+///                                                                                     └─► Delayed ──► Retries
+/// </code>
+/// The window of a lane that has one is never empty while that lane has a tail. Decision 0029 gives the reasons.
 /// </remarks>
-/// <param name="context">The shared components.</param>
-/// <param name="table">Indexes the messages in memory, and counts all.</param>
-/// <param name="forwarder">Sends the messages that have an addressee.</param>
-/// <param name="open">Reads the content of a message.</param>
-/// <param name="expire">Ends a message at its expiry.</param>
-internal sealed class OutboxWindow(
-    QueueContext context, OutgoingTable table, Forwarder forwarder, Func<OutgoingMessage, MessageContent?> open, Action<OutgoingMessage> expire)
+internal sealed class OutboxWindow
 {
     // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
     private const long ReceiptGrace = 30_000;
 
-    private readonly Dictionary<(To To, string Topic), Lane> _lanes = [];
-    private readonly List<Lane> _spilled = [];      // those with a tail
+    private readonly QueueContext _context;
+    private readonly OutgoingTable _table;
+    private readonly Forwarder _forwarder;
+    private readonly Func<OutgoingMessage, MessageContent?> _open;
+    private readonly Action<OutgoingMessage> _expire;
     private long _graceEnd, _lastOldSequence;
     private MonotonicTime? _loadedAt;
     private int _active;
     private bool _isSettled;
 
+    /// <param name="table">Indexes the messages in memory, and counts all.</param>
+    /// <param name="forwarder">Sends the messages that have an addressee.</param>
+    /// <param name="open">Reads the content of a message.</param>
+    /// <param name="expire">Ends a message at its expiry.</param>
+    public OutboxWindow(
+        QueueContext context, OutgoingTable table, Forwarder forwarder, Func<OutgoingMessage, MessageContent?> open, Action<OutgoingMessage> expire)
+    {
+        _context = context;
+        _table = table;
+        _forwarder = forwarder;
+        _open = open;
+        _expire = expire;
+        Lanes = new(table.Reader, CreateTail);
+        table.Keys.Advanced += Unblock;
+    }
+
     /// <summary>Raised when a message enters the window, with whether it is from an earlier run.</summary>
     public event Action<OutgoingMessage, bool>? Entered;
 
+    /// <summary>Raised for a spilled message whose <see cref="OutgoingMessage.DueAt"/> has come. It must be released or deferred.</summary>
+    public event Action<OutgoingMessage>? BecameDue;
+
+    public OutboxLanes Lanes { get; }
+
     /// <summary>The time until overdue messages of an earlier run expire. It is negative afterwards, and null if none was loaded.</summary>
-    public TimeSpan? GraceLeft => _loadedAt + TimeSpan.FromMilliseconds(ReceiptGrace) - context.Clock.Now;
+    public TimeSpan? GraceLeft => _loadedAt + TimeSpan.FromMilliseconds(ReceiptGrace) - _context.Clock.Now;
 
     /// <summary>Gives a spilled message that has been read its item.</summary>
     public void OnSpilledRead(OutgoingMessage message) => message.Item = ItemOf(message, IsOld(message));
@@ -38,45 +61,58 @@ internal sealed class OutboxWindow(
     /// <summary>Spills a message of an earlier run at once, before <see cref="Start"/>.</summary>
     public void Load(OutgoingMessage message)
     {
-        _loadedAt = context.Clock.Now;
-        table.Add(message);
+        _loadedAt = _context.Clock.Now;
+        _table.Add(message);
         Spill(LaneOf(message), message, isOld: true);
     }
 
     /// <summary>Call it after the loaded messages in memory have been sent.</summary>
     public void Start()
     {
-        if (_spilled.Count == 0)
+        if (_loadedAt is null)
             return;
-        context.Endpoints.ExpectReceipts();
-        context.WhenSettled(() => _isSettled = true);
-        Array.ForEach([.. _spilled], Refill);
+        _context.Endpoints.ExpectReceipts();
+        _context.WhenSettled(() => _isSettled = true);
+        Array.ForEach([.. Lanes.Spilled], Refill);
     }
 
     /// <summary>Takes a message that is on the disk.</summary>
     public void Send(OutgoingMessage message, bool isOld)
     {
-        context.Endpoints.ExpectReceipts();
+        _context.Endpoints.ExpectReceipts();
         if (isOld)
-            _loadedAt = context.Clock.Now;
-        Lane lane = LaneOf(message);
-        bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position || !HasRoom(lane));
-        if (!spills)
-            SetExpiry(message, isOld ? context.Now + ReceiptGrace : 0);
-        if (spills)
-            Spill(lane, message, isOld);
-        else
-            Enter(lane, message, isOld, isFromTail: false);
-        RemoveIfEmpty(lane);
+            _loadedAt = _context.Clock.Now;
+        Place(message, isOld, keepsOrder: true);
     }
 
-    /// <summary>Makes room in the window, because a message has finished or work has been assigned. The table then indexes it.</summary>
-    /// <remarks>Work that keeps failing must not fill the window, because later work may pass it.</remarks>
+    /// <summary>Takes work back that has been released from a parked lane.</summary>
+    /// <remarks>Strict work that waits for it may be what keeps the window full, so it then needs no room.</remarks>
+    public void Resume(OutgoingMessage work) => Place(work, IsUnsettled(work), keepsOrder: _table.Addressees[work.To].MayHaveStrict);
+
+    /// <summary>Keeps work whose attempt has failed in memory, if its delay is short and the window has room.</summary>
+    /// <returns>False if it must be passed to <see cref="Park"/>.</returns>
+    public bool TryKeep(OutgoingMessage work)
+    {
+        if (KindOf(work) != LaneKind.Retries)
+            return false;
+        OutboxLane lane = LaneOf(work);
+        bool fits = lane.Tail.Count == 0 && HasRoom(lane);
+        if (fits)
+            CountIn(lane, work);
+        return fits;
+    }
+
+    /// <summary>Leaves work on the disk until its delay has ended.</summary>
+    public void Park(OutgoingMessage work) => Spill(Lanes.Get(work, LaneKind.Delayed), work, isOld: false);
+
+    /// <summary>Raises <see cref="BecameDue"/> for a message again later.</summary>
+    public void Defer(OutgoingMessage spilled, TimeSpan delay) => Retime(spilled, _context.Now + (long)delay.TotalMilliseconds);
+
+    /// <summary>Takes a message out of its lane, because it has finished, is due, or has been assigned. The table then indexes it.</summary>
     public void Release(OutgoingMessage message)
     {
-        if (!message.IsSpilled && !message.IsInWindow)
+        if ((message.IsSpilled ? Lanes.Holding(message) : message.Lane) is not { } lane)
             return;
-        Lane lane = LaneOf(message);
         if (message.IsSpilled)
         {
             Unspill(lane, message);
@@ -85,210 +121,230 @@ internal sealed class OutboxWindow(
         {
             _active--;
             lane.Active--;
-            message.IsInWindow = false;
+            message.Lane = null;
         }
 
         Refill(lane);
     }
 
     /// <summary>Lets all messages to an addressee enter the window, now that they travel as documents.</summary>
-    public void OnDocumentsNeeded(PeerId addressee) => context.Clock.Next(() => Array.ForEach([.. LanesOf(addressee)], Refill));
+    public void OnDocumentsNeeded(PeerId addressee) => _context.Clock.Next(() => Array.ForEach([.. Lanes.Of(addressee)], Refill));
 
     /// <summary>Lets the newest work of a queue enter the window out of turn, because all the work in it may be of a kind that fails.</summary>
     public void PromoteNewest(To to, string topic)
     {
-        if (_lanes.GetValueOrDefault((to, topic)) is not { Tail: { Last: { } last, FirstStrict: null } } lane)
+        if (Lanes.Find(new LaneKey(to, topic, LaneKind.Queue)) is not { Tail: { Last: { } last, FirstStrict: null } } lane)
             return;
         long lastEntered = lane.LastEntered;
         Promote(lane, last);
         lane.LastEntered = lastEntered;
     }
 
-    /// <summary>Finds a message that the table does not index.</summary>
-    public OutgoingMessage? Find(DurableId id) => _spilled.Count == 0
-        ? null
-        : _spilled.SelectMany(lane => Read(lane.Tail.WithSequence(id.Sequence))).FirstOrDefault(message => message.Id == id);
+    private static void AddToTail(QueueTail tail, OutgoingMessage message, long at) =>
+        tail.Add(message.Position, at, message.Terms.HasFlag(DeliveryTerms.Strict), OutgoingIndex.Covers(message) ? 0 : message.KeyHash);
 
-    /// <inheritdoc cref="Find" />
-    public OutgoingMessage? FindByKey(To to, UInt128 hash) =>
-        LanesOf(to).SelectMany(lane => Read(lane.Tail.WithKey(hash))).FirstOrDefault(message => message.KeyHash == hash);
+    // A delay runs on the steady clock, so that setting the wall clock neither shortens nor extends it.
+    private QueueTail CreateTail(LaneKind kind) => kind switch
+    {
+        LaneKind.Delayed => new(_context.SteadyDeadlines, position => OnDelayEnded(Lanes.Read(position))),
+        LaneKind.Scheduled => new(_context.Deadlines, position => OnDue(Lanes.Read(position))),
+        _ => new(_context.Deadlines, position => OnExpiry(Lanes.Read(position))),
+    };
 
-    /// <summary>The messages of each queue that the table does not index, in the order of their ids.</summary>
-    /// <param name="id">Only later ones; null for all.</param>
-    /// <param name="includes">Selects the queues by one of their messages.</param>
-    public IEnumerable<IEnumerable<OutgoingMessage>> After(DurableId? id, Func<OutgoingMessage, bool> includes) =>
-        _spilled.Where(lane => lane.Tail.Count > lane.Indexed && includes(Read(lane.Tail.First!.Value)))
-            .Select(lane => Read(lane.Tail.After(new RowPosition(id?.Sequence ?? 0, 0)).Where(position => !table.Reader.IsIndexed(position)))
-                .Where(message => id is null || DurableId.BySequence.Compare(message.Id, id) > 0));
+    private LaneKind KindOf(OutgoingMessage message)
+    {
+        if (message.IsScheduled)
+            return LaneKind.Scheduled;
+        if (!message.IsWork)
+            return LaneKind.Queue;
+        if (!_table.Keys.Allows(message))
+            return LaneKind.Blocked;
+        if (message.NotBefore.Left(_context.Now) > RetryPolicy.DefaultMaxDelay)
+            return LaneKind.Delayed;
+        return message.Outcome.Attempts > 0 ? LaneKind.Retries : LaneKind.Queue;
+    }
 
-    /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
-    public DurableId? Latest(To to, DurableId? id) =>
-        _spilled.Count == 0 ? id : LanesOf(to).Select(lane => lane.LastSpilled).Append(id).OfType<DurableId>().Max(DurableId.BySequence);
-
-    /// <summary>Whether a message up to this one is spilled.</summary>
-    public bool HasSpilledUpTo(To to, DurableId last) => LanesOf(to).Any(lane => lane.Tail.First?.Sequence <= last.Sequence);
-
-    /// <summary>Whether work has to wait for a spilled message, because one of the two is strict.</summary>
-    public bool HoldsBack(OutgoingMessage work) => _spilled.Count > 0 && LanesOf(work.To)
-        .Any(lane => (work.Terms.HasFlag(DeliveryTerms.Strict) ? lane.Tail.First : lane.Tail.FirstStrict) < work.Position);
-
-    private static void AddToTail(QueueTail tail, OutgoingMessage message, long expires) =>
-        tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), OutgoingIndex.Covers(message) ? 0 : message.KeyHash);
+    private OutboxLane LaneOf(OutgoingMessage message) => Lanes.Get(message, KindOf(message));
 
     // A retry keeps the row, but has a new id.
     private bool IsOld(OutgoingMessage spilled) =>
-        context.Journal.IsOld(spilled.Row) && (spilled.Id == spilled.MessageId || spilled.Id.Sequence <= _lastOldSequence);
+        _context.Journal.IsOld(spilled.Row) && (spilled.Id == spilled.MessageId || spilled.Id.Sequence <= _lastOldSequence);
+
+    // Work from an earlier run waits for late receipts after the start. Once they are in, only work that was assigned then is special.
+    private bool IsUnsettled(OutgoingMessage spilled)
+    {
+        bool wasAssigned = spilled is { Outcome.Attempts: > 0, NotBefore.At: 0 };
+        return IsOld(spilled) && (!_isSettled || !spilled.IsWork || wasAssigned);
+    }
 
     // Members of version 0.3.0 get messages as documents, which are written from the window.
-    private bool HasRoom(Lane lane) => context.HasWindowRoom(_active, lane.Active)
+    private bool HasRoom(OutboxLane lane) => _context.HasWindowRoom(_active, lane.Active)
         || (lane.Key.To.MemberId is { } addressee
-            && forwarder.FindFlow(new FlowKey(context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
+            && _forwarder.FindFlow(new FlowKey(_context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
 
-    private IEnumerable<Lane> LanesOf(To to) => _spilled.Where(lane => lane.Key.To == to);
-
-    private Lane LaneOf(OutgoingMessage message)
+    /// <param name="keepsOrder">Whether it enters a full window if later messages have.</param>
+    private void Place(OutgoingMessage message, bool isOld, bool keepsOrder)
     {
-        (To, string) key = (message.To, message.IsWork ? message.Topic : "");
-        if (!_lanes.TryGetValue(key, out Lane? lane))
+        OutboxLane lane = LaneOf(message);
+        bool isOvertaken = keepsOrder && message.Id.Sequence <= lane.LastEntered;
+        bool mustWait = lane.Tail.First < message.Position || !HasRoom(lane);
+        if (lane.IsParked || (mustWait && !isOvertaken))
         {
-            lane = new Lane(key, new QueueTail(context.Deadlines, position => OnDue(Read(position))));
-            _lanes[key] = lane;
+            Spill(lane, message, isOld);
+            return;
         }
 
-        return lane;
+        SetExpiry(message, isOld ? _context.Now + ReceiptGrace : 0);
+        Enter(lane, message, isOld, isFromTail: false);
     }
 
     private void SetExpiry(OutgoingMessage message, long earliest) =>
-        message.SetTimer(context.Deadlines.Add(Math.Max(message.Expires, earliest), () => OnDue(message)));
+        message.SetTimer(_context.Deadlines.Add(Math.Max(message.Expires, earliest), () => OnExpiry(message)));
 
-    private void OnDue(OutgoingMessage message)
+    private void OnExpiry(OutgoingMessage message)
     {
-        long expires = context.ExpiryOf(message.Expires);
-        if (expires == message.Expires || expires <= context.Now)
-        {
-            expire(message);
-        }
+        long expires = _context.ExpiryOf(message.Expires);
+        if (expires == message.Expires || expires <= _context.Now)
+            _expire(message);
         else if (message.IsSpilled)
-        {
-            QueueTail tail = LaneOf(message).Tail;
-            tail.Remove(message.Position);
-            AddToTail(tail, message, expires);
-        }
+            Retime(message, expires);
         else
-        {
-            message.SetTimer(context.SteadyDeadlines.Add(message.Expires, () => expire(message)));
-        }
+            message.SetTimer(_context.SteadyDeadlines.Add(message.Expires, () => _expire(message)));
     }
 
-    private void Enter(Lane lane, OutgoingMessage message, bool isOld, bool isFromTail)
+    private void OnDue(OutgoingMessage spilled)
     {
-        message.IsInWindow = !message.IsWork || message.Outcome.Attempts == 0;
-        if (message.IsInWindow)
+        if (_context.ExpiryOf(spilled.Expires) <= _context.Now)
+            _expire(spilled);
+        else
+            BecameDue?.Invoke(spilled);
+    }
+
+    private void OnDelayEnded(OutgoingMessage spilled)
+    {
+        if (_context.ExpiryOf(spilled.Expires) <= _context.Now)
         {
-            _active++;
-            lane.Active++;
+            _expire(spilled);
+            return;
         }
 
+        Release(spilled);
+        if (spilled.NotBefore.Left(_context.Now) > TimeSpan.Zero)
+        {
+            spilled.NotBefore = RetryTime.After(_context.Now, TimeSpan.Zero);      // the wall clock has been set back
+            _context.Journal.Save(spilled);
+        }
+
+        Resume(spilled);
+    }
+
+    private void Unblock(To selection, RowPosition first)
+    {
+        if (!Lanes.Of(selection).Any(lane => lane.Key.Kind == LaneKind.Blocked && lane.Tail.Contains(first)))
+            return;
+        OutgoingMessage work = Lanes.Read(first);
+        Release(work);
+        Resume(work);
+    }
+
+    private void Retime(OutgoingMessage spilled, long at)
+    {
+        QueueTail tail = Lanes.Holding(spilled).Tail;
+        tail.Remove(spilled.Position);
+        AddToTail(tail, spilled, at);
+    }
+
+    private void CountIn(OutboxLane lane, OutgoingMessage message)
+    {
+        message.Lane = lane;
+        _active++;
+        lane.Active++;
+    }
+
+    private void Enter(OutboxLane lane, OutgoingMessage message, bool isOld, bool isFromTail)
+    {
+        CountIn(lane, message);
         lane.LastEntered = Math.Max(lane.LastEntered, message.Id.Sequence);
         message.Item = ItemOf(message, isOld);
         if (message.Item is { } item)
-            forwarder.Add(item, isFromTail);
+            _forwarder.Add(item, isFromTail);
         Entered?.Invoke(message, isOld);
     }
 
-    private void Spill(Lane lane, OutgoingMessage message, bool isOld)
+    // When the tail of its lane has to look at a message again.
+    private long WakeTimeOf(OutboxLane lane, OutgoingMessage message, bool isOld)
+    {
+        if (lane.Key.Kind == LaneKind.Scheduled)
+            return message.DueAt;
+        long expires = Math.Max(message.Expires, isOld ? _graceEnd : 0);
+        if (lane.Key.Kind != LaneKind.Delayed)
+            return expires;
+        long delay = (long)message.NotBefore.Left(_context.Now).TotalMilliseconds;
+        return _context.Steady + Math.Min(delay, _context.ExpiryOf(expires) - _context.Now);
+    }
+
+    private void Spill(OutboxLane lane, OutgoingMessage message, bool isOld)
     {
         if (isOld)
         {
-            _graceEnd = context.Now + ReceiptGrace;
+            _graceEnd = _context.Now + ReceiptGrace;
             _lastOldSequence = Math.Max(_lastOldSequence, message.Id.Sequence);
         }
 
-        AddToTail(lane.Tail, message, Math.Max(message.Expires, isOld ? _graceEnd : 0));
+        AddToTail(lane.Tail, message, WakeTimeOf(lane, message, isOld));
         if (lane.Tail.Count == 1)
-            _spilled.Add(lane);
+            Lanes.Spilled.Add(lane);
         if (lane.Tail.Last == message.Position)
             lane.LastSpilled = message.Id;
         if (OutgoingIndex.Covers(message))
             lane.Indexed++;
-        table.Unload(message);
+        _table.Unload(message);
         message.IsSpilled = true;
         message.Item = ItemOf(message, isOld);
         if (message.Item is { } item)
-            forwarder.OnSpilled(item, new FlowTail(lane.Tail, position => Read(position).Item!));
+            _forwarder.OnSpilled(item, new FlowTail(lane.Tail, position => Lanes.Read(position).Item!));
     }
 
-    private void Unspill(Lane lane, OutgoingMessage message)
+    private void Unspill(OutboxLane lane, OutgoingMessage message)
     {
         lane.Tail.Remove(message.Position);
         message.IsSpilled = false;
         if (OutgoingIndex.Covers(message))
             lane.Indexed--;
-        table.Load(message);
+        _table.Load(message);
         if (lane.Tail.Count > 0)
             return;
-        _spilled.Remove(lane);
-        if (!message.IsWork)
-            forwarder.OnTailEnded(message.Key.Flow);
+        Lanes.Spilled.Remove(lane);
+        if (!message.IsWork && !lane.IsParked)
+            _forwarder.OnTailEnded(message.Key.Flow);
     }
 
-    private void Refill(Lane lane)
+    private void Refill(OutboxLane lane)
     {
-        while (lane.Tail.First is { } first && HasRoom(lane))
+        while (!lane.IsParked && lane.Tail.First is { } first && HasRoom(lane))
             Promote(lane, first);
-        RemoveIfEmpty(lane);
+        Lanes.RemoveIfEmpty(lane);
     }
 
-    private void Promote(Lane lane, RowPosition position)
+    private void Promote(OutboxLane lane, RowPosition position)
     {
-        OutgoingMessage message = Read(position);
-        bool isOld = IsOld(message);
+        OutgoingMessage message = Lanes.Read(position);
         Unspill(lane, message);
-        SetExpiry(message, isOld ? _graceEnd : 0);
-
-        // Work from an earlier run waits for late receipts after the start. Once they are in, work that was never assigned need not wait.
-        Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
+        SetExpiry(message, IsOld(message) ? _graceEnd : 0);
+        Enter(lane, message, IsUnsettled(message), isFromTail: true);
     }
-
-    private void RemoveIfEmpty(Lane lane)
-    {
-        if (lane is { Active: 0, Tail.Count: 0 })
-            _lanes.Remove(lane.Key);
-    }
-
-    private IEnumerable<OutgoingMessage> Read(IEnumerable<RowPosition> positions) => positions.Select(Read);
-
-    private OutgoingMessage Read(RowPosition position) => table.Reader.Read(position.Row);
 
     private QueueItem? ItemOf(OutgoingMessage message, bool isOld)
     {
-        if (message.IsWork)
+        if (message.IsWork || message.IsScheduled)
             return null;
         QueueItem item = message.Parent is null
             ? new QueueItem(message.Key, message.Row, message.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
-            : new PartItem(message, open) { IsOld = isOld, AddresseeKey = message.PublicKey };
+            : new PartItem(message, _open) { IsOld = isOld, AddresseeKey = message.PublicKey };
         item.Topic = message.Topic;
         item.Terms = message.Terms;
         item.IsSpilled = message.IsSpilled;
         return item;
-    }
-
-    private sealed class Lane((To To, string Topic) key, QueueTail tail)
-    {
-        public (To To, string Topic) Key => key;
-
-        public QueueTail Tail => tail;
-
-        /// <summary>The number of messages in its window.</summary>
-        public int Active { get; set; }
-
-        /// <summary>The number of messages in its tail that are also in the <see cref="OutgoingIndex"/>.</summary>
-        public int Indexed { get; set; }
-
-        /// <summary>The highest sequence number that has been in its window.</summary>
-        public long LastEntered { get; set; }
-
-        public DurableId? LastSpilled { get; set; }
     }
 
     private sealed class PartItem(OutgoingMessage part, Func<OutgoingMessage, MessageContent?> open)

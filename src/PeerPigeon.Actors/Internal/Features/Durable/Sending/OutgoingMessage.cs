@@ -28,6 +28,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         _ => RowKind.Outgoing,
     };
 
+    public bool IsGuarded => Parent?.IsGuarded ?? (HasBody && HasSchedulingFields);
+
     /// <summary>The fan-out that has its content, if it is the part of one.</summary>
     public FanOut? Parent { get; set; }
 
@@ -69,6 +71,17 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     public TimeSpan WorkTimeout { get; set; }
 
     public DeliveryTerms Terms { get; set; }
+
+    /// <summary>Its <see cref="CallOptions.NotBefore"/>, until it has become due; otherwise 0.</summary>
+    public long DueAt { get; set; }
+
+    public bool IsScheduled => DueAt > 0 && State == QueueState.Waiting;
+
+    /// <inheritdoc cref="Scheduling.HashOf" />
+    public long OrderingKey { get; set; }
+
+    /// <summary>Whether a later message waits for its outcome, so that it must not run at two workers at once.</summary>
+    public bool IsOrdered => Terms.HasFlag(DeliveryTerms.Strict) || OrderingKey != 0;
 
     /// <summary>For work: the delay before its next assignment. It is unset during one.</summary>
     public RetryTime NotBefore { get; set; }
@@ -116,8 +129,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public RowPosition Position => new(Id.Sequence, row);
 
-    /// <summary>Whether it counts against the <see cref="OutboxWindow"/>.</summary>
-    public bool IsInWindow { get; set; }
+    /// <summary>The lane in whose part of the <see cref="OutboxWindow"/> it counts; null if it counts in none.</summary>
+    public OutboxLane? Lane { get; set; }
 
     /// <summary>Whether it waits behind that window.</summary>
     public bool IsSpilled { get; set; }
@@ -130,6 +143,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     /// <summary>The key for which its body is sealed.</summary>
     public ItemKey Key => new(From, To.MemberId ?? From, Id);
+
+    private bool HasSchedulingFields => DueAt > 0 || OrderingKey != 0;
 
     /// <returns>Null if it is malformed.</returns>
     public static OutgoingMessage? Read(long row, ref BinaryFieldReader fields, Func<string, string> intern)
@@ -146,6 +161,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, IsSuspended = fields.ReadFlag(),
             Outcome = Outcome.Read(ref fields), Terms = fields.Remaining.IsEmpty ? DeliveryTerms.Unknown : (DeliveryTerms)fields.ReadCount(),
             Extension = fields.Remaining.IsEmpty ? 0 : fields.ReadNumber(DurableId.Never),
+            DueAt = fields.Remaining.IsEmpty ? 0 : fields.ReadNumber(), OrderingKey = fields.Remaining.IsEmpty ? 0 : (long)fields.ReadFixed(),
         };
         return fields.HasFailed ? null : message;
     }
@@ -201,7 +217,11 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         output.WriteFlag(IsSuspended);
         Outcome.Write(output);
         output.WriteNumber((long)Terms);
-        if (Extension > 0)
+        if (Extension > 0 || HasSchedulingFields)
             output.WriteNumber(Extension);
+        if (HasSchedulingFields)
+            output.WriteNumber(DueAt);
+        if (OrderingKey != 0)
+            output.WriteFixed((ulong)OrderingKey);
     }
 }

@@ -31,6 +31,7 @@ internal sealed class OutgoingTable
         Reader = new(context.Journal, _index, FanOuts);
         History = new(context, this);
         Archive = new(context);
+        Keys = new(context);
     }
 
     /// <summary>Counts all stored content, also that of failed messages.</summary>
@@ -45,6 +46,8 @@ internal sealed class OutgoingTable
     public OutgoingHistory History { get; }
 
     public KeyArchive Archive { get; }
+
+    public KeyOrder Keys { get; }
 
     /// <summary>The number of messages that are kept to be retried or purged.</summary>
     public int Failed => _addressees.Values.Sum(queue => queue.Failed);
@@ -110,7 +113,7 @@ internal sealed class OutgoingTable
         if (OutgoingIndex.Covers(message))
             _index.Remove(message);
         AddIds(message);
-        if (message.State == QueueState.Waiting)
+        if (message is { State: QueueState.Waiting, IsScheduled: false })
             QueueOf(message.To).Waiting.Add(message);
     }
 
@@ -333,6 +336,7 @@ internal sealed class OutgoingTable
         }
 
         QueueOf(message.To).Count(message, sign);
+        Keys.Count(message, sign);
         message.Parent?.Count(message.State, sign);
         if (!message.HasBody)
             return;

@@ -15,6 +15,12 @@ internal sealed class PlannedMessage(Enqueue request, To to, string publicKey)
 
     public string PublicKey => publicKey;
 
+    /// <inheritdoc cref="OutgoingMessage.DueAt" />
+    public long DueAt { get; set; }
+
+    /// <inheritdoc cref="OutgoingMessage.OrderingKey" />
+    public long OrderingKey => Scheduling.HashOf(to, request.Options.OrderingKey);
+
     /// <summary>The new message, or the earlier one with the same key.</summary>
     public OutgoingMessage Message { get; set; } = null!;
 

@@ -10,8 +10,10 @@ internal sealed class WorkAssignments(
     // A worker that is away for longer has finished the work or lost it.
     private const long CancellationLifetime = TimeSpan.MillisecondsPerDay;
 
+    private static readonly TimeSpan RestartGrace = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
-    private readonly Dictionary<OutgoingMessage, HashSet<PeerIdentity>> _overdue = [];      // the workers that may still be running it
+    private readonly Dictionary<long, HashSet<PeerIdentity>> _overdue = [];      // by row, the workers that may still be running it
 
     private MonotonicTime Now => context.Clock.Now;
 
@@ -103,7 +105,7 @@ internal sealed class WorkAssignments(
 
     public void OnFinished(OutgoingMessage message)
     {
-        _overdue.Remove(message, out HashSet<PeerIdentity>? overdue);
+        _overdue.Remove(message.Row, out HashSet<PeerIdentity>? overdue);
         if (message is { State: QueueState.Cancelled, Worker: { } last })
         {
             foreach (PeerIdentity worker in (overdue ?? []).Append(last).Distinct())
@@ -118,10 +120,11 @@ internal sealed class WorkAssignments(
             assignment.Queue.OnProgress(assignment.Worker);
     }
 
+    // If the worker has restarted, that is known a moment later, and one of the unanswered messages may be the cause.
     public void OnSessionLost(PeerId member)
     {
-        foreach (Assignment assignment in workers.Find(member)?.Assignments.Where(one => !one.HasArrived).ToArray() ?? [])
-            Decline(assignment);
+        foreach (Assignment assignment in workers.Find(member)?.Assignments.Where(one => !one.HasArrived) ?? [])
+            SetTimer(assignment, RestartGrace, () => Decline(assignment));
     }
 
     // A message can crash its worker before the report of its start has left. If it is this peer that leaves, no worker is to blame.
@@ -129,8 +132,18 @@ internal sealed class WorkAssignments(
     {
         if (workers.Remove(member) is not { } worker)
             return;
-        foreach (Assignment one in worker.Assignments.ToArray())
-            End(one, "the worker has left or restarted", hasRun: context.View.Status.IsActive && (one.HasStarted || !one.HasArrived));
+        if (!context.View.Status.IsActive)
+        {
+            Array.ForEach([.. worker.Assignments], TakeBack);
+            return;
+        }
+
+        // One that was waiting there may have just started. That costs it no attempt until it has happened twice.
+        HashSet<Assignment> blamed =
+            [.. worker.Assignments.Where(one => one.HasStarted || !one.HasArrived || WorkerLosses.HasLostTwice(one.Message))];
+        foreach (OutgoingMessage queued in worker.Assignments.Except(blamed).Select(one => one.Message))
+            outbox.Note(queued, queued.Outcome.Attempts, WorkerLosses.ReasonOf(queued, WorkerLosses.Left));
+        OnLost(worker, WorkerLosses.Left, blamed.Contains);
     }
 
     // The attempt has not ended, so it does not count yet. The message goes to the same worker if that is available.
@@ -143,14 +156,13 @@ internal sealed class WorkAssignments(
 
     private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
 
-    // Strict work must not run at two workers at once. If the worker enforces a time limit, it gets extra time to stop the handler.
+    // Ordered work must not run at two workers at once. If the worker enforces a time limit, it gets extra time to stop the handler.
     // Otherwise the work stays with that worker, and the assignment is repeated in case a report was lost.
     private void WatchRun(Assignment assignment)
     {
         OutgoingMessage message = assignment.Message;
-        bool isStrict = message.Terms.HasFlag(DeliveryTerms.Strict);
         bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !context.Members.IsV040(assignment.Worker.Id);
-        if (isStrict && !isLimited)
+        if (message.IsOrdered && !isLimited)
         {
             SetTimer(assignment, RetryPolicy.LongRun, () =>
             {
@@ -162,15 +174,15 @@ internal sealed class WorkAssignments(
 
         // A worker that enforces the limit must do so first, or it would end the next attempt together with this one.
         TimeSpan margin = TimeSpan.Zero;
-        if (isStrict)
+        if (message.IsOrdered)
             margin = 2 * RetryPolicy.CancellationGrace;
         else if (isLimited)
             margin = TimeSpan.FromSeconds(1);
 
         SetTimer(assignment, message.WorkTimeout + margin, () =>
         {
-            _overdue.TryAdd(message, []);
-            _overdue[message].Add(assignment.Worker.Id);
+            _overdue.TryAdd(message.Row, []);
+            _overdue[message.Row].Add(assignment.Worker.Id);
             Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero);
         });
     }
@@ -196,7 +208,7 @@ internal sealed class WorkAssignments(
             return;
         if (worker.HasFallenSilent(Now))
         {
-            Array.ForEach([.. worker.Assignments], one => End(one, "the worker has stopped answering", hasRun: one.HasStarted));
+            OnLost(worker, WorkerLosses.Silent, hasRun: one => one.HasStarted);
             return;
         }
 
@@ -206,33 +218,43 @@ internal sealed class WorkAssignments(
         Watch(worker);
     });
 
-    private void End(Assignment assignment, string reason, bool hasRun)
+    private void OnLost(Worker worker, string loss, Func<Assignment, bool> hasRun)
     {
-        if (hasRun)
-            Fail(assignment, reason, TimeSpan.Zero);
-        else
-            TakeBack(assignment);
+        bool wasAlone = worker.Assignments.Count(hasRun) == 1;
+        foreach (Assignment lost in worker.Assignments.ToArray())
+        {
+            if (!hasRun(lost))
+            {
+                TakeBack(lost);
+                continue;
+            }
+
+            if (WorkerLosses.IsSpared(lost, wasAlone))
+                outbox.Note(lost.Message, lost.Message.Outcome.Attempts - 1, lost.Message.Outcome.Reason);
+            Fail(lost, WorkerLosses.ReasonOf(lost, loss), WorkerLosses.DelayOf(lost));
+        }
     }
 
     private void Fail(Assignment assignment, string reason, TimeSpan delay)
     {
         OutgoingMessage message = assignment.Message;
         Release(assignment);
-        warnings.OnFailed(message, reason);
         if (reason != Actors.Internal.Features.Messaging.Decline.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
         if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))
             outbox.Window.PromoteNewest(message.To, message.Topic);
         message.NotBefore = RetryTime.After(context.Now, delay);
         outbox.Note(message, message.Outcome.Attempts, reason);
-        if (HasReachedLimit(message))
+        warnings.OnFailed(message);
+        if (!HasReachedLimit(message))
         {
-            // The next message gets its attempts without delay, as it would behind a named one.
-            assignment.Queue.OnProgress(assignment.Worker);
-            outbox.Finish(message, message.Outcome with { State = QueueState.Dead });
+            backlog.Retry(message, delay);
+            return;
         }
 
-        backlog.MakeReady(message, delay);
+        // The next message gets its attempts without delay, as it would behind a named one.
+        assignment.Queue.OnProgress(assignment.Worker);
+        outbox.Finish(message, message.Outcome with { State = QueueState.Dead });
     }
 
     private void Decline(Assignment assignment, TimeSpan? avoidFor = null)
@@ -259,7 +281,9 @@ internal sealed class WorkAssignments(
     {
         _assigned.Remove(assignment.Message);
         assignment.Timer?.Cancel();
-        backlog.Wake(assignment.Worker.Remove(assignment));
+        backlog.Wake(assignment.Worker.Remove(assignment, Now));
+        if (assignment.IsSuspect)
+            backlog.Wake(backlog.Queues);      // other topics may have the next one
         backlog.Wake(assignment.Queue);
     }
 }

@@ -4,9 +4,9 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Keeps the unfinished work in memory by queue and in order, and schedules the queues that may be able to continue.</summary>
 /// <param name="context">The shared components.</param>
-/// <param name="window">Has the work that is only on the disk.</param>
+/// <param name="outbox">Has the work that is only on the disk.</param>
 /// <param name="dispatch">Assigns the ready work of a queue.</param>
-internal sealed class WorkBacklog(QueueContext context, OutboxWindow window, Action<WorkQueue> dispatch)
+internal sealed class WorkBacklog(QueueContext context, DurableOutbox outbox, Action<WorkQueue> dispatch)
 {
     private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10);
 
@@ -19,9 +19,16 @@ internal sealed class WorkBacklog(QueueContext context, OutboxWindow window, Act
     public IReadOnlyCollection<WorkQueue> Queues => _queues.Values;
 
     /// <summary>The newest waiting message of each selection.</summary>
-    public IEnumerable<(To Queue, DurableId Last)> Newest => _orders.Select(order => (order.Key, window.Latest(order.Key, order.Value.Last!.Id)!));
+    public IEnumerable<(To Queue, DurableId Last)> Newest => _orders.Keys
+        .Union(Lanes.Spilled.Where(lane => lane.Key is { To.MemberId: null, Kind: not LaneKind.Scheduled }).Select(lane => lane.Key.To))
+        .Select(selection => (selection, Lanes.Latest(selection, _orders.GetValueOrDefault(selection)?.Last?.Id)!));
 
-    public bool WaitsUpTo(To queue, DurableId last) => window.HasSpilledUpTo(queue, last)
+    /// <summary>The number of scheduled messages, also those to an addressee.</summary>
+    public int Scheduled => outbox.Table.Addressees.Values.Sum(queue => queue.Scheduled);
+
+    private OutboxLanes Lanes => outbox.Window.Lanes;
+
+    public bool WaitsUpTo(To queue, DurableId last) => Lanes.HasSpilledUpTo(queue, last)
         || (_orders.GetValueOrDefault(queue)?.First is { } first && DurableId.BySequence.Compare(first.Id, last) <= 0);
 
     public WorkQueue? QueueOf(OutgoingMessage message) => _queues.GetValueOrDefault((message.To, message.Topic));
@@ -50,13 +57,18 @@ internal sealed class WorkBacklog(QueueContext context, OutboxWindow window, Act
         return true;
     }
 
-    public void Remove(WorkQueue queue, OutgoingMessage message)
+    /// <summary>Forgets a message that has finished, or that leaves the memory.</summary>
+    public void Remove(OutgoingMessage message)
     {
-        bool hasStrict = queue.Order.HasStrict;
-        if (!queue.Order.Remove(message))
+        WorkQueue? queue = QueueOf(message);
+        bool hasStrict = queue?.Order.HasStrict == true;
+        if (queue?.Order.Remove(message) != true)
         {
             // It was spilled, and may have held others back.
-            WakeSelection(queue.To);
+            if (message.Terms.HasFlag(DeliveryTerms.Strict))
+                PauseUntilCommitted(message.To);
+            else
+                WakeSelection(message.To);
             return;
         }
 
@@ -98,6 +110,19 @@ internal sealed class WorkBacklog(QueueContext context, OutboxWindow window, Act
             context.Clock.Cancel(message);
         queue.AddReady(message);
         Wake(queue);
+    }
+
+    /// <summary>Lets a message whose attempt has failed be assigned again after its delay.</summary>
+    public void Retry(OutgoingMessage message, TimeSpan delay)
+    {
+        if (outbox.Window.TryKeep(message))
+        {
+            MakeReady(message, delay);
+            return;
+        }
+
+        Remove(message);
+        outbox.Window.Park(message);
     }
 
     public void Wake(IEnumerable<WorkQueue> queues)

@@ -14,16 +14,18 @@ internal sealed class WorkDispatcher
     private readonly WorkerDirectory _workers;
     private readonly List<OutgoingMessage> _loaded = [];
 
-    public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers, HeldItems held)
+    public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers, HeldItems held, Func<To, string> describe)
     {
         _context = context;
         _outbox = outbox;
         _receivers = receivers;
         _workers = new(context, receivers);
-        Backlog = new(context, outbox.Window, Dispatch);
+        Backlog = new(context, outbox, Dispatch);
         Warnings = new(context, receivers, Backlog.Queues);
         Assignments = new(context, outbox, Backlog, _workers, Warnings, held);
+        Stalls = new(context, outbox.Table, Backlog, describe);
 
+        _workers.Matched += Stalls.OnMatched;
         outbox.Finished += Warnings.OnFinished;
         outbox.Window.Entered += OnAdded;
         outbox.Finished += OnFinished;
@@ -40,6 +42,8 @@ internal sealed class WorkDispatcher
     public WorkAssignments Assignments { get; }
 
     public WorkWarnings Warnings { get; }
+
+    public QueueStalls Stalls { get; }
 
     public void OnActivity(PeerId member) => _workers.Find(member)?.OnActivity(_context.Clock.Now);
 
@@ -91,7 +95,7 @@ internal sealed class WorkDispatcher
 
         if (!isOld)
         {
-            Backlog.MakeReady(message);
+            Backlog.MakeReady(message, message.NotBefore.Left(_context.Now));
             return;
         }
 
@@ -125,11 +129,11 @@ internal sealed class WorkDispatcher
 
     private void OnFinished(OutgoingMessage message)
     {
-        if (!message.IsWork || Backlog.QueueOf(message) is not { } queue)
+        if (!message.IsWork)
             return;
 
         Assignments.OnFinished(message);
-        Backlog.Remove(queue, message);
+        Backlog.Remove(message);
         Progressed?.Invoke();
     }
 
@@ -147,7 +151,7 @@ internal sealed class WorkDispatcher
 
         List<WorkerSlots> candidates = _workers.CandidatesOf(queue);
         candidates.ForEach(slots => slots.Await(queue));
-        IEnumerable<MonotonicTime> wakeTimes = candidates.SelectMany(slots => queue.WakeTimesOf(slots.Worker));
+        IEnumerable<MonotonicTime> wakeTimes = candidates.SelectMany(slots => queue.WakeTimesOf(slots.Worker).Append(slots.RetriesYieldUntil));
         if (wakeTimes.Min(time => time > now ? time : (MonotonicTime?)null) is { } next)
             Backlog.WakeAfter(queue, next - now);
     }
@@ -169,7 +173,7 @@ internal sealed class WorkDispatcher
     {
         List<WorkerSlots> available = _workers.CandidatesOf(queue).FindAll(slots => queue.AvailableAt(slots.Worker) <= now);
         Func<OutgoingMessage, Worker, bool> suits = (message, worker) =>
-            !_outbox.Window.HoldsBack(message) && Suits(message, worker, queue, available);
+            !_outbox.Window.Lanes.HoldsBack(message) && Suits(message, worker, queue, available);
 
         while (queue.HasReady && !Backlog.IsPaused(queue))
         {
@@ -177,7 +181,7 @@ internal sealed class WorkDispatcher
             OutgoingMessage? next = null;
             foreach (WorkerSlots slots in available)
             {
-                if (!slots.HasRoom || !slots.IsLessLoadedThan(leastLoaded) || queue.NextFor(slots.Worker, now, suits) is not { } message)
+                if (!slots.HasRoom || !slots.IsLessLoadedThan(leastLoaded) || queue.NextFor(slots, now, suits) is not { } message)
                     continue;
 
                 leastLoaded = slots;

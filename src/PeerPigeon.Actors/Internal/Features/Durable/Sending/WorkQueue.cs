@@ -20,6 +20,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     // The messages that are ready to be assigned.
     private readonly SortedSet<OutgoingMessage> _fresh = new(OutgoingMessage.InOrder), _failed = new(OutgoingMessage.InOrder);
+    private readonly SortedSet<OutgoingMessage> _suspects = new(OutgoingMessage.InOrder);
 
     public To To => to;
 
@@ -27,13 +28,21 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     public MessageOrder<OutgoingMessage> Order => order;
 
-    public bool HasReady => _fresh.Count + _failed.Count > 0;
+    public bool HasReady => _fresh.Count + _failed.Count + _suspects.Count > 0;
+
+    public bool HasFirstAttempts => _fresh.Count > 0;
+
+    /// <summary>Since when the front of the queue has been due, on the wall clock; null if nothing is ready.</summary>
+    public long? DueSince => ((long?[])[_fresh.Min?.EnqueuedAt, _failed.Min?.NotBefore.At, _suspects.Min?.NotBefore.At]).Min();
 
     /// <summary>The messages that some workers could not deserialize. A worker that has restarted or changed its receivers tries again.</summary>
     public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<(Worker, long Version)> Workers)> Unreadable { get; } = [];
 
     /// <summary>Null until they have been looked up again.</summary>
     public List<WorkerSlots>? Candidates { get; set; }
+
+    /// <summary>Whether it had candidates when they were last looked up; null before that.</summary>
+    public bool? HasWorker { get; set; }
 
     /// <summary>Whether this peer would be a candidate if it had a receiver.</summary>
     public bool SelectsSelf { get; set; }
@@ -52,17 +61,20 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public void AddReady(OutgoingMessage message)
     {
         RemoveReady(message);
-        (message.Outcome.Attempts == 0 ? _fresh : _failed).Add(message);
+        if (WorkerLosses.IsSuspect(message))
+            _suspects.Add(message);
+        else
+            (message.Outcome.Attempts == 0 ? _fresh : _failed).Add(message);
     }
 
-    public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message);
+    public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message) || _suspects.Remove(message);
 
     /// <summary>The next message for a worker. One that keeps failing gets a single message after each backoff.</summary>
-    public OutgoingMessage? NextFor(Worker worker, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
+    public OutgoingMessage? NextFor(WorkerSlots slots, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
     {
-        bool hasFailures = _failed.Count + _streaks.Count + Unreadable.Count > 0;
+        bool hasFailures = _failed.Count + _suspects.Count + _streaks.Count + Unreadable.Count > 0;
         OutgoingMessage? first = hasFailures ? null : _fresh.Min;
-        return first is not null && order.Allows(first) && suits(first, worker) ? first : Search(worker, now, suits);
+        return first is not null && order.Allows(first) && suits(first, slots.Worker) ? first : Search(slots, now, suits);
     }
 
     /// <summary>Whether a message that has failed elsewhere has a better chance at this worker.</summary>
@@ -115,8 +127,9 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool IsUnreadable(OutgoingMessage message, Worker worker) =>
         Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains((worker, worker.Version));
 
-    private OutgoingMessage? Search(Worker worker, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
+    private OutgoingMessage? Search(WorkerSlots slots, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
     {
+        Worker worker = slots.Worker;
         (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
         IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
             messages.Where(message => !IsUnreadable(message, worker)).Take(count);
@@ -135,7 +148,18 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
             _ when fresh.Until > now => [],
             _ => First(_fresh.Reverse()).Concat(First(_fresh)),
         };
-        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && suits(message, worker));
+        IEnumerable<OutgoingMessage> retries = worker.RunsSuspect ? failed : First(_suspects).Concat(failed);
+        OutgoingMessage? FirstAllowed(IEnumerable<OutgoingMessage> messages) =>
+            messages.FirstOrDefault(message => order.Allows(message) && suits(message, worker));
+
+        if (slots.OwesRetries(now))
+            return FirstAllowed(retries.Concat(untried));
+        if (FirstAllowed(untried) is { } firstAttempt)
+            return firstAttempt;
+        if (slots.HasSpareForRetries(this))
+            return FirstAllowed(retries);
+        slots.DeferRetries(this);
+        return null;
     }
 
     // A worker that has restarted or changed its receivers starts afresh.

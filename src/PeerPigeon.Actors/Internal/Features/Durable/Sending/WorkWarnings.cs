@@ -5,25 +5,46 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Reports work that no worker can finish. Only the sender can tell, because each worker sees just some of the attempts.</summary>
 internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IReadOnlyCollection<WorkQueue> queues)
 {
-    private readonly Dictionary<OutgoingMessage, int> _timeouts = [];
+    // More would not change the warning.
+    private const int MaxTracked = 1024;
+
+    // By row, because a message that waits on the disk gets a new object.
+    private readonly Dictionary<long, (OutgoingMessage Message, int Count)> _timeouts = [];
+    private readonly Dictionary<long, OutgoingMessage> _culprits = [];
 
     /// <summary>Describes the first problem; null if there is none.</summary>
-    public string? Warning => DescribeTimeouts() ?? queues.Select(Describe).FirstOrDefault(warning => warning is not null);
+    public string? Warning =>
+        DescribeCulprit() ?? DescribeTimeouts() ?? queues.Select(Describe).FirstOrDefault(warning => warning is not null);
 
     /// <summary>Whether a warning can appear merely because time passes.</summary>
     public bool MayAge => queues.Any(queue => UnhandledFor(queue) < BlockedTopics.StartupTime);
 
-    public void OnFailed(OutgoingMessage message, string reason)
+    /// <summary>Call it after the message has got the reason.</summary>
+    public void OnFailed(OutgoingMessage message)
     {
-        if (message.Terms.HasFlag(DeliveryTerms.TimeLimit) && RetryPolicy.IsTimeLimitReason(reason))
-            _timeouts[message] = _timeouts.GetValueOrDefault(message) + 1;
+        bool hasTimedOut = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && RetryPolicy.IsTimeLimitReason(message.Outcome.Reason);
+        if (hasTimedOut && (_timeouts.Count < MaxTracked || _timeouts.ContainsKey(message.Row)))
+            _timeouts[message.Row] = (message, _timeouts.GetValueOrDefault(message.Row).Count + 1);
+
+        _culprits.Remove(message.Row);
+        if (WorkerLosses.IsCulprit(message) && _culprits.Count < MaxTracked)
+            _culprits[message.Row] = message;
     }
 
-    public void OnFinished(OutgoingMessage message) => _timeouts.Remove(message);
+    public void OnFinished(OutgoingMessage message)
+    {
+        _timeouts.Remove(message.Row);
+        _culprits.Remove(message.Row);
+    }
+
+    private string? DescribeCulprit() => _culprits.Values.FirstOrDefault() is { } message
+        ? $"the work {message.MessageId} on '{message.Topic}' keeps losing its worker, and may be what ends the process; fix its handler, or "
+            + "cancel it (pigeon queue cancel)"
+        : null;
 
     private string? DescribeTimeouts()
     {
-        OutgoingMessage? message = _timeouts.FirstOrDefault(entry => entry.Value >= RetryPolicy.PersistentFailures).Key;
+        OutgoingMessage? message = _timeouts.Values.FirstOrDefault(entry => entry.Count >= RetryPolicy.PersistentFailures).Message;
         return message is null
             ? null
             : $"work on '{message.Topic}' keeps timing out: {RetryPolicy.TimeLimitReason(message.WorkTimeout)}; {RetryPolicy.TimeLimitRemedy}";

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -14,7 +15,7 @@ internal sealed class Worker(PeerId id, string publicKey)
     private readonly Dictionary<string, WorkerSlots> _slots = new(StringComparer.Ordinal);
     private readonly List<Assignment> _assignments = [];
     private long _bytesOnLine;
-    private int _silences;
+    private int _silences, _suspects;
 
     public PeerId Id => id;
 
@@ -33,6 +34,9 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     /// <summary>Whether so much is on its way that more would only wait on the line.</summary>
     public bool IsLineFull => _bytesOnLine >= WindowBytes;
+
+    /// <summary>Whether it has a message that may have ended a worker before.</summary>
+    public bool RunsSuspect => _suspects > 0;
 
     private TimeSpan AnswerTimeout => SilenceTimeout + TimeSpan.FromSeconds((double)_bytesOnLine / MinBytesPerSecond);
 
@@ -92,16 +96,20 @@ internal sealed class Worker(PeerId id, string publicKey)
     }
 
     /// <inheritdoc cref="OnArrived" />
-    public IEnumerable<WorkQueue> Remove(Assignment assignment)
+    public IEnumerable<WorkQueue> Remove(Assignment assignment, MonotonicTime now)
     {
+        if (assignment.IsRetry)
+            assignment.Slots.OnRetryEnded(assignment.SentAt, now);
         _assignments.Remove(assignment);
         Count(assignment, -1);
-        return TakeWaiting();
+        return [.. TakeWaiting(), .. assignment.Slots.TakeDeferred()];
     }
 
     private void Count(Assignment assignment, int sign)
     {
         assignment.Slots.Load += sign;
+        assignment.Slots.Retries += assignment.IsRetry ? sign : 0;
+        _suspects += assignment.IsSuspect ? sign : 0;
         _bytesOnLine += assignment.HasArrived ? 0 : sign * assignment.Message.Size;
     }
 
@@ -113,6 +121,7 @@ internal sealed class WorkerSlots(Worker worker)
 {
     private readonly Queue<WorkQueue> _waiting = [];
     private readonly HashSet<WorkQueue> _isWaiting = [];
+    private readonly List<WorkQueue> _deferred = [];
 
     public Worker Worker => worker;
 
@@ -120,11 +129,44 @@ internal sealed class WorkerSlots(Worker worker)
 
     public int Load { get; set; }
 
+    /// <summary>The part of the load that has had an attempt before.</summary>
+    public int Retries { get; set; }
+
+    /// <summary>With too few slots to divide, retries get their share of the time instead.</summary>
+    public MonotonicTime RetriesYieldUntil { get; private set; }
+
     public bool HasRoom => Load < Window && !worker.IsLineFull;
 
     /// <summary>With equal loads, the worker that has waited longer for an assignment comes first.</summary>
     public bool IsLessLoadedThan(WorkerSlots? other) =>
         other is null || (Load, worker.AssignedAt).CompareTo((other.Load, other.Worker.AssignedAt)) < 0;
+
+    /// <summary>Whether retries have less than their share, so that they go before first attempts.</summary>
+    public bool OwesRetries(MonotonicTime now) => Retries < RetryPolicy.RetryShareOf(Window) || (Retries == 0 && now >= RetriesYieldUntil);
+
+    public void OnRetryEnded(MonotonicTime sentAt, MonotonicTime now) =>
+        RetriesYieldUntil = now + ((now - sentAt) * (RetryPolicy.RetryShareDivisor - 1));
+
+    /// <summary>Whether a queue may start a retry beyond their share. Some slots stay free, or new work would wait for a slow retry to end.</summary>
+    public bool HasSpareForRetries(WorkQueue queue)
+    {
+        int reserve = Math.Min(Math.Max(RetryPolicy.RetryShareOf(Window), 1), Window - 1);
+        return Retries < Window - reserve && !_waiting.Any(other => other != queue && other.HasFirstAttempts);
+    }
+
+    /// <summary>Wakes a queue when the next assignment ends. Waking it for the free slot would only make it decline that again.</summary>
+    public void DeferRetries(WorkQueue queue)
+    {
+        if (!_deferred.Contains(queue))
+            _deferred.Add(queue);
+    }
+
+    public WorkQueue[] TakeDeferred()
+    {
+        WorkQueue[] deferred = [.. _deferred];
+        _deferred.Clear();
+        return deferred;
+    }
 
     public void Await(WorkQueue queue)
     {
@@ -156,6 +198,10 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
     public Worker Worker => slots.Worker;
 
     public MonotonicTime SentAt => sentAt;
+
+    public bool IsRetry { get; } = message.Outcome.Attempts > 0;
+
+    public bool IsSuspect { get; } = WorkerLosses.IsSuspect(message);
 
     public bool HasArrived { get; set; }
 

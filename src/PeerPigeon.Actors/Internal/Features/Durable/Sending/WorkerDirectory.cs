@@ -7,6 +7,9 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
 {
     private readonly Dictionary<PeerIdentity, Worker> _workers = [];
 
+    /// <summary>Raised for a queue that has found its first candidate.</summary>
+    public event Action<WorkQueue>? Matched;
+
     public Worker? Find(PeerId member) => _workers.GetValueOrDefault(member);
 
     public Worker? Remove(PeerId member) => _workers.Remove(member, out Worker? worker) ? worker : null;
@@ -25,7 +28,18 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
         if (queue.SelectsSelf && receivers.Find(queue.Topic, isWork: true) is { } endpoint)
             found.Add(WorkerOf(context.Self, context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
         TrackUnhandled(queue, found);
+        TrackWorkers(queue, hasWorker: found.Count > 0);
         return found;
+    }
+
+    private void TrackWorkers(WorkQueue queue, bool hasWorker)
+    {
+        if (hasWorker == queue.HasWorker)
+            return;
+        queue.HasWorker = hasWorker;
+        if (hasWorker)
+            Matched?.Invoke(queue);
+        receivers.OnBlocksChanged();
     }
 
     // To.Any also selects the members that only send, so it is no mistake if none of them handles the topic.

@@ -6,35 +6,6 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>The first field of a row's head. The values are stored.</summary>
-internal enum RowKind
-{
-    Outgoing = 1,
-    Incoming = 2,
-    Held = 3,
-    Outcomes = 4,
-    FanOut = 5,
-
-    /// <summary>An outgoing message without a body of its own. Version 0.4.0 leaves it alone, instead of taking it for a damaged one.</summary>
-    FanOutPart = 6,
-
-    /// <summary>A rejected or expired message with its content. Version 0.4.0 leaves it alone, instead of forgetting it as mere history.</summary>
-    Kept = 7,
-
-    /// <summary>An incoming message that has failed, and whose sender may no longer have it. Version 0.4.0 leaves it alone.</summary>
-    FailedIncoming = 8,
-}
-
-/// <summary>An object that is stored as the head of a row. It is encoded when its commit starts.</summary>
-internal interface IJournaled
-{
-    long Row { get; }
-
-    RowKind Kind { get; }
-
-    void Write(ArrayBufferWriter<byte> output);
-}
-
 /// <summary>Commits the rows of durable messages in order, and in groups. The changes that one actor message makes share a transaction.</summary>
 /// <remarks>
 /// A failed commit refuses every new message that is not on the disk yet, so none is stored without its predecessors. All other changes drain the
@@ -199,7 +170,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         }
 
         var fields = new BinaryFieldReader(head ?? throw new InvalidDataException($"the row {row} of a stored durable message is damaged"));
-        kind = (RowKind)fields.ReadCount();
+        kind = RowKinds.Read(ref fields);
         return fields;
     }
 
@@ -232,6 +203,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         if (row is null)
             return null;
         _head.ResetWrittenCount();
+        if (row.IsGuarded)
+            _head.WriteNumber((long)RowKind.Guarded);
         _head.WriteNumber((long)row.Kind);
         row.Write(_head);
         return _head.WrittenSpan.ToArray();

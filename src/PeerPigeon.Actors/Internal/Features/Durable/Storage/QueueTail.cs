@@ -15,7 +15,7 @@ internal readonly record struct RowPosition(long Sequence, long Row)
 /// <summary>The messages of one queue that are <i>spilled</i>: they wait behind its window, and only their rows describe them.</summary>
 /// <remarks>It keeps 24 bytes for each. That finds one by its id or its deduplication key, and expires it, without reading the others.</remarks>
 /// <param name="deadlines">The clock of the expiry times.</param>
-/// <param name="expire">Gets the row of a message that is due, and must remove it.</param>
+/// <param name="expire">Gets the row of a message whose time has come, and must remove it.</param>
 internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
 {
     private const int ExpiredPerSweep = 256, FilterBitsPerKey = 16;
@@ -65,6 +65,8 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
         deadlines.Cancel(_sweep);
         _sweep = null;
     }
+
+    public bool Contains(RowPosition position) => _index.Find(position) is not null;
 
     /// <summary>The expiry with which a message was added. It has whole seconds, so the one in its row is preferred if they agree.</summary>
     public long ExpiryOf(RowPosition position, long stored) =>
@@ -151,13 +153,34 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
     private void Sweep()
     {
         _sweep = null;
-        long now = deadlines.Now;
-        RowPosition[] due = [.. Entries.Where(entry => entry.Value.ExpiresAt <= now).Take(ExpiredPerSweep).Select(entry => entry.Position)];
+        List<RowPosition> due = FindDue(deadlines.Now / 1000, out uint nextSecond);
 
         // The removal of one message moves others into the window.
-        foreach (RowPosition position in due.Where(position => _index.Find(position) is not null))
+        foreach (RowPosition position in due.Where(Contains))
             expire(position);
-        SweepAt(due.Length == ExpiredPerSweep ? deadlines.Now + 1 : Entries.Min(entry => entry.Value.ExpiresAt));
+        SweepAt(due.Count == ExpiredPerSweep ? deadlines.Now + 1 : new Entry(nextSecond, Marks: 0).ExpiresAt);
+    }
+
+    // It passes every entry, up to once a second, so it uses no enumerator.
+    private List<RowPosition> FindDue(long second, out uint nextSecond)
+    {
+        List<RowPosition> due = [];
+        nextSecond = Never;
+        for (var chunk = 0; chunk < _index.Chunks.Count; chunk++)
+        {
+            foreach (ref readonly RowIndex<Entry>.Entry entry in CollectionsMarshal.AsSpan(_index.Chunks[chunk]))
+            {
+                uint expiry = entry.Value.ExpirySeconds;
+                if (expiry > second || expiry == Never)
+                    nextSecond = Math.Min(nextSecond, expiry);
+                else if (due.Count < ExpiredPerSweep)
+                    due.Add(entry.Position);
+                else
+                    return due;
+            }
+        }
+
+        return due;
     }
 
     private readonly record struct Entry(uint ExpirySeconds, uint Marks)

@@ -28,6 +28,15 @@ internal sealed class CopyWaits
     /// <summary>Calls back with null when the copies exist, or with the error.</summary>
     public void Begin(int members, TimeSpan within, Action<MeshProtocol.Refused?> then)
     {
+        if (_dispatcher.Backlog.Scheduled is > 0 and var scheduled)
+        {
+            then(new MeshProtocol.Refused(
+                MeshErrors.NotAcknowledged,
+                $"{scheduled} durable messages are scheduled, and only this peer has them until they are due; wait for that, or cancel them. "
+                + "The messages are kept"));
+            return;
+        }
+
         Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Backlog.Newest], then);
         if (wait.Flows.Count == 0 && wait.Work.Count == 0)
         {

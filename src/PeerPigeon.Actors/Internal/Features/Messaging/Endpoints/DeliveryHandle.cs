@@ -22,4 +22,7 @@ internal sealed record Decline(string Reason, TimeSpan? RetryAfter)
 
     /// <summary>Whether a rejected message becomes a dead letter, which its sender never evicts.</summary>
     public bool IsDeadLetter { get; init; }
+
+    /// <summary>Whether the application has postponed an earlier message of the batch, and may not have seen this one.</summary>
+    public bool IsInherited { get; init; }
 }

@@ -62,6 +62,10 @@ internal static class MessageMetadata
 
     public static TopicPayload WithoutTimeLimit(TopicPayload payload) => payload with { Headers = payload.Headers.Remove(TimeLimitHeader) };
 
+    /// <summary>Dates a scheduled message by its due time, or a receiver would take it for older than the keys that it has deleted.</summary>
+    public static TopicPayload CreatedAt(TopicPayload payload, DateTimeOffset time) =>
+        payload with { Headers = AddIfValid(payload.Headers.Remove(CreatedHeader), CreatedHeader, Format(time)) };
+
     /// <summary>The encoded baggage of a message. In "global" it is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
         delivery.Payload.Headers.GetValueOrDefault(BaggageHeader) is { Length: <= MaxBaggageBytes } baggage && !delivery.Network.IsGlobal
