@@ -13,6 +13,7 @@ public sealed class StoredOptionsTests(Postgres postgres) : DatabaseSpec(postgre
         [nameof(CallOptions.CancelOnWorkTimeout)] = false,
         [nameof(CallOptions.Headers)] = new Dictionary<string, string> { ["till"] = "3" },
         [nameof(CallOptions.MaxAttempts)] = 3,
+        [nameof(CallOptions.OrderingKey)] = "order-7",
         [nameof(CallOptions.StrictOrder)] = true,
         [nameof(CallOptions.WorkTimeout)] = TimeSpan.FromSeconds(7),
     };
@@ -20,7 +21,7 @@ public sealed class StoredOptionsTests(Postgres postgres) : DatabaseSpec(postgre
     private static readonly string[] Excluded =
     [
         // Add applies these itself.
-        nameof(CallOptions.DeduplicationKey), nameof(CallOptions.Serializer),
+        nameof(CallOptions.DeduplicationKey), nameof(CallOptions.NotBefore), nameof(CallOptions.Serializer),
 
         // No durable message uses these.
         nameof(CallOptions.Idempotent), nameof(CallOptions.IncludeAbsent), nameof(CallOptions.InGlobal),

@@ -10,13 +10,18 @@ internal static class MemoryWindow
     private const int MaxRows = 100;
 
     /// <summary>The queues that have enough enqueued rows. Work has a queue for each topic, and other messages one for each addressee.</summary>
+    /// <remarks>An ordering key spans topics, so a full topic with such rows holds back all work of its selection.</remarks>
     public static async Task<IEnumerable<(string Addressee, string? Topic)>> FindFullAsync(OutboxTable table, CancellationToken cancel)
     {
         var topics = await table.Rows.Where(row => row.State == OutboxState.Enqueued).GroupBy(row => new { row.Addressee, row.Topic })
-            .Select(rows => new { rows.Key.Addressee, rows.Key.Topic, Count = rows.Count(), Bytes = rows.Sum(row => (long)row.Payload.Length) })
+            .Select(rows => new
+            {
+                rows.Key.Addressee, rows.Key.Topic, Count = rows.Count(), Bytes = rows.Sum(row => (long)row.Payload.Length),
+                Keyed = rows.Count(row => row.Options.EndsWith(StoredOptions.KeyedSuffix)),
+            })
             .ToListAsync(cancel);
         return topics.GroupBy(topic => (topic.Addressee, Topic: StoredAddressee.IsWork(topic.Addressee) ? topic.Topic : null))
             .Where(queue => queue.Sum(topic => topic.Count) >= MaxRows || queue.Sum(topic => topic.Bytes) >= MaxBytes)
-            .Select(queue => queue.Key);
+            .Select(queue => queue.Any(topic => topic.Keyed > 0) ? (queue.Key.Addressee, null) : queue.Key);
     }
 }

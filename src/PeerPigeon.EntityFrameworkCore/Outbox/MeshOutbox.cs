@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
@@ -132,6 +133,8 @@ public sealed class MeshOutbox<TContext>
         sender.View.IgnoredOptions.CheckDurableMessage(options);
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
+        if (Scheduling.FindConflict(options, StoredAddressee.IsWork(addressee)) is { } conflict)
+            throw new MeshException(MeshErrors.BadContent, conflict);
 
         NetworkName home = sender.Mesh.OriginalNetworkName;
         sender.RequireNetwork(home);
@@ -139,6 +142,8 @@ public sealed class MeshOutbox<TContext>
 
         TopicPayload payload = Payloads.Create(topic, value, sender.View.Serializer.Or(options.Serializer));
         StoredOptions stored = sender.Label(StoredOptions.Of(options, payload));
+        DateTimeOffset now = _service.Time.GetUtcNow();
+        long dueAt = Scheduling.DueTimeOf(options, now.ToUnixTimeMilliseconds());
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),
@@ -146,7 +151,8 @@ public sealed class MeshOutbox<TContext>
             Addressee = addressee,
             Topic = Topics.Normalize(topic),
             Payload = payload.Bytes.ToArray(),
-            CreatedAt = _service.Time.GetUtcNow(),
+            CreatedAt = dueAt == 0 ? now : DateTimeOffset.FromUnixTimeMilliseconds(dueAt),
+            State = dueAt == 0 ? OutboxState.Pending : OutboxState.Scheduled,
             Options = OutboxColumns.FitOptions(db, stored),
         };
         OutboxColumns.RequireRoom(db, row);

@@ -9,7 +9,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Enqueues some rows of one addressee, so that none overtakes a row that the mesh refuses.</summary>
 /// <remarks>Consecutive rows share a commit. If the mesh refuses that, they go one at a time, which gives each its own result.</remarks>
 /// <param name="rows">The rows, in order.</param>
-/// <param name="followsDeferredTopic">Whether earlier rows of the addressee have been left out, because their topic is deferred.</param>
+/// <param name="followsDeferredTopic">Whether earlier rows of the addressee have been left out, because their topic has to wait.</param>
 internal sealed class OutboxBatch(IReadOnlyList<OutboxMessage> rows, bool followsDeferredTopic)
 {
     private const int MaxErrorLength = 1000;
@@ -139,7 +139,7 @@ internal sealed class OutboxBatch(IReadOnlyList<OutboxMessage> rows, bool follow
         }
     }
 
-    private bool WaitsForOtherTopic(StoredOptions options) => options.StrictOrder && (followsDeferredTopic || DeferredTopics.Count > 0);
+    private bool WaitsForOtherTopic(StoredOptions options) => options.IsOrdered && (followsDeferredTopic || DeferredTopics.Count > 0);
 
     private void Defer(OutboxMessage row, StoredOptions? options, Exception error)
     {

@@ -28,7 +28,7 @@ public class OutboxMessage
     /// <summary>The serialized value.</summary>
     public byte[] Payload { get; internal set; } = [];
 
-    /// <summary>When it was added or renewed.</summary>
+    /// <summary>When it was added or renewed. For a scheduled message, when it is due.</summary>
     public DateTimeOffset CreatedAt { get; internal set; }
 
     /// <summary>How far it has come.</summary>
@@ -68,4 +68,7 @@ public enum OutboxState
 
     /// <summary>It has been discarded, and is about to be cancelled and deleted.</summary>
     Discarding = 4,
+
+    /// <summary>It becomes pending at its <see cref="OutboxMessage.CreatedAt"/>. Version 0.6.0 leaves it alone.</summary>
+    Scheduled = 5,
 }

@@ -29,6 +29,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     // When each was deferred. Without a topic, the whole addressee is.
     private readonly Dictionary<(string Addressee, string? Topic), long> _deferred = [];
+    private readonly HeldRows _held = new(environment);
     private bool _isReset;
     private long _checkedThrough = long.MinValue;
     private long? _checkedAt;
@@ -48,8 +49,12 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
         _isReset = true;
 
+        bool mayHaveReleased = await _held.ReleaseAsync(table, kinds, cancel);
+        if (_held.HasMoreToResume)
+            return true;
+
         bool hasMore = kinds.HasRequests && await ApplyRequestsAsync(table, cancel);
-        if (kinds.HasPending || kinds.HasRequests)
+        if (kinds.HasPending || kinds.HasRequests || mayHaveReleased)
             hasMore |= await StartBatchesAsync(table, kinds.HasEnqueued, cancel);
         if (kinds.HasEnqueued || kinds.HasFailed)
             hasMore |= await CheckOutcomesAsync(table, cancel);
@@ -103,7 +108,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             room, cancel);
         foreach (IGrouping<string, OutboxMessage> group in rows.GroupBy(row => row.Addressee, StringComparer.Ordinal))
         {
-            OutboxBatch batch = new([.. group], followsDeferredTopic: _deferred.Keys.Any(key => key.Addressee == group.Key));
+            OutboxBatch batch = new([.. group], followsDeferredTopic: waiting.Exists(key => key.Addressee == group.Key));
             Task run = batch.RunAsync(mesh, network, _ending.Token);
             run.GetAwaiter().OnCompleted(wake);
             _running.Add(group.Key, (batch, run));

@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using System.Numerics;
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using PeerPigeon.Protocol;
@@ -33,18 +34,26 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
                 rows.Any(row => row.State == OutboxState.Pending),
                 rows.Any(row => row.State == OutboxState.Enqueued),
                 rows.Any(row => row.State == OutboxState.Failed),
+                rows.Any(row => row.State == OutboxState.Scheduled),
                 rows.Any(row => row.State == OutboxState.Retrying || row.State == OutboxState.Discarding)))
             .FirstOrDefaultAsync(cancel);
     }
 
     /// <summary>Makes enqueued rows pending again.</summary>
     /// <returns>Whether more may be left.</returns>
-    public Task<bool> ResetSomeAsync(CancellationToken cancel) =>
-        Rows.Where(row => row.State == OutboxState.Enqueued).ChangePageAsync(
-            row => row.Sequence, row => row.Sequence,
-            page => page.ExecuteUpdateAsync(
-                set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel),
-            cancel);
+    public Task<bool> ResetSomeAsync(CancellationToken cancel) => MakePendingAsync(Rows.Where(row => row.State == OutboxState.Enqueued), cancel);
+
+    /// <summary>Makes scheduled rows pending.</summary>
+    /// <inheritdoc cref="ResetSomeAsync" />
+    public Task<bool> ReleaseDueAsync(DateTimeOffset now, CancellationToken cancel) =>
+        MakePendingAsync(Rows.Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now), cancel);
+
+    /// <summary>Makes the rows pending again that a relay of version 0.6.0 has failed, because they have an ordering key.</summary>
+    /// <inheritdoc cref="ResetSomeAsync" />
+    public Task<bool> ResumeKeyedAsync(CancellationToken cancel) => MakePendingAsync(
+        Rows.Where(row => row.State == OutboxState.Failed && row.Error!.StartsWith(nameof(JsonException)))
+            .Where(row => row.Options.EndsWith(StoredOptions.KeyedSuffix)),
+        cancel);
 
     /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>
     /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
@@ -124,6 +133,12 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
         ids.Count == 0 ? Task.CompletedTask : db.DeleteAsync(db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)), cancel);
 
+    private static Task<bool> MakePendingAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.ChangePageAsync(
+        row => row.Sequence, row => row.Sequence,
+        page => page.ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel),
+        cancel);
+
     // The names of networks are case-sensitive, but the default collations of MySQL and SQL Server are not.
     private void RequireOwn(string rowNetwork)
     {
@@ -178,7 +193,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 }
 
 /// <summary>The states in which a network has rows. A request is a retry or a discard.</summary>
-internal sealed record RowKinds(bool HasPending, bool HasEnqueued, bool HasFailed, bool HasRequests);
+internal sealed record RowKinds(bool HasPending, bool HasEnqueued, bool HasFailed, bool HasScheduled, bool HasRequests);
 
 /// <summary>A row without its content.</summary>
 internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState State, int Retries, string? MessageId, string? Error)

@@ -25,7 +25,9 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
     /// <returns>The problem; null if there is none.</returns>
     public async Task<string?> CheckAsync(OutboxTable table, CancellationToken cancel)
     {
-        IQueryable<OutboxMessage> due = table.Rows.Where(row => row.State != OutboxState.Failed && row.State != OutboxState.Discarding);
+        DateTimeOffset now = environment.Time.GetUtcNow();
+        IQueryable<OutboxMessage> due = table.Rows.Where(row => row.State != OutboxState.Failed && row.State != OutboxState.Discarding)
+            .Where(row => row.State != OutboxState.Scheduled || row.CreatedAt <= now);
         OnlineMembers online = new(mesh.View);
         List<Backlog> movable = (await ReadBacklogsAsync(due, cancel)).FindAll(backlog => backlog.IsUntouched || IsOnline(backlog.Lane, online));
         long timestamp = environment.Time.GetTimestamp();
@@ -33,7 +35,6 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
         Dictionary<Lane, long> since = movable.ToDictionary(backlog => backlog.Lane, backlog => before.GetValueOrDefault(backlog.Lane, timestamp));
         _movableSince = since;
 
-        DateTimeOffset now = environment.Time.GetUtcNow();
         DateTimeOffset cutoff = now - Limit;
         foreach (Backlog backlog in movable.Where(backlog => backlog.Oldest <= cutoff).OrderBy(backlog => backlog.Oldest))
         {

@@ -12,6 +12,9 @@ internal sealed partial record StoredOptions(
     IReadOnlyDictionary<string, string>? Headers, int? MaxAttempts, bool StrictOrder, bool AcceptChangedId, TimeSpan? WorkTimeout,
     string? TraceParent, string? TraceState, bool? CancelOnWorkTimeout)
 {
+    /// <summary>Ends the JSON of a row with an ordering key. Version 0.6.0 would ignore the key, but cannot parse this, and fails the row.</summary>
+    public const string KeyedSuffix = ",\"strictOrder\":\"by orderingKey\"}";
+
     /// <summary>The <see cref="RoomRows.Tag"/> of the room that has added the row. Queries expect it at the start of the JSON.</summary>
     [JsonPropertyOrder(-2)]
     public string? Room { get; init; }
@@ -20,16 +23,41 @@ internal sealed partial record StoredOptions(
     [JsonPropertyOrder(-1)]
     public bool Early { get; init; }
 
+    public string? OrderingKey { get; init; }
+
+    /// <summary>Whether no earlier row of its addressee may be left out when it is enqueued.</summary>
+    [JsonIgnore]
+    public bool IsOrdered => StrictOrder || OrderingKey is not null;
+
     public static StoredOptions Of(CallOptions options, TopicPayload payload) => new(
         options.Headers.Count > 0 ? options.Headers : null, options.MaxAttempts, options.StrictOrder, options.AcceptChangedId, options.TimeLimit,
         payload.TraceParent.Length > 0 ? payload.TraceParent : null, payload.TraceState.Length > 0 ? payload.TraceState : null,
-        options.CancelOnWorkTimeout);
+        options.CancelOnWorkTimeout)
+    {
+        OrderingKey = options.OrderingKey,
+    };
 
     /// <exception cref="JsonException">The text is malformed.</exception>
-    public static StoredOptions Parse(string json) =>
-        JsonSerializer.Deserialize(json, Json.Default.StoredOptions) ?? throw new JsonException("the options are null");
+    /// <exception cref="FormatException">The same for a row with an ordering key, so that it is not taken for one that 0.6.0 has failed.</exception>
+    public static StoredOptions Parse(string json)
+    {
+        if (!json.EndsWith(KeyedSuffix, StringComparison.Ordinal))
+            return Deserialize(json);
+        try
+        {
+            return Deserialize($"{json[..^KeyedSuffix.Length]}}}");
+        }
+        catch (JsonException error)
+        {
+            throw new FormatException(error.Message, error);
+        }
+    }
 
-    public string ToJson() => JsonSerializer.Serialize(this, Json.Default.StoredOptions);
+    public string ToJson()
+    {
+        string json = JsonSerializer.Serialize(this, Json.Default.StoredOptions);
+        return OrderingKey is null ? json : json[..^1] + KeyedSuffix;
+    }
 
     /// <exception cref="ArgumentException">A value is not valid.</exception>
     public CallOptions ToCallOptions(OutboxMessage row, NetworkName network) => Initial() with
@@ -37,6 +65,7 @@ internal sealed partial record StoredOptions(
         Headers = Headers ?? MessageHeaders.None,
         MaxAttempts = MaxAttempts,
         StrictOrder = StrictOrder,
+        OrderingKey = OrderingKey,
         AcceptChangedId = AcceptChangedId,
         CancelOnWorkTimeout = CancelOnWorkTimeout,
         Serializer = PayloadSerializer.Raw,
@@ -52,6 +81,9 @@ internal sealed partial record StoredOptions(
     public Activity? StartSpan() => ActivityContext.TryParse(TraceParent, TraceState, out ActivityContext parent)
         ? MeshActivities.Source.StartActivity("peerpigeon.outbox", ActivityKind.Internal, parent)
         : null;
+
+    private static StoredOptions Deserialize(string json) =>
+        JsonSerializer.Deserialize(json, Json.Default.StoredOptions) ?? throw new JsonException("the options are null");
 
     // Setting the timeout, even to its default, would also limit the handler of a named message.
     private CallOptions Initial() => WorkTimeout is { } limit ? new() { WorkTimeout = limit } : CallOptions.Default;
