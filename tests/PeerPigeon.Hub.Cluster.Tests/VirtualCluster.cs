@@ -29,7 +29,8 @@ internal sealed class VirtualCluster : IDisposable
         {
             VirtualProcess process = new(this, i);
             _processes.Add(process);
-            process.Gate = HubGate.Start(_system, HubSettings.From(config), new Random((int)seed + i), process.Name, verifier: null, process);
+            process.Gate = HubGate.Start(
+                _system, HubSettings.From(config), new Random((int)seed + i), process.Name, verifier: null, process, reportsUptime: false);
         }
 
         Time.RunUntilIdle();

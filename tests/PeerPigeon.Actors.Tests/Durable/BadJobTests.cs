@@ -1,5 +1,3 @@
-using PeerPigeon.TestKit;
-
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A job that fails slowly, ends its worker or is postponed harms no other.</summary>

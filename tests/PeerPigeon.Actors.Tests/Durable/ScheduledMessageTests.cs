@@ -1,5 +1,3 @@
-using PeerPigeon.TestKit;
-
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>The window is so small that messages also pass through every tail.</summary>

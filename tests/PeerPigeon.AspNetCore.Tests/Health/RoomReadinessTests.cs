@@ -78,7 +78,11 @@ public sealed class RoomReadinessTests : IAsyncLifetime
         var running = 0;
         _tenants.BeforeSetUp = room =>
         {
-            room.AddHandler("hang", (TopicMessage<int> _) => Interlocked.Increment(ref running) > 0 ? release.Task : null);
+            room.AddHandler("hang", (TopicMessage<int> _) =>
+            {
+                Interlocked.Increment(ref running);
+                return release.Task;
+            });
             return Task.CompletedTask;
         };
         TenantReplica replica = await StartAsync("replica", "peerpigeon.messaging.host-handlers = 2");

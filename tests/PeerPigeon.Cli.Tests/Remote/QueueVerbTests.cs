@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Reflection;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore;
 using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Tests.Remote;
