@@ -10,8 +10,8 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 /// <example>
 /// <code>
-/// builder.Services.AddDbContext&lt;ShopDb&gt;((services, options) =>
-///     options.UseNpgsql(ConnectionOf(services.GetRequiredService&lt;CurrentRoom&gt;().Name)));
+/// builder.Services.AddDbContext&lt;AppDbContext&gt;((services, options) =>
+///     options.UseSqlite(builder.Configuration.GetConnectionString(services.GetRequiredService&lt;CurrentRoom&gt;().Name)));
 /// </code>
 /// </example>
 public sealed class CurrentRoom

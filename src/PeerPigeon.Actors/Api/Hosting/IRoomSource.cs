@@ -4,17 +4,19 @@ namespace PeerPigeon.Actors;
 /// <remarks>Each call gets a new instance from a new service scope, so it can inject a <c>DbContext</c>.</remarks>
 /// <example>
 /// <code>
-/// sealed class Tenants(TenantsDb db) : IRoomSource
+/// sealed class Tenants(AppDbContext db) : IRoomSource
 /// {
 ///     public async Task&lt;IReadOnlyDictionary&lt;string, MeshOptions&gt;&gt; ListAsync(CancellationToken cancellationToken) =>
-///         await db.Tenants.ToDictionaryAsync(t => t.Name, t => new MeshOptions { NetworkKey = t.Key }, cancellationToken);
+///         await db.Set&lt;Tenant&gt;().ToDictionaryAsync(t => t.Name, t => new MeshOptions { NetworkKey = t.Key }, cancellationToken);
 ///
 ///     public Task SetUpAsync(MeshHandle room, CancellationToken cancellationToken)
 ///     {
-///         room.AddHandler("quote", (TopicMessage&lt;int&gt; quantity, PriceList prices) => prices.Quote(quantity.Value));
+///         room.AddHandler("quote", (TopicMessage&lt;int&gt; quantity, CurrentRoom tenant) => $"{tenant.Name}: {quantity.Value * 5} EUR");
 ///         return Task.CompletedTask;
 ///     }
 /// }
+///
+/// sealed record Tenant(string Name, string Key);
 /// </code>
 /// </example>
 public interface IRoomSource
