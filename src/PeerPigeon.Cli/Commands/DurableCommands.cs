@@ -28,7 +28,7 @@ internal sealed class DurableCommands : IDisposable
 
     /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
-        ["enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueRetry", "queuePurge"];
+        ["enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueReject", "queueRetry", "queuePurge"];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
     public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
@@ -39,6 +39,7 @@ internal sealed class DurableCommands : IDisposable
         "queueGet" => await _queue.GetAsync(fields.Text("messageId"), fields, stop),
         "queueUsage" => await _queue.UsageAsync(stop),
         "queueCancel" => await _queue.CancelAsync(fields, stop),
+        "queueReject" => await _queue.RejectAsync(fields, stop),
         "queueRetry" => Watch(await _queue.RetryAsync(fields, stop)),
         "queuePurge" => await _queue.PurgeAsync(fields, stop),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a command for durable messages"),

@@ -53,6 +53,20 @@ public sealed class DurableCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Addressee_rejects_a_message_that_keeps_failing()
+    {
+        await using IAsyncDisposable handler = _peers.Second.Handle<int, bool>("jobs", (int _, CancellationToken _) => throw new IOException("jam"));
+        string messageId = await EnqueueAsync(new { to = "edge", topic = "jobs", content = 1, expiresInSeconds = 600 });
+        await Polling.UntilAsync(
+            async () => (await _edge.RunAsync("queue", new { from = "*" }))["messages"]!.First, TestTimeouts.Mesh, "message that keeps failing");
+
+        Assert.Equal("rejected", (string?)(await _edge.RunAsync("queueReject", new { messageId }))["state"]);
+
+        Assert.Equal(messageId, await ReceiptAsync(MeshErrors.Rejected));
+        Assert.Equal(MeshErrors.NotFound, await _edge.FailAsync("queueReject", new { messageId }));
+    }
+
+    [Fact]
     public async Task Retried_work_gets_a_second_receipt()
     {
         await _edge.RunAsync("serve", new { topic = "jobs", maxAttempts = 1 });
