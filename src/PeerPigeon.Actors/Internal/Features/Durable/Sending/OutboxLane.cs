@@ -5,10 +5,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>What the messages of a lane wait for.</summary>
 internal enum LaneKind
 {
-    /// <summary>Room in the window: the messages to an addressee, or work that has had no attempt.</summary>
+    /// <summary>Room in the window: the messages to an addressee, or work that has had no attempt or has only lost its worker.</summary>
     Queue,
 
-    /// <summary>Room in the window, for work that has had an attempt. It has a lane of its own, because later work may pass it.</summary>
+    /// <summary>Room in the window, for work that has failed. It has a lane of its own, because later work may pass it.</summary>
     Retries,
 
     /// <summary>Their <see cref="CallOptions.NotBefore"/>. They have no place in any order yet.</summary>
@@ -30,6 +30,8 @@ internal readonly record struct LaneKey(To To, string Topic, LaneKind Kind)
 /// <summary>Messages of one queue that wait for the same thing: some in the window, and the others in a tail on the disk.</summary>
 internal sealed class OutboxLane(LaneKey key, QueueTail tail)
 {
+    private RowPosition _lastTurn, _roundEnd;
+
     public LaneKey Key => key;
 
     public QueueTail Tail => tail;
@@ -47,4 +49,22 @@ internal sealed class OutboxLane(LaneKey key, QueueTail tail)
     public long LastEntered { get; set; }
 
     public DurableId? LastSpilled { get; set; }
+
+    /// <summary>Chooses the message of its tail that enters the window next. The tail must not be empty.</summary>
+    /// <remarks>Retries take turns in rounds, because one that fails again returns to its place at the front of the tail.</remarks>
+    public RowPosition NextTurn()
+    {
+        if (key.Kind != LaneKind.Retries || tail.FirstStrict is not null)
+            return tail.First!.Value;
+
+        RowPosition? next = tail.After(_lastTurn).Select(position => (RowPosition?)position).FirstOrDefault();
+        if (next is null || next > _roundEnd)
+        {
+            next = tail.First;
+            _roundEnd = tail.Last!.Value;
+        }
+
+        _lastTurn = next!.Value;
+        return _lastTurn;
+    }
 }

@@ -93,10 +93,12 @@ internal sealed class OutboxWindow
     /// <returns>False if it must be passed to <see cref="Park"/>.</returns>
     public bool TryKeep(OutgoingMessage work)
     {
-        if (KindOf(work) != LaneKind.Retries)
+        if (KindOf(work) is not (LaneKind.Queue or LaneKind.Retries))
             return false;
+
+        // The workers' slots bound the number of interrupted jobs.
         OutboxLane lane = LaneOf(work);
-        bool fits = lane.Tail.Count == 0 && HasRoom(lane);
+        bool fits = lane.Key.Kind == LaneKind.Queue || (lane.Tail.Count == 0 && HasRoom(lane));
         if (fits)
             CountIn(lane, work);
         return fits;
@@ -161,7 +163,7 @@ internal sealed class OutboxWindow
             return LaneKind.Blocked;
         if (message.NotBefore.Left(_context.Now) > RetryPolicy.DefaultMaxDelay)
             return LaneKind.Delayed;
-        return message.Outcome.Attempts > 0 ? LaneKind.Retries : LaneKind.Queue;
+        return message.Outcome.Attempts == 0 || WorkerLosses.IsInterrupted(message) ? LaneKind.Queue : LaneKind.Retries;
     }
 
     private OutboxLane LaneOf(OutgoingMessage message) => Lanes.Get(message, KindOf(message));
@@ -321,8 +323,8 @@ internal sealed class OutboxWindow
 
     private void Refill(OutboxLane lane)
     {
-        while (!lane.IsParked && lane.Tail.First is { } first && HasRoom(lane))
-            Promote(lane, first);
+        while (!lane.IsParked && lane.Tail.Count > 0 && HasRoom(lane))
+            Promote(lane, lane.NextTurn());
         Lanes.RemoveIfEmpty(lane);
     }
 

@@ -43,7 +43,7 @@ internal sealed class WorkAssignments(
 
         byte[] body = context.Cipher.Seal(new ItemKey(message.From, worker.Id, message.Id), worker.PublicKey, content.Encode().Span);
         Assignment assignment = new(message, queue, slots, Now);
-        queue.OnAssigned(worker, isFirstAttempt: message.Outcome.Attempts == 0, assignment.SentAt);
+        queue.OnAssigned(worker, isFirstAttempt: !assignment.IsRetry, assignment.SentAt);
         message.Worker = worker.Id;
         message.NotBefore = default;
         message.IsSuspended = false;

@@ -12,6 +12,10 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     private const int ProbeLookahead = 1024;
 
+    // In the order of their ids, old jobs that keep failing would take every turn from later retries.
+    private static readonly Comparer<OutgoingMessage> ByDueTime = Comparer<OutgoingMessage>.Create((left, right) =>
+        left.NotBefore.At == right.NotBefore.At ? OutgoingMessage.InOrder.Compare(left, right) : left.NotBefore.At.CompareTo(right.NotBefore.At));
+
     // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
     private readonly Dictionary<PeerIdentity, (long Version, int Count, MonotonicTime Until)> _declined = [];
 
@@ -19,7 +23,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     private readonly Dictionary<PeerIdentity, (Worker Worker, long Version, FailureStreak Fresh, FailureStreak All)> _streaks = [];
 
     // The messages that are ready to be assigned.
-    private readonly SortedSet<OutgoingMessage> _fresh = new(OutgoingMessage.InOrder), _failed = new(OutgoingMessage.InOrder);
+    private readonly SortedSet<OutgoingMessage> _fresh = new(OutgoingMessage.InOrder), _failed = new(ByDueTime);
     private readonly SortedSet<OutgoingMessage> _suspects = new(OutgoingMessage.InOrder);
 
     public To To => to;
@@ -33,7 +37,8 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool HasFirstAttempts => _fresh.Count > 0;
 
     /// <summary>Since when the front of the queue has been due, on the wall clock; null if nothing is ready.</summary>
-    public long? DueSince => ((long?[])[_fresh.Min?.EnqueuedAt, _failed.Min?.NotBefore.At, _suspects.Min?.NotBefore.At]).Min();
+    public long? DueSince => ((OutgoingMessage?[])[_fresh.Min, _failed.Min, _suspects.Min])
+        .Min(front => front is null ? (long?)null : Math.Max(front.EnqueuedAt, front.NotBefore.At));
 
     /// <summary>The messages that some workers could not deserialize. A worker that has restarted or changed its receivers tries again.</summary>
     public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<(Worker, long Version)> Workers)> Unreadable { get; } = [];
@@ -64,7 +69,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
         if (WorkerLosses.IsSuspect(message))
             _suspects.Add(message);
         else
-            (message.Outcome.Attempts == 0 ? _fresh : _failed).Add(message);
+            (WorkerLosses.IsRetry(message) ? _failed : _fresh).Add(message);
     }
 
     public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message) || _suspects.Remove(message);

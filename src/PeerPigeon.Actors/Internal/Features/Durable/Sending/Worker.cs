@@ -199,7 +199,7 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
 
     public MonotonicTime SentAt => sentAt;
 
-    public bool IsRetry { get; } = message.Outcome.Attempts > 0;
+    public bool IsRetry { get; } = WorkerLosses.IsRetry(message);
 
     public bool IsSuspect { get; } = WorkerLosses.IsSuspect(message);
 

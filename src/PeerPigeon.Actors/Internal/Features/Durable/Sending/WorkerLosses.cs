@@ -21,6 +21,17 @@ internal static class WorkerLosses
         return HasLostTwice(message) || (HasLoss(message) && isLastAttempt);
     }
 
+    /// <summary>Whether it is limited to the retries' share of a worker. A first attempt that was merely lost does not count.</summary>
+    public static bool IsRetry(OutgoingMessage message) => message.Outcome.Attempts switch
+    {
+        0 => false,
+        1 => !HasLoss(message) || IsSuspect(message),
+        _ => true,
+    };
+
+    /// <summary>Whether its last attempt has ended with its worker, although it may not be to blame.</summary>
+    public static bool IsInterrupted(OutgoingMessage message) => HasLoss(message) && !IsCulprit(message);
+
     public static bool HasLostTwice(OutgoingMessage message) => HasLoss(message) && message.Outcome.Reason is not (Left or Silent);
 
     /// <param name="loss"><see cref="Left"/> or <see cref="Silent"/>.</param>
