@@ -96,6 +96,7 @@ def full() -> list[Suite]:
         *(mixed_versions(script, version) for script, versions in MIXED_VERSIONS.items() for version in versions),
         *commit_comparisons(),
         manual_comparison(),
+        mixed_outbox(),
         comparison_self_test(),
         *long_tests(),
         *portable_tests(),
@@ -252,6 +253,14 @@ def script_suite(name: str, command: list[str], tested: Inputs = TOOL) -> Suite:
 def mixed_versions(script: str, version: str) -> Suite:
     command = [f"tests/Release/mixed-versions/{script}.py", build_of(version), PIGEON]
     return with_releases(script_suite(f"{script}-{version}", command), version)
+
+
+def mixed_outbox() -> Suite:
+    """The output of the manual's test project has the outbox and a database provider, which the tool lacks."""
+    project = PROJECTS["docs"]
+    command = ["tests/Release/mixed-versions/outbox.py", f"{build_of('0.6.0')}-manual", f"{project}/bin/Release/net10.0"]
+    suite = script_suite("outbox-0.6.0", command, built_from(project))
+    return replace(suite, needs=BUILT | {f"manual:{RELEASES['0.6.0']}"}, skip_reason=missing_history("0.6.0"))
 
 
 def commit_comparisons() -> list[Suite]:

@@ -53,11 +53,12 @@ def start_hub(binaries: str, port: int = 0) -> str:
     return "ws://" + next(found.group() for line in server.stdout or [] if (found := re.search(r"127\.0\.0\.1:\d+", line)))
 
 
-def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER") -> list[str]:
-    """Compiles a driver beside a version's libraries, and returns the command that runs it."""
+def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER", host: str = "pigeon") -> list[str]:
+    """Compiles a driver beside a version's libraries, and returns the command that runs it with the dependencies of the program `host`."""
     shutil.copytree(binaries, into)
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
     references = glob.glob(f"{root}/packs/Microsoft.*.App.Ref/10.*/ref/net10.0/*.dll") + glob.glob(f"{into}/PeerPigeon.*.dll")
+    references += glob.glob(f"{into}/Microsoft.EntityFrameworkCore*.dll")
     references += [path for name in ("Akka", "Akka.Hosting", "Newtonsoft.Json") for path in glob.glob(f"{into}/{name}.dll")]
     with open(f"{into}/Usings.cs", "w", encoding="utf-8") as usings:
         for name in ("System", "System.Linq", "System.Threading.Tasks", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting"):
@@ -66,7 +67,7 @@ def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER") -> list
         ["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
          f"-define:{symbol}", f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
         + [f"-r:{reference}" for reference in references], check=True)
-    return ["dotnet", "exec", "--runtimeconfig", f"{into}/pigeon.runtimeconfig.json", "--depsfile", f"{into}/pigeon.deps.json", f"{into}/driver.dll"]
+    return ["dotnet", "exec", "--runtimeconfig", f"{into}/{host}.runtimeconfig.json", "--depsfile", f"{into}/{host}.deps.json", f"{into}/driver.dll"]
 
 
 class Peer:
