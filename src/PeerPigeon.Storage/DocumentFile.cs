@@ -213,6 +213,7 @@ internal sealed class DocumentFile : IDisposable
     public void Dispose()
     {
         _read.Dispose();
+        _shrinker.Dispose();
         Queue.Dispose();
         Database.Dispose();
     }

@@ -9,7 +9,7 @@ namespace PeerPigeon.Storage;
 /// </remarks>
 /// <param name="reserve">Lends its space, since shrinking returns more than it takes.</param>
 /// <param name="log">The path of the write-ahead log, whose space a vacuum reuses.</param>
-internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve, string log)
+internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve, string log) : IDisposable
 {
     /// <summary>The value of <c>PRAGMA auto_vacuum</c>.</summary>
     public const int Incremental = 2;
@@ -18,10 +18,13 @@ internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve,
     private const int MinFreeBytes = 1 << 20, MinFreeShare = 16;
     private const int PagesPerStep = 256, MaxInMemory = 64 << 20;
 
+    // It runs after every commit, so it is prepared only once.
+    private readonly SqliteCommand _countFreePages = database.Connection.Command("PRAGMA freelist_count");
+
     private long _convertBelow = long.MaxValue;      // after a failed conversion, the live bytes at which to try again
 
     /// <summary>The bytes of the file's free pages.</summary>
-    public long FreeBytes => Connection.Pragma("freelist_count") * SqliteFileOpener.PageBytes;
+    public long FreeBytes => (long)_countFreePages.ExecuteScalar()! * SqliteFileOpener.PageBytes;
 
     private SqliteConnection Connection => database.Connection;
 
@@ -61,6 +64,8 @@ internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve,
 
         database.TryCheckpoint();      // the file is truncated when the log is merged
     });
+
+    public void Dispose() => _countFreePages.Dispose();
 
     private static bool Try(Action action)
     {

@@ -62,16 +62,9 @@ public sealed class SegmentFormatTests
             info.Write("peerpigeon-queue/1\nshop\n"u8);
             key.Write(info);
 
-            using AesGcm expected = new(HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, 32, salt, info.WrittenSpan.ToArray()), ItemKeys.TagBytes);
-            using AesGcm actual = keys.Derive(secret, salt, key);
-            Assert.Equal(TagOf(expected), TagOf(actual));
-        }
-
-        static byte[] TagOf(AesGcm aes)
-        {
-            var tag = new byte[ItemKeys.TagBytes];
-            aes.Encrypt(new byte[12], [], [], tag.AsSpan());
-            return tag;
+            var derived = new byte[OneTimeGcm.KeyBytes];
+            keys.Derive(secret, salt, key, derived);
+            Assert.Equal(HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, 32, salt, info.WrittenSpan.ToArray()), derived);
         }
     }
 

@@ -68,7 +68,7 @@ internal sealed class DurableQueues
         {
             Addresses = _addresses, Notes = _notes, Former = _former, Enqueuer = new(context, _outbox), FanOuts = new(context, _addresses, _outbox),
             Reports = _reports, Outgoing = new(context, _outbox, _reports), Incoming = incoming, Predecessor = predecessor, Monitor = _monitor,
-            Receipts = _inbox.Receipts, V030Store = V030Store, V030Outbox = v030Outbox,
+            Receipts = _inbox.Receipts, V030Store = V030Store, V030Outbox = v030Outbox, Forwarder = _forwarder,
         };
     }
 

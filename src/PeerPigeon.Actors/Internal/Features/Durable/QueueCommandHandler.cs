@@ -30,6 +30,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     public required Receipts Receipts { get; init; }
 
+    public required Forwarder Forwarder { get; init; }
+
     public required QueueMonitor Monitor { get; init; }
 
     public required QueueStore V030Store { get; init; }
@@ -186,6 +188,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     private void CommitAll(Action<object> reply)
     {
+        Forwarder.EndBursts();
         Receipts.StoreUnconfirmed();
         Notes.AfterCommit(() => ReplyAfterCommit(new Done(), reply));
     }

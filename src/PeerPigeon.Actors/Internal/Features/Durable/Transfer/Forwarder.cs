@@ -110,6 +110,9 @@ internal sealed class Forwarder
             flow.Review();
     });
 
+    /// <inheritdoc cref="Transfer.EndBurst" />
+    public void EndBursts() => ForEachFlow(flow => flow.EndBurst());
+
     public void OnSessionLost(PeerId member) =>
         Array.ForEach([.. _rounds.Values.Where(transfer => transfer.Target == member)], transfer => transfer.OnSessionLost());
 

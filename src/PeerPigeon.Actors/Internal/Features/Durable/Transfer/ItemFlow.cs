@@ -200,6 +200,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         DepositWithTail();
         ReviewCustodians(isUrgent: true);
         _isAwaited = false;
+        EndBurst();
         _custodians.ForEach(custodian => custodian.OnDelayChanged());
     }
 
@@ -255,6 +256,9 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         StopDirect();
         Review();
     }
+
+    /// <inheritdoc cref="Transfer.EndBurst" />
+    public void EndBurst() => _direct?.EndBurst();
 
     public void OfferDeferred() => _direct?.OfferDeferred();
 

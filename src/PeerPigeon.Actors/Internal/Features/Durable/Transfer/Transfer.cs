@@ -49,6 +49,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         ? _storedAt
         : MonotonicTime.Later(_storedAt, LastProgressAt + TimeSpan.FromSeconds((double)_bytes / UsualBytesPerSecond));
 
+    private BurstGathering Burst => field ??= new(context.Clock, PumpSoon);
+
     private MonotonicTime LastProgressAt => MonotonicTime.Later(_activeAt, context.Members.SendingAt(target));
 
     private MonotonicTime Now => context.Clock.Now;
@@ -94,8 +96,15 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
         _unsent.Enqueue((item, item.IsOld || mayBeKnown));
         _needsRestart |= !isLast;
-        PumpSoon();
+        bool sendsOwnMessages = IsDirect && !flow.Key.IsNotices && flow.Key.From == context.Self;
+        if (sendsOwnMessages)
+            Burst.OnAdded(item.Size, _unsent.Count, hasUnfinished: flow.Count > _unsent.Count);
+        if (!Burst.IsWaiting)
+            PumpSoon();
     }
+
+    /// <summary>Sends the messages that wait for the rest of their burst.</summary>
+    public void EndBurst() => Burst.End();
 
     public void OnSpilled(QueueItem item)
     {
@@ -235,6 +244,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         forwarder.EndRound(_round);
         context.Clock.Cancel(this);
         context.Clock.Cancel(_delayTimer);
+        Burst.Stop();
     }
 
     private static bool IsAfter(QueueItem? first, QueueItem last) => first is null || QueueItem.InOrder.Compare(first, last) > 0;
@@ -262,6 +272,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _wanted.Clear();
         _unsent.Clear();
         _needsRestart = false;
+        Burst.Stop();
         _pausedUntil = delay > TimeSpan.Zero ? Now + delay : null;
         if (_pausedUntil is { } until)
         {
@@ -318,6 +329,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             context.Clock.Once(_delayTimer, delay, Pump);
         else
             context.Clock.Cancel(_delayTimer);
+        bool maySendUnsent = delay <= TimeSpan.Zero && !Burst.IsWaiting;
         try
         {
             // Until a failing member stores an item again, it is sent one at a time.
@@ -325,7 +337,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             {
                 if (_wanted.TryDequeue(out QueueItem? wanted))
                     Send(wanted, withBody: true);
-                else if (delay <= TimeSpan.Zero && _unsent.TryDequeue(out (QueueItem Item, bool NeedsOffer) next))
+                else if (maySendUnsent && _unsent.TryDequeue(out (QueueItem Item, bool NeedsOffer) next))
                     Send(next.Item, withBody: next.Item.Key.IsNotice || (!next.NeedsOffer && _offers == 0));      // a body must not overtake an offer
                 else
                     break;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -13,7 +12,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// </remarks>
 internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey? ownKey = null)
 {
-    private const int SaltBytes = ItemKeys.SaltBytes, TagBytes = ItemKeys.TagBytes, NonceBytes = 12, MaxPublicKeyBytes = 512;
+    private const int SaltBytes = ItemKeys.SaltBytes, TagBytes = ItemKeys.TagBytes, MaxPublicKeyBytes = 512;
 
     private readonly TwoGenerationDictionary<string, (PeerId Id, byte[] Secret)> _agreed = new(1024);
     private readonly ItemKeys _keys = new(network, () => mesh.Ports.NewRandom());
@@ -59,16 +58,10 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
             return null;
         ReadOnlySpan<byte> rest = encrypted.Span;
         var content = new byte[rest.Length - SaltBytes - TagBytes];
-        using AesGcm aes = _keys.Derive(secret, rest[..SaltBytes], key);
-        try
-        {
-            aes.Decrypt(stackalloc byte[NonceBytes], rest[SaltBytes..^TagBytes], rest[^TagBytes..], content);
-            return content;
-        }
-        catch (AuthenticationTagMismatchException)
-        {
-            return null;
-        }
+        Span<byte> derived = stackalloc byte[OneTimeGcm.KeyBytes];
+        _keys.Derive(secret, rest[..SaltBytes], key, derived);
+        bool isAuthentic = OneTimeGcm.TryDecrypt(derived, rest[SaltBytes..^TagBytes], rest[^TagBytes..], content);
+        return isAuthentic ? content : null;
     }
 
     /// <summary>
@@ -121,8 +114,9 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     // The output begins with the salt.
     private void Encrypt(byte[] secret, ItemKey key, ReadOnlySpan<byte> content, Span<byte> output)
     {
-        using AesGcm aes = _keys.Derive(secret, output[..SaltBytes], key);
-        aes.Encrypt(stackalloc byte[NonceBytes], content, output[SaltBytes..^TagBytes], output[^TagBytes..]);
+        Span<byte> derived = stackalloc byte[OneTimeGcm.KeyBytes];
+        _keys.Derive(secret, output[..SaltBytes], key, derived);
+        OneTimeGcm.Encrypt(derived, content, output[SaltBytes..^TagBytes], output[^TagBytes..]);
     }
 
     private (PeerId Id, byte[] Secret)? Agree(string publicKey)

@@ -9,9 +9,9 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Derives the key of each item with HKDF (RFC 5869). The messages of a segment share their salt, and thus its extraction step.</summary>
 internal sealed class ItemKeys(NetworkName network, Func<Random> newRandom)
 {
-    public const int SaltBytes = 16, TagBytes = 16;
+    public const int SaltBytes = 16, TagBytes = OneTimeGcm.TagBytes;
 
-    private const int KeyBytes = 32, KeptExtractions = 8;
+    private const int KeyBytes = OneTimeGcm.KeyBytes, KeptExtractions = 8;
 
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes($"peerpigeon-queue/1\n{network.WireName}\n");
     private readonly ArrayBufferWriter<byte> _context = new();
@@ -48,15 +48,14 @@ internal sealed class ItemKeys(NetworkName network, Func<Random> newRandom)
     /// <summary>Gives later content new salts.</summary>
     public void EndSegment() => _segments.Clear();
 
-    public AesGcm Derive(byte[] secret, ReadOnlySpan<byte> salt, ItemKey key)
+    /// <summary>Writes the key of an item to <paramref name="derived"/>.</summary>
+    public void Derive(byte[] secret, ReadOnlySpan<byte> salt, ItemKey key, Span<byte> derived)
     {
         // The expansion step for one block. HKDF.Expand would set up a new HMAC each time, which costs more than the encryption.
         IncrementalHash hmac = Extract(secret, salt);
-        Span<byte> derived = stackalloc byte[KeyBytes];
         hmac.AppendData(ContextOf(key));
         hmac.AppendData("\x01"u8);
         hmac.GetHashAndReset(derived);
-        return new AesGcm(derived, TagBytes);
     }
 
     private IncrementalHash Extract(byte[] secret, ReadOnlySpan<byte> salt)
