@@ -69,7 +69,7 @@ internal sealed class InitialRooms(IServiceProvider services)
 
     // A room that the application has not connected would never catch up.
     private static bool IsCatchingUp(MeshHandle room) =>
-        room.Mesh.GetStatus().IsActive && (room.Mesh is PeerPigeonMesh { IsCatchingUp: true } || HasTimedOut(room));
+        room.Mesh.GetStatus().IsActive && (room.Mesh is PeerPigeonMesh { IsSyncing: true } || HasTimedOut(room));
 
     // A hub that has just restarted reports every network as empty, also one whose only copies are at a replica that has not reconnected yet.
     private bool AwaitsReturningMembers(MeshHandle room)

@@ -76,7 +76,7 @@ internal sealed class MeshHealth
         }
 
         // Other implementations of the mesh may have no storage.
-        if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { IsCatchingUp: true })
+        if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { IsSyncing: true })
             detail = "syncing";
         if (_mesh.FindRoster() is { State: not MeshRoster.Admission.Member } && status.IsActive)
             detail = "waiting";

@@ -23,7 +23,7 @@ internal static class DowngradeCommand
             ("The directory",
             [
                 "Nothing is lost, and this version still opens the result. The rooms in DIR/rooms are included.",
-                "It changes nothing while a message is scheduled or has an ordering key, because those versions would not send it.",
+                "It changes nothing while a message is an event, is scheduled or has an ordering key. Those versions would not send it.",
                 "Each database changes in one transaction, so the command can be repeated after any failure.",
             ]),
             ("With --json", ["One downgraded line for each database: file."]),
@@ -78,9 +78,9 @@ internal static class DowngradeCommand
         if (first is null)
             return;
         throw new IOException(
-            $"'{directory}' has {Counted.Of(count, "durable message")} with a due time or an ordering key, such as {first.MessageId} on "
-            + $"'{first.Topic}', which earlier versions would keep but not send; start this version, and let them finish, or cancel or purge them. "
-            + "Nothing has been changed");
+            $"'{directory}' has {Counted.Of(count, "durable message")} with subscribers, a due time or an ordering key, such as "
+            + $"{first.MessageId} on '{first.Topic}', which earlier versions would keep but not send; start this version, and let them finish, or "
+            + "cancel or purge them. Nothing has been changed");
     }
 
     private static string[] FindStateDirectories(string root)

@@ -10,7 +10,14 @@ internal static class FormerRights
         1 + Math.Max(graph.Policies is [.., var policy] ? policy.Index : -1, graph.RoleChangesOf(member) is [.., var roles] ? roles.Index : -1);
 
     /// <summary>Whether a member could write a bucket at some time since this peer had <paramref name="revision"/> statements.</summary>
-    public static bool CouldWrite(StatementGraph graph, PeerId member, string bucket, int revision)
+    public static bool CouldWrite(StatementGraph graph, PeerId member, string bucket, int revision) =>
+        HadRule(graph, member, revision, rule => rule.Allows(Permission.Write, bucket));
+
+    /// <summary>Whether a member could ever subscribe to all topics of a pattern.</summary>
+    public static bool CouldSubscribe(StatementGraph graph, PeerId member, string pattern) =>
+        HadRule(graph, member, revision: 0, rule => rule.Permission == Permission.Subscribe && Topics.Covers(rule.Pattern, pattern));
+
+    private static bool HadRule(StatementGraph graph, PeerId member, int revision, Func<AccessRule, bool> grants)
     {
         IReadOnlyList<StatementNode> changes = graph.RoleChangesOf(member);
         StatementNode? rolesThen = Latest(changes, revision), policyThen = Latest(graph.Policies, revision);
@@ -18,12 +25,12 @@ internal static class FormerRights
         {
             StatementNode? first = change == rolesThen ? StatementNode.Later(change.LatestPolicy, policyThen) : change.LatestPolicy;
             return graph.Policies.Where(policy => StatementNode.Later(first, policy) != first).Prepend(first)
-                .Any(policy => MayWrite(change.Statement, policy?.Policy, bucket));
+                .Any(policy => HasRule(change.Statement, policy?.Policy, grants));
         });
     }
 
-    private static bool MayWrite(RosterStatement member, AccessPolicy? policy, string bucket) =>
-        policy is null || member.IsGrant || policy.RulesOf(member.Roles, member.Name).Any(rule => rule.Allows(Permission.Write, bucket));
+    private static bool HasRule(RosterStatement member, AccessPolicy? policy, Func<AccessRule, bool> grants) =>
+        policy is null || member.IsGrant || policy.RulesOf(member.Roles, member.Name).Any(grants);
 
     private static StatementNode? Latest(IReadOnlyList<StatementNode> nodes, int revision) =>
         nodes.Where(node => node.Index < revision).MaxBy(node => node.Rank);

@@ -15,8 +15,9 @@ internal sealed record MemberProfile(long Run, long Version)
     private const int MaxPatternBytes = 1200;
     private const int MaxPatterns = 512, MaxProblems = 32, MaxProblemLength = 32;
 
-    private static readonly JsonFieldNames Names =
-        new("run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary", "temporary");
+    private static readonly JsonFieldNames Names = new(
+        "run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary", "temporary", "subscribers", "registry",
+        "spreading");
 
     public static ImmutableSortedDictionary<string, string> NoTags { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -44,10 +45,16 @@ internal sealed record MemberProfile(long Run, long Version)
     /// <summary>Whether some patterns were merged into wider ones. The member then answers <see cref="SessionMessage.FollowInterests"/>.</summary>
     public bool IsSummary { get; init; }
 
+    /// <summary>The digest of the durable subscribers that it has stored; null if it knows none, and has no use for them.</summary>
+    public long? RegistryDigest { get; init; }
+
+    /// <summary>For a server: whether some member still lacks a registration that it has. Its leaves cannot see that themselves.</summary>
+    public bool IsSpreading { get; init; }
+
     /// <summary>Whether a list of patterns fits into an announcement.</summary>
     public static bool Fits(ImmutableArray<TopicInterest> interests)
     {
-        IEnumerable<string> texts = interests.Select(interest => interest.ToString()).Concat(ModesOf(interests));
+        IEnumerable<string> texts = interests.Select(interest => interest.ToString()).Concat(ModesOf(interests)).Concat(SubscribersOf(interests));
         return interests.Length <= MaxPatterns && texts.Sum(text => RawJson.FromString(text).Utf8.Length + 1) <= MaxPatternBytes;
     }
 
@@ -62,6 +69,9 @@ internal sealed record MemberProfile(long Run, long Version)
         ImmutableArray<string> handlers = fields.Texts("handlers", MaxPatterns, ProtocolLimits.MaxTextLength);
         ImmutableArray<string> modes = fields.Texts("modes", MaxPatterns, ProtocolLimits.MaxTextLength);
         ImmutableArray<string> problems = fields.Texts("problems", MaxProblems, MaxProblemLength);
+        ImmutableArray<string> subscribers = fields.Texts("subscribers", MaxPatterns, ProtocolLimits.MaxTextLength);
+        long? registryDigest = fields.OptionalInteger("registry", 0);
+        bool isSpreading = fields.OptionalBoolean("spreading") == true;
         bool hasState = fields.OptionalBoolean("state") == true;
         bool isSummary = fields.OptionalBoolean("summary") == true;
         bool isTemporary = fields.OptionalBoolean("temporary") == true;
@@ -80,7 +90,9 @@ internal sealed record MemberProfile(long Run, long Version)
             Problems = problems.RemoveAll(code => !code.All(letter => char.IsAsciiLetterLower(letter) || letter == '_')),
             IsSummary = isSummary,
             Subscriptions = Parse(topics, modes),
-            Handlers = Parse(handlers, modes: []),
+            Handlers = ParseHandlers(handlers, subscribers),
+            RegistryDigest = registryDigest,
+            IsSpreading = isSpreading,
         };
         return true;
     }
@@ -99,6 +111,10 @@ internal sealed record MemberProfile(long Run, long Version)
         output.Texts("topics"u8, [.. Subscriptions.Select(interest => interest.ToString())]);
         output.Texts("modes"u8, ModesOf(Subscriptions));
         output.Texts("handlers"u8, [.. Handlers.Select(interest => interest.ToString())]);
+        output.Texts("subscribers"u8, SubscribersOf(Handlers));
+        output.Integer("registry"u8, RegistryDigest);
+        if (IsSpreading)
+            output.Boolean("spreading"u8, true);
         if (IsSummary)
             output.Boolean("summary"u8, true);
         output.Texts("problems"u8, Problems);
@@ -113,6 +129,19 @@ internal sealed record MemberProfile(long Run, long Version)
     // Entries in an unknown syntax are skipped, so that a later version can extend it.
     private static ImmutableArray<TopicInterest> Parse(ImmutableArray<string> texts, ImmutableArray<string> modes) =>
         [.. texts.Select((text, index) => TopicInterest.Parse(text, modes.ElementAtOrDefault(index) ?? "")).OfType<TopicInterest>()];
+
+    private static ImmutableArray<TopicInterest> ParseHandlers(ImmutableArray<string> texts, ImmutableArray<string> subscribers) =>
+        [.. texts.Select((text, index) => ParseHandler(text, subscribers.ElementAtOrDefault(index))).OfType<TopicInterest>()];
+
+    private static TopicInterest? ParseHandler(string text, string? subscriber)
+    {
+        var handler = TopicInterest.Parse(text, mode: "");
+        bool isReplica = handler is not null && !string.IsNullOrEmpty(subscriber) && TopicInterest.ValidateSubscriber(subscriber) is null;
+        return isReplica ? handler! with { Subscriber = subscriber } : handler;
+    }
+
+    private static ImmutableArray<string> SubscribersOf(ImmutableArray<TopicInterest> interests) =>
+        interests.Any(interest => interest.Subscriber is not null) ? [.. interests.Select(interest => interest.Subscriber ?? "")] : [];
 
     // A separate field, so that version 0.3.0 reads every subscription as an ordinary one.
     private static ImmutableArray<string> ModesOf(ImmutableArray<TopicInterest> interests) =>

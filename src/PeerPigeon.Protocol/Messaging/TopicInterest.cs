@@ -8,6 +8,9 @@ internal sealed record TopicInterest(string Pattern, long Version)
     /// <summary>The subscription group, or null.</summary>
     public string? Group { get; init; }
 
+    /// <summary>For a handler, the durable subscriber of which it is a replica, or null.</summary>
+    public string? Subscriber { get; init; }
+
     /// <summary>Whether the subscription never paces a publisher.</summary>
     public bool IsMonitor { get; init; } = IsMonitorByDefault(Pattern);
 
@@ -32,6 +35,13 @@ internal sealed record TopicInterest(string Pattern, long Version)
         group.Length is > 0 and <= Labels.MaxNameLength && Labels.IsPrintable(group, allowsSpaces: false)
             ? null
             : $"group name {Labels.Quote(group)} is not valid; use 1 to {Labels.MaxNameLength} characters without white space, such as 'billing'";
+
+    /// <summary>Returns why the text is not the name of a durable subscriber, or null if it is one.</summary>
+    public static string? ValidateSubscriber(string? name) =>
+        name is { Length: > 0 and <= Labels.MaxNameLength } && Labels.IsPrintable(name, allowsSpaces: false) && !name.AsSpan().ContainsAny('*', '=')
+            ? null
+            : $"subscriber name {Labels.Quote(name ?? "")} is not valid; use 1 to {Labels.MaxNameLength} characters without white space, '*' or "
+                + "'=', such as 'billing'";
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Pattern} {Version}");
 }

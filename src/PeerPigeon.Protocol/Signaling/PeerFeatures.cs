@@ -8,7 +8,7 @@ namespace PeerPigeon.Protocol;
 internal readonly record struct PeerFeatures(int Level)
 {
     private const string LevelPrefix = "level/";
-    private const int V050 = 5, V060 = 6;
+    private const int V050 = 5, V060 = 6, V070 = 7;
 
     public bool IsV040OrOlder => Level < V050;
 
@@ -28,6 +28,9 @@ internal readonly record struct PeerFeatures(int Level)
 
     /// <summary>Whether it reads segments of queue packets, and reports of success in place of receipts.</summary>
     public bool ReadsQueueSegments => Level >= V060;
+
+    /// <summary>Whether it keeps the registry of durable subscribers.</summary>
+    public bool KeepsSubscribers => Level >= V070;
 
     /// <summary>Reads the highest level in a peer's capabilities. A malformed level is ignored, like any unknown name.</summary>
     public static PeerFeatures Of(ImmutableArray<string> capabilities)

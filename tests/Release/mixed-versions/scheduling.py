@@ -36,7 +36,7 @@ def play(old: str, new: str) -> None:
     distant = shop.enqueue("named", "distant", to="office", notBefore=int(due * 1000) + 1_800_000)
     shop.kill()
     refused = downgrade(new)
-    expect(f"the downgrade names its obstacle in {refused.stderr!r}", "with a due time or an ordering key" in refused.stderr, True)
+    expect(f"the downgrade names its obstacle in {refused.stderr!r}", "a due time or an ordering key" in refused.stderr, True)
     expect("its exit code", refused.returncode, 1)
 
     shop = start(old, "shop")

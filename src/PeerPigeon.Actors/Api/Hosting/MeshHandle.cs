@@ -57,6 +57,10 @@ public class MeshHandle : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The host lacks a service that the handler needs.</exception>
     public void AddHandler(string pattern, Delegate handler) => AddHandler(pattern, ReceiveOptions.Default, handler);
 
+    /// <summary>Adds a handler with options. This order of arguments suits a method group.</summary>
+    /// <inheritdoc cref="AddHandler(string, Delegate)" />
+    public void AddHandler(string pattern, Delegate handler, ReceiveOptions options) => AddHandler(pattern, options, handler);
+
     /// <summary>Adds a handler with options, such as a group or a concurrency limit.</summary>
     /// <inheritdoc cref="AddHandler(string, Delegate)" />
     public void AddHandler(string pattern, ReceiveOptions options, Delegate handler)

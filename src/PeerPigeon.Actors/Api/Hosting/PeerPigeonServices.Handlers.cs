@@ -35,6 +35,11 @@ public static partial class PeerPigeonServices
     public static IServiceCollection AddMeshHandler(this IServiceCollection services, string pattern, ReceiveOptions options, Delegate handler) =>
         services.AddMeshHandler(MeshRegistry.DefaultName, pattern, options, handler);
 
+    /// <summary>Adds a handler with options. This order of arguments suits a method group.</summary>
+    /// <inheritdoc cref="AddMeshHandler(IServiceCollection, string, Delegate)" path="/*[not(self::example)]" />
+    public static IServiceCollection AddMeshHandler(this IServiceCollection services, string pattern, Delegate handler, ReceiveOptions options) =>
+        services.AddMeshHandler(pattern, options, handler);
+
     /// <summary>Adds a handler to the mesh that <c>WithPeerPigeon</c> registers under <paramref name="meshName"/>.</summary>
     /// <inheritdoc cref="AddMeshHandler(IServiceCollection, string, Delegate)" />
     public static IServiceCollection AddMeshHandler(
@@ -48,7 +53,7 @@ public static partial class PeerPigeonServices
         if (Topics.ValidateInput(pattern, allowsWildcards: true) is { } error)
             throw new ArgumentException(error, nameof(pattern));
         if (services.Where(service => !service.IsKeyedService).Select(service => service.ImplementationInstance).OfType<HandlerRegistration>()
-            .Any(other => other.MeshName == meshName && Topics.Comparer.Equals(other.Pattern, pattern)))
+            .Any(other => other.MeshName == meshName && Topics.Comparer.Equals(other.Pattern, pattern) && !options.MayShareTopicWith(other.Options)))
         {
             throw new ArgumentException($"'{pattern}' already has a handler; do the work of both in one, or use another pattern", nameof(pattern));
         }

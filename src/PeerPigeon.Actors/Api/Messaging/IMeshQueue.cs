@@ -74,7 +74,31 @@ public interface IMeshQueue
     /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: this member has not replaced the owner of the key.</exception>
     Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default) => throw NotSupported();
 
-    private static NotSupportedException NotSupported() => new("this implementation of IMeshQueue does not keep failed messages");
+    /// <summary>
+    /// Waits until the members that are present have stored the registrations of this peer's handlers with a
+    /// <see cref="ReceiveOptions.Subscriber"/>. From then on, those subscribers get every event of these members, and of those that join later.
+    /// </summary>
+    /// <remarks>It has no time limit, and waits while this peer is offline. Readiness checks wait for the same.</remarks>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.Forbidden"/>: this member may not subscribe to all topics of a pattern; <see cref="MeshErrors.TooLarge"/>: the network
+    /// has too many registrations.
+    /// </exception>
+    Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default) => throw NotSupported();
+
+    /// <summary>Deletes a subscriber, or one of its topics, in the whole network. Its waiting and failed events are discarded.</summary>
+    /// <remarks>It completes when this peer has stored the deletion. Each publisher follows when it learns of it.</remarks>
+    /// <param name="subscriber">Its name, as in <see cref="QueueUsage.Subscribers"/>.</param>
+    /// <param name="topic">One of its <see cref="SubscriberStatus.Topics"/>. The default, null, deletes all.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The topics that were deleted.</returns>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: a running replica still handles such a topic;
+    /// <see cref="MeshErrors.Forbidden"/>: this member is no admin, and may not subscribe to it.
+    /// </exception>
+    Task<IReadOnlyList<string>> DeleteSubscriberAsync(string subscriber, string? topic = null, CancellationToken cancellationToken = default) =>
+        throw NotSupported();
+
+    private static NotSupportedException NotSupported() => new("this implementation of IMeshQueue does not have that operation");
 }
 
 /// <summary>The state of a durable message, as its sender knows it.</summary>
@@ -104,7 +128,8 @@ public sealed record QueueQuery
 {
     /// <summary>
     /// The addressee: a name or id, a tag for the work that was enqueued with that tag, or <see cref="Actors.To.Any"/> for the work that any member
-    /// may do. The default, null, selects all messages.
+    /// may do. <see cref="Actors.To.Subscriber"/> selects the events for one subscriber, and <see cref="Actors.To.Subscribers"/> those for any.
+    /// The default, null, selects all messages.
     /// </summary>
     public To? To { get; init; }
 
@@ -118,7 +143,7 @@ public sealed record QueueQuery
     /// <summary>The state. The default, null, selects all.</summary>
     public QueueState? State { get; init; }
 
-    /// <summary>Selects the messages to the single addressees of <see cref="IPeerPigeonMesh.EnqueueAllAsync"/>, by the id that it returned.</summary>
+    /// <summary>Selects the parts of an event or of a message to every member, by the id of the whole.</summary>
     public string? ParentId { get; init; }
 
     /// <summary>The id of the last message of the previous page.</summary>
@@ -134,7 +159,10 @@ public sealed record QueueQuery
 
 /// <summary>A durable message of this peer. Its times are on this peer's clock.</summary>
 /// <param name="MessageId">Its id.</param>
-/// <param name="Addressee">The addressee's name, or its id if it has none. For a work queue, the tag as <c>key=value</c>, or <c>*</c>.</param>
+/// <param name="Addressee">
+/// The addressee's name, or its id if it has none. For a work queue, the tag as <c>key=value</c>, or <c>*</c>. For an event,
+/// <c>subscriber:name</c>, or <c>subscriber:*</c> for the whole and for subscribers that are not selected yet.
+/// </param>
 /// <param name="Topic">Its topic.</param>
 /// <param name="State">Its state.</param>
 public sealed record QueuedMessage(string MessageId, string Addressee, string Topic, QueueState State)
@@ -208,6 +236,9 @@ public sealed record QueueUsage(
     /// custodian. <see cref="QueueDepth.Failed"/> counts the failed ones that the sender has not confirmed to have.
     /// </summary>
     public IReadOnlyList<QueueDepth> Held { get; init; } = [];
+
+    /// <summary>The durable subscribers of the network, by name.</summary>
+    public IReadOnlyList<SubscriberStatus> Subscribers { get; init; } = [];
 }
 
 /// <summary>The durable messages of one addressee or sender.</summary>

@@ -13,7 +13,7 @@ public partial interface IPeerPigeonMesh
     /// <param name="to">
     /// The name or id of a member that this peer has seen before. With a tag or <see cref="To.Any"/>, the message is work: this peer assigns it to
     /// one matching handler or member of a subscription group, in no particular order. <see cref="To.All"/> means
-    /// <see cref="EnqueueAllAsync"/>.
+    /// <see cref="EnqueueAllAsync"/>. With <see cref="To.Subscribers"/>, it is an event, which is work for each subscriber of the topic.
     /// </param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB when serialized.</param>

@@ -205,6 +205,22 @@ public sealed record ReceiveOptions
     }
 
     /// <summary>
+    /// Makes a handler a replica of a durable subscriber, usually named after its service. The subscriber gets each event for
+    /// <see cref="To.Subscribers"/> at one of its replicas, also those that are published while it is off.
+    /// </summary>
+    /// <remarks>
+    /// The network remembers the name and the handler's pattern until <see cref="IMeshQueue.DeleteSubscriberAsync"/>. A name has up to 64
+    /// characters without white space, '*' or '=', and is case-sensitive. A subscription cannot have one.
+    /// </remarks>
+    public string? Subscriber
+    {
+        get;
+        init => field = value is not null && TopicInterest.ValidateSubscriber(value) is { } error
+            ? throw new ArgumentException(error, nameof(value))
+            : To.NormalizeName(value);
+    }
+
+    /// <summary>
     /// Whether a subscription only observes: it skips messages when its connection is slow, and never paces a publisher. By default, only a
     /// subscription to <c>&gt;</c> does. A subscription in a <see cref="Group"/> never does.
     /// </summary>
@@ -218,6 +234,9 @@ public sealed record ReceiveOptions
 
     /// <summary>Whether these are the options of a handler that also gets publications, or of the subscription that feeds it.</summary>
     internal bool AcceptsPublications { get; init; }
+
+    /// <summary>Whether two handlers may have one pattern, because each gets the events of another subscriber.</summary>
+    internal bool MayShareTopicWith(ReceiveOptions other) => Subscriber is not null && other.Subscriber is not null && Subscriber != other.Subscriber;
 
     internal static int? CheckAttempts(int? value) => value is { } limit ? Positive(limit, nameof(MaxAttempts)) : null;
 

@@ -33,6 +33,10 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <summary>For a durable message, its id, which is the same in every redelivery; otherwise null.</summary>
     public string? MessageId { get; init; }
 
+    /// <summary>For an event that was sent to <see cref="To.Subscribers"/>, the subscriber for which it is delivered; otherwise null.</summary>
+    /// <remarks>All subscribers see the same <see cref="MessageId"/>, so store this with it to recognize a repetition.</remarks>
+    public string? Subscriber { get; init; }
+
     /// <summary>For a durable message, the number of this delivery attempt, starting at 1; otherwise 0.</summary>
     public int Attempt { get; init; }
 

@@ -517,6 +517,20 @@ public static class MeshLog
     public static readonly LogLine OptionIgnored = new(
         new EventId(1744, nameof(OptionIgnored)), LogLevel.WarningLevel, "{Option} has no effect on {Call}; it applies only to {Uses}");
 
+    /// <summary>Handlers of different groups or subscribers match some work, so each gets only a part of it; logged once for each topic.</summary>
+    /// <remarks>If each service must get every message, give its handlers a <c>Subscriber</c>, and send to <c>To.Subscribers</c>.</remarks>
+    public static readonly LogLine WorkSplitBetweenGroups = new(
+        new EventId(1750, nameof(WorkSplitBetweenGroups)), LogLevel.WarningLevel,
+        "Work on '{Topic}' is split between the groups {Groups}; if each must get every message, send it to To.Subscribers");
+
+    /// <summary>This peer has registered a topic of a durable subscriber.</summary>
+    public static readonly LogLine SubscriberRegistered = new(
+        new EventId(1751, nameof(SubscriberRegistered)), LogLevel.InfoLevel, "Registered the subscriber '{Subscriber}' for '{Topic}'");
+
+    /// <summary>A topic of a durable subscriber was deleted, here or at another member. Its events at this peer are discarded.</summary>
+    public static readonly LogLine SubscriberDeleted = new(
+        new EventId(1752, nameof(SubscriberDeleted)), LogLevel.InfoLevel, "{Member} has deleted the subscriber '{Subscriber}' for '{Topic}'");
+
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
     public static readonly LogLine RosterChanged = new(
@@ -593,6 +607,7 @@ public static class MeshLog
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
         AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted, OptionIgnored,
+        WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
         ConnectionFailed, ExposedWithoutState,
     ];

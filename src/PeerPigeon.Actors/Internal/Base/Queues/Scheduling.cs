@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -37,4 +38,8 @@ internal static class Scheduling
         byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{selection.Label}\n{key}"));
         return BinaryPrimitives.ReadInt64BigEndian(hash) | 1;
     }
+
+    /// <summary>The same for the part of an event, from the hash of the whole. Each subscriber has its own order.</summary>
+    public static long HashOfPart(To subscriber, long eventHash) =>
+        eventHash == 0 || subscriber == To.Subscribers ? eventHash : HashOf(subscriber, eventHash.ToString(CultureInfo.InvariantCulture));
 }

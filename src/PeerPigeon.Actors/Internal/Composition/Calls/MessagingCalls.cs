@@ -381,6 +381,7 @@ internal sealed class MessagingCalls
     private Task SubmitAsync(INetworkCall call, CallOptions options, CancellationToken cancellationToken)
     {
         RequireKey();
+        RequireMembers(call);
         if (HasStarted && !AwaitsCorrection(call))
         {
             Submit(call, options, cancellationToken);
@@ -422,6 +423,12 @@ internal sealed class MessagingCalls
     // A service that ends on a denial would otherwise never run long enough to receive the corrected policy.
     private bool AwaitsCorrection(INetworkCall call) =>
         _view.Managed is { MayBeOutdated: true } managed && Deny(call, managed) is { Code: MeshErrors.Forbidden };
+
+    private static void RequireMembers(INetworkCall call)
+    {
+        if (call is OutgoingCall { To.IsForSubscribers: true } or Lookup { To.IsForSubscribers: true })
+            throw new MeshException(MeshErrors.BadContent, "only durable messages go to subscribers; use EnqueueAsync, or select members");
+    }
 
     private static MeshException? Deny(INetworkCall call, ManagedNetwork managed)
     {

@@ -26,17 +26,7 @@ public sealed partial class PeerPigeonMesh
         using MeshShutdown.CallScope scope = _view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
         using IDisposable? loan = RequestHandler.CurrentTurn?.Lend(HandlerTurns.Receipts);
         while (await AskQueuesAsync<ReceiptState>(new GetReceipt(messageId), cancellationToken) is { Changed: { } changed })
-        {
-            try
-            {
-                await changed.WaitAsync(scope.Token);
-                await Task.Yield();      // the durable actor completes that task
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                throw MeshShutdown.HasEnded();
-            }
-        }
+            await QueueCalls.AwaitChangeAsync(changed, scope.Token, cancellationToken);
     }
 
     // A peer that is still joining may be about to learn of the member or the message, so such a call gets a second try.

@@ -17,7 +17,7 @@ public sealed partial class PeerPigeonMesh
 
     Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAllAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken) =>
-        EnqueueAsync(to, isForAll: true, topic, value, expiresIn, options, cancellationToken);
+        EnqueueAsync(to, isForAll: !to.IsForSubscribers, topic, value, expiresIn, options, cancellationToken);
 
     async Task<IReadOnlyList<EnqueuedMessage>> IPeerPigeonMesh.EnqueueBatchAsync(
         IEnumerable<MeshPubSub.Enqueue> messages, CancellationToken cancellationToken)

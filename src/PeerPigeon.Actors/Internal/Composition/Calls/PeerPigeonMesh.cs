@@ -174,6 +174,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <inheritdoc cref="Internal.Features.Documents.DocumentsView.IsCatchingUp" />
     internal bool IsCatchingUp => _view.Documents.IsCatchingUp;
 
+    /// <summary>Whether readiness has to wait, for the documents or for the registration of this peer's subscribers.</summary>
+    internal bool IsSyncing => IsCatchingUp || (!_view.Endpoints.Current.Replicas.IsEmpty && !_view.Queue.HasSubscribed);
+
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
 

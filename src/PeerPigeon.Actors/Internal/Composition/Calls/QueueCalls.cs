@@ -1,4 +1,6 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -59,6 +61,36 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
         while ((await AskAsync<Total>(new DecryptMessages(oldKey), cancellationToken)).Value is > 0 and var count)
             total += (int)count;
         return total;
+    }
+
+    public async Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default)
+    {
+        using MeshShutdown.CallScope scope = view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
+        while (await AskAsync<ReceiptState>(new GetRegistration(), cancellationToken) is { Changed: { } changed })
+            await AwaitChangeAsync(changed, scope.Token, cancellationToken);
+    }
+
+    public async Task<IReadOnlyList<string>> DeleteSubscriberAsync(
+        string subscriber, string? topic = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        DeleteSubscriber command = new(To.Subscriber(subscriber), topic is null ? null : Payloads.CheckTopic(topic, allowsWildcards: true));
+        return await AskAsync<string[]>(command, cancellationToken);
+    }
+
+    /// <summary>Waits for the task of a <see cref="ReceiptState"/>.</summary>
+    /// <param name="untilEnd">The caller's token, linked to the end of the mesh.</param>
+    public static async Task AwaitChangeAsync(Task changed, CancellationToken untilEnd, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await changed.WaitAsync(untilEnd);
+            await Task.Yield();      // the durable actor completes that task
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw MeshShutdown.HasEnded();
+        }
     }
 
     private static string Required(string messageId) => messageId ?? throw new ArgumentNullException(nameof(messageId));

@@ -13,7 +13,7 @@ internal static class DurableProtocol
     /// <summary>A durable message. Outside a batch, it is for every selected member, and is answered with <see cref="EnqueuedMessage"/>.</summary>
     public sealed record Enqueue(To To, TopicPayload Payload, long Lifetime, CallOptions Options) : IQueueCommand;
 
-    /// <summary>One or more messages, each for one addressee or worker. Answered with an array of <see cref="EnqueuedMessage"/>.</summary>
+    /// <summary>One or more messages, none of them for every member. Answered with an array of <see cref="EnqueuedMessage"/>.</summary>
     public sealed record EnqueueBatch(Enqueue[] Messages) : IQueueCommand
     {
         /// <summary>The limits, which bound one turn of the actor and one transaction.</summary>
@@ -65,7 +65,13 @@ internal static class DurableProtocol
     /// <summary>Forgets members that have left for good. Answered with an array of their ids (<see cref="FormerAddressees.Forget"/>).</summary>
     public sealed record ForgetMembers(To Members) : IQueueCommand;
 
-    /// <summary>Without a task, the message was handled. Otherwise ask again when the task completes.</summary>
+    /// <summary>Asks whether this peer's subscribers are confirmed. Answered with <see cref="ReceiptState"/>, or refused.</summary>
+    public sealed record GetRegistration : IQueueCommand;
+
+    /// <summary>Deletes one topic of a subscriber, or all. Answered with an array of the deleted topics.</summary>
+    public sealed record DeleteSubscriber(To Subscriber, string? Topic) : IQueueCommand;
+
+    /// <summary>Without a task, the wait is over. Otherwise ask again when the task completes.</summary>
     public sealed record ReceiptState(Task? Changed);
 
     /// <summary>Null unless the name has been seen with a member that has a state directory.</summary>

@@ -29,6 +29,7 @@ internal sealed class DurableQueues
     private readonly OfferIntake _intake;
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
+    private readonly DurableEvents _events;
     private readonly CopyWaits _copies;
     private readonly QueueMonitor _monitor;
     private Roster? _roster;
@@ -52,12 +53,14 @@ internal sealed class DurableQueues
         _loader = new(context, _outbox);
         _dispatcher = new(context, _outbox, _receivers, _held, Describe);
         _runner = new(context, _inbox, _receivers);
+        _events = new(context, _outbox);
         PredecessorMessages predecessor = new(context, _inbox);
         _intake = new(context, _held, _inbox, predecessor, _outbox, _dispatcher, context.IsBlocked);
         _copies = new(context, _forwarder, _dispatcher, v030Outbox.IsWriting);
         InboxCommands incoming = new(context, _inbox, _held);
         BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
-        _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher, _former);
+        _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher, _former, _events.Reports);
+        _events.Changed += _monitor.PublishSoon;
         _addresses.Temporary.Changed += _monitor.PublishSoon;
         _receivers.BlocksChanged += _monitor.PublishSoon;
         v030Outbox.Written += _copies.Review;
@@ -66,7 +69,8 @@ internal sealed class DurableQueues
         _notes.Failed += _monitor.OnCommitFailed;
         Commands = new(context)
         {
-            Addresses = _addresses, Notes = _notes, Former = _former, Enqueuer = new(context, _outbox), FanOuts = new(context, _addresses, _outbox),
+            Addresses = _addresses, Notes = _notes, Former = _former, Enqueuer = new(context, _outbox, _events.Planner), Events = _events,
+            FanOuts = new(context, _addresses, _outbox),
             Reports = _reports, Outgoing = new(context, _outbox, _reports), Incoming = incoming, Predecessor = predecessor, Monitor = _monitor,
             Receipts = _inbox.Receipts, V030Store = V030Store, V030Outbox = v030Outbox, Forwarder = _forwarder,
         };
@@ -104,6 +108,7 @@ internal sealed class DurableQueues
         _inbox.Start();
         V030Store.Start(v030Messages);
         _former.Start();
+        _events.Start();
         DropBlocked();
         OnMembers();
         _monitor.Publish();
@@ -116,6 +121,7 @@ internal sealed class DurableQueues
         if (_context.Mesh.HasState || _context.Queue.HasRoomOutbox)
             _addresses.Observe();
         _context.Members.Update();
+        _events.Review();
         if (_outbox.Successions.FindStranded().Any())
             _monitor.PublishSoon();
     }
@@ -182,6 +188,7 @@ internal sealed class DurableQueues
         _inbox.End();
         _runner.End();
         _reports.End();
+        _events.End();
         _copies.End(refused);
         _monitor.End();
         Commands.RefuseAll(new MeshProtocol.Refused(
@@ -202,6 +209,7 @@ internal sealed class DurableQueues
     private void ApplyRoster()
     {
         _roster = _context.Managed!.Roster;
+        _events.Sync.OnRosterChanged();
         OnMembers();
         _addresses.Remove(_context.IsRemoved);
         _held.DropObsolete();
@@ -231,6 +239,7 @@ internal sealed class DurableQueues
             RowKind.Incoming or RowKind.FailedIncoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
+            RowKind.Registration => _events.Registry.Load(row.Number, ref fields),
             _ => !fields.HasFailed,      // from a later version
         };
     }
@@ -256,6 +265,8 @@ internal sealed class DurableQueues
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;
             case QueuePacket.Assign m when !_context.IsBlocked(member): _runner.OnAssign(member, m, age, channel); break;
             case QueuePacket.WorkReport m: _dispatcher.Assignments.OnReport(member, m); break;
+            case QueuePacket.RegistryQuery m: _events.Sync.OnQuery(member, m, channel); break;
+            case QueuePacket.RegistryPage m: _events.Sync.OnPage(member, m); break;
         }
     }
 
@@ -270,6 +281,10 @@ internal sealed class DurableQueues
 
     private string Describe(To member)
     {
+        if (member == To.Subscribers)
+            return "the subscribers";
+        if (member.SubscriberName is { } subscriber)
+            return $"the subscriber '{subscriber}'";
         if (member.MemberId is not { } id)
             return $"the work queue '{member.Label}'";
         if (id == _context.Self)

@@ -20,6 +20,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     public required FanOutSender FanOuts { get; init; }
 
+    public required DurableEvents Events { get; init; }
+
     public required OutboxReports Reports { get; init; }
 
     public required OutboxCommands Outgoing { get; init; }
@@ -73,6 +75,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
     {
         try
         {
+            if (command is Enqueue or EnqueueBatch or GetReceipt or GetRegistration or DeleteSubscriber)
+                RequireKey();
             if (command is Enqueue or EnqueueBatch or GetReceipt)
                 RequireState(command);
             if (IsRead(command))
@@ -93,10 +97,14 @@ internal sealed class QueueCommandHandler(QueueContext context)
         }
     }
 
-    private void RequireState(IQueueCommand command)
+    private void RequireKey()
     {
         if (context.Mesh.Ports.Key is null)
             throw new MeshException(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
+    }
+
+    private void RequireState(IQueueCommand command)
+    {
         if (!context.Mesh.HasState && !IsFromRoomOutbox(command))
             throw AddressBook.NoState("this peer");
     }
@@ -170,6 +178,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
             case GetMemberKey m: reply(CanSend ? Addresses.FindKey(m.NameOrId) : ""); break;
             case AddMemberKey m: reply(Addresses.Introduce(m.Member, m.Key)); break;
             case ForgetMembers m: Former.Forget(m.Members, reply); break;
+            case GetRegistration: reply(Events.Own.GetState()); break;
+            case DeleteSubscriber m: Events.Deletions.Delete(m, reply); break;
             case CommitQueue: CommitAll(reply); break;
             default: ReplyAfterCommit(Apply(command), reply); break;
         }

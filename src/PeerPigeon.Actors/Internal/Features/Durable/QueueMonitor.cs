@@ -19,12 +19,13 @@ internal sealed class QueueMonitor
     private readonly WorkWarnings _work;
     private readonly QueueStalls _stalls;
     private readonly FormerAddressees _former;
+    private readonly SubscriberReports _subscribers;
     private MonotonicTime? _reportedAt;
     private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
-        BlockedTopics blocked, WorkDispatcher dispatcher, FormerAddressees former)
+        BlockedTopics blocked, WorkDispatcher dispatcher, FormerAddressees former, SubscriberReports subscribers)
     {
         _context = context;
         _outbox = outbox;
@@ -36,6 +37,7 @@ internal sealed class QueueMonitor
         _work = dispatcher.Warnings;
         _stalls = dispatcher.Stalls;
         _former = former;
+        _subscribers = subscribers;
         context.Journal.Committed += PublishSoon;
         context.Members.Changed += () =>
         {
@@ -48,7 +50,7 @@ internal sealed class QueueMonitor
         Sorted(_reports.Depths()), Sorted(_inbox.Depths.Report(_context.Now, _context.Members.NameOf)),
         Sorted(_held.Depths.Report(_context.Now, _context.Members.NameOf)), _context.Settings.QueueBytes)
     {
-        Blocked = _blocked.Measure(), Held = Sorted(_incoming.Depths()),
+        Blocked = _blocked.Measure(), Held = Sorted(_incoming.Depths()), Subscribers = _subscribers.Measure(),
     };
 
     public void Publish()
@@ -59,6 +61,7 @@ internal sealed class QueueMonitor
         _context.Queue.Usage = () => usage with
         {
             Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
+            Subscribers = [.. usage.Subscribers.Select(subscriber => subscriber with { OldestAge = subscriber.OldestAge + (clock.Now - at) })],
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Now - at) })],
         };
         string? held = _incoming.WarningOf(usage.Held);
@@ -66,7 +69,7 @@ internal sealed class QueueMonitor
         string?[] warnings =
         [
             OutgoingWarning(), StrandedWarning(), _former.DescribeAbandoned(_outbox.Table), RoleWarning(), held,
-            BlockedTopics.WarningOf(usage.Blocked), _work.Warning ?? stall,
+            BlockedTopics.WarningOf(usage.Blocked), _work.Warning ?? stall, _subscribers.Review(usage.Subscribers),
         ];
         _context.Queue.Warnings = [.. warnings.OfType<string>()];
         if (held is not null && !_wasHolding)
@@ -76,6 +79,8 @@ internal sealed class QueueMonitor
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
         if (_stalls.NextReview is { } delay)
             clock.Once(_stalls, delay, Publish);
+        if (_subscribers.NextReview is { } wait)
+            clock.Once(_subscribers, wait, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
             [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Now - at) })];

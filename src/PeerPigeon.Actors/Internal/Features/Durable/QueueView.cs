@@ -22,6 +22,9 @@ internal sealed class QueueView
     /// <summary>Whether an outbox sends through this room. Its database keeps the messages, so the peer needs no state directory for them.</summary>
     internal volatile bool HasRoomOutbox;
 
+    /// <summary>Whether the registration of this peer's subscribers in its home network was confirmed, or has reached its time limit.</summary>
+    internal volatile bool HasSubscribed;
+
     /// <summary>
     /// Raised on the durable actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
     /// </summary>

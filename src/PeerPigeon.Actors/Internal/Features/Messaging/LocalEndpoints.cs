@@ -135,8 +135,10 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
         ImmutableSortedDictionary<string, string> tags =
             network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
 
+        RegistryAnnouncement? registry = !network.IsFallback && _snapshot!.Registry?.Network == network.Name ? _snapshot.Registry : null;
         bool hasNothingToAnnounce = network.OwnName is null && tags.IsEmpty && _patterns.IsEmpty;
-        if (network.Profile is null && hasNothingToAnnounce && !MustBeKnown())
+        bool staysUnknown = network.Profile is null && registry is null && !MustBeKnown();
+        if (hasNothingToAnnounce && staysUnknown)
             return null;
         return _patterns.ToProfile(network.Run) with
         {
@@ -145,6 +147,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             HasState = !network.IsFallback && network.Context.Mesh.HasState,
             IsTemporary = !network.IsFallback && network.Context.Mesh.Settings.IsTemporary,
             Problems = network.IsFallback ? [] : _snapshot!.Problems,
+            RegistryDigest = registry?.Digest,
+            IsSpreading = registry?.IsSpreading == true,
         };
     }
 

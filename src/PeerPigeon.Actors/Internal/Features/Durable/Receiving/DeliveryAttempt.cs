@@ -196,6 +196,9 @@ internal class DeliveryItem(ItemKey key, MessageContent content, string senderKe
 
     public long Deadline => deadline;
 
+    /// <inheritdoc cref="TopicMessage{T}.Subscriber" />
+    public string? Subscriber { get; init; }
+
     public required int Attempt { get; set; }
 
     /// <summary>Receives its result, unless it has been withdrawn.</summary>

@@ -42,7 +42,8 @@ internal sealed class Receivers
     private EndpointRegistry Registry => _context.Endpoints;
 
     /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
-    public Endpoint? Find(string topic, bool isWork)
+    /// <param name="subscriber">For an event, the subscriber whose handler must get it.</param>
+    public Endpoint? Find(string topic, bool isWork, string? subscriber = null)
     {
         _isUsed = true;
 
@@ -54,6 +55,8 @@ internal sealed class Receivers
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
         Endpoint[] matching = Match(topic, isWork);
+        if (subscriber is not null)
+            return Array.Find(matching, endpoint => endpoint.Options.Subscriber == subscriber);
         if ((Array.Find(matching, endpoint => endpoint is RequestHandler)
             ?? Array.Find(matching, endpoint => endpoint is not Subscription { BufferingStage: not null })) is not { } found)
         {
@@ -85,7 +88,7 @@ internal sealed class Receivers
         Delivery[] batch = Array.ConvertAll(items, item =>
             new Delivery(item.Content.Payload, sender, item.Content.FromName, _context.Network, Registry.Context!)
             {
-                MessageId = item.Content.MessageId.ToString(), Attempt = item.Attempt, Turn = turn,
+                MessageId = item.Content.MessageId.ToString(), Subscriber = item.Subscriber, Attempt = item.Attempt, Turn = turn,
             });
         batch[0].Batch = batch.Length > 1 ? batch : null;
         MeshException? denied = _context.Managed?.Access.DenyStored(sender, items[0].Topic);

@@ -69,7 +69,7 @@ internal sealed class WorkRunner
             return;
         }
 
-        if (_receivers.Find(content.Payload.Topic, isWork: true) is not { } endpoint)
+        if (_receivers.Find(content.Payload.Topic, isWork: true, assign.Subscriber) is not { } endpoint)
         {
             _context.Send(sender, declined with { Reason = _receivers.ExplainRefusal(content.Payload.Topic, isWork: true) ?? "" }, channel);
             return;
@@ -86,7 +86,7 @@ internal sealed class WorkRunner
         Add(new Job(key, content, _context.Cipher.PublicKeyOf(assign.Body), deadline, endpoint)
         {
             Attempt = assign.Attempt, Channel = channel, ArrivedAt = Now, Ended = (job, result) => OnResult((Job)job, result),
-            HandledLate = OnHandledLate,
+            HandledLate = OnHandledLate, Subscriber = assign.Subscriber,
         });
     }
 
@@ -138,7 +138,7 @@ internal sealed class WorkRunner
     {
         while (!_receivers.Slots.IsFull(endpoint) && ChooseNext(line, endpoint) is { } first)
         {
-            if (_receivers.Find(first.Topic, isWork: true) != endpoint)
+            if (_receivers.Find(first.Topic, isWork: true, first.Subscriber) != endpoint)
             {
                 HandBack(first, WorkStatus.Declined);
                 continue;

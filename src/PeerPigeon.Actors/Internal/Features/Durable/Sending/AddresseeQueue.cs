@@ -12,6 +12,7 @@ internal sealed class AddresseeQueue
     /// <summary>The addressee's name when a message was last enqueued; otherwise empty.</summary>
     public string Name { get; private set; } = "";
 
+    /// <summary>The size of its waiting messages. The shared body of an event counts for each subscriber that keeps it stored.</summary>
     public long Bytes { get; private set; }
 
     /// <inheritdoc cref="QueueDepth.Scheduled" />
@@ -42,7 +43,7 @@ internal sealed class AddresseeQueue
         _strict += (message.Terms & (DeliveryTerms.Strict | DeliveryTerms.Unknown)) != DeliveryTerms.None ? sign : 0;
         Scheduled += message.IsScheduled ? sign : 0;
         if (message.IsScheduled || (sign > 0 ? Waiting.Add(message) : Waiting.Remove(message)))
-            Bytes += sign * message.Size;
+            Bytes += sign * (message.Size + (message.Parent is { IsEvent: true } whole ? whole.Size : 0));
     }
 
     public void CountArchived(OutgoingMessage message)

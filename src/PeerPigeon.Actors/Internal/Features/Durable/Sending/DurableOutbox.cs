@@ -13,6 +13,7 @@ internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";
     public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
+    public const string NoSubscriber = "its topic has no subscriber";
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
     // Due times are indexed in whole seconds, and a message needs a moment to run.
@@ -132,7 +133,9 @@ internal sealed class DurableOutbox
         byte[] body = message.Parent is null ? Seal(to, publicKey, id, content with { After = LastWaiting(to) }) : [];
         if (body.Length > 0)
             _context.Journal.Add(message, body, onRefused: null);
-        Requeue(message, addressee, id, content, body.Length, dueAt: 0);
+
+        // Only an event without a subscriber can fail before it is due.
+        Requeue(message, addressee, id, content, body.Length, dueAt: message.IsOpenPart ? message.DueAt : 0);
     }
 
     /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
@@ -228,8 +231,13 @@ internal sealed class DurableOutbox
     public void OnReceipt(ItemKey receipt, DurableId messageId, Outcome outcome)
     {
         bool isHandled = outcome.State == QueueState.Handled;
-        FanOut? fanOut = Table.FanOuts.Find(messageId);
-        if ((fanOut is null ? FindForOutcome(messageId) : Table.Reader.FindPart(fanOut, receipt.From)) is not { } message)
+        OutgoingMessage? message = Table.FanOuts.Find(messageId) switch
+        {
+            null => FindForOutcome(messageId),
+            { IsEvent: true } => FindForOutcome(receipt.Id),
+            { } fanOut => Table.Reader.FindPart(fanOut, receipt.From),
+        };
+        if (message is null)
         {
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
@@ -243,6 +251,8 @@ internal sealed class DurableOutbox
 
     private bool AcceptsReceipt(OutgoingMessage message, ItemKey receipt, bool isHandled)
     {
+        if (message.IsOpenPart)
+            return false;
         if (message.IsWork || message.Key.To == receipt.From)
             return isHandled || message.Id == receipt.Id;
         return isHandled
@@ -355,7 +365,9 @@ internal sealed class DurableOutbox
         bool isV030 = to.MemberId is { } id && _forwarder.IsV030(id);
         if (isV030)
             return Ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds));
-        return Ids.Next(to.MemberId is null ? To.Any : to, lifetime);
+
+        // A subscriber's own stream keeps the runs in its replicas' ledgers long.
+        return Ids.Next(to.MemberId is null && !to.IsForSubscribers ? To.Any : to, lifetime);
     }
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
@@ -383,6 +395,20 @@ internal sealed class DurableOutbox
 
     public byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) =>
         _context.Cipher.Seal(new ItemKey(_context.Self, to.MemberId ?? _context.Self, id), publicKey, content.Encode().Span);
+
+    public byte[] Seal(FanOut fanOut, MessageContent content) =>
+        _context.Cipher.Seal(fanOut.Key, _context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);
+
+    /// <summary>Stores and sends new parts of a fan-out that this transaction also stores.</summary>
+    public void AddParts(params ReadOnlySpan<OutgoingMessage> parts)
+    {
+        foreach (OutgoingMessage part in parts)
+        {
+            Table.Add(part);
+            _context.Journal.Save(part);
+            SendWhenStored(part, isOld: false);
+        }
+    }
 
     public void RequireSubscriber(To to, string topic)
     {

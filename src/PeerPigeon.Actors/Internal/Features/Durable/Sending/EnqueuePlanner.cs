@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Checks, deduplicates and seals each message of a batch as if those before it were enqueued, but changes no queue.</summary>
-internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
+internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox, EventPlanner events)
 {
     // Both describe the batch that is being planned.
     private readonly Dictionary<UInt128, OutgoingMessage> _byKey = [];
@@ -34,6 +34,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
         {
             _byKey.Clear();
             _lastIds.Clear();
+            events.EndBatch();
         }
     }
 
@@ -50,6 +51,8 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
 
     private PlannedMessage Resolve(Enqueue request)
     {
+        if (request.To.IsForSubscribers && request.To != To.Subscribers)
+            throw new MeshException(MeshErrors.BadContent, $"'{request.To.Label}' only selects in queries; send the event to To.Subscribers");
         if (!request.To.IsSingle)
         {
             WarnOfTag(request.To);
@@ -62,6 +65,12 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox)
 
     private void Prepare(PlannedMessage planned, bool isLast)
     {
+        if (planned.To.IsForSubscribers)
+        {
+            events.Prepare(planned);
+            return;
+        }
+
         UInt128 keyHash = planned.Request.Options.DeduplicationKey is null ? 0 : DurableOutbox.HashOf(planned.To.Label, planned.Request);
         OutgoingMessage? earlier = keyHash == 0 ? null : FindByKey(planned.Request, planned.To, keyHash);
         if (earlier is not null && (!earlier.CanBeRevived || _byKey.ContainsKey(earlier.KeyHash)))

@@ -8,13 +8,15 @@ internal sealed class Enqueuer
     private readonly QueueContext _context;
     private readonly DurableOutbox _outbox;
     private readonly EnqueuePlanner _planner;
+    private readonly EventPlanner _events;
     private List<Call> _stored = [];
 
-    public Enqueuer(QueueContext context, DurableOutbox outbox)
+    public Enqueuer(QueueContext context, DurableOutbox outbox, EventPlanner events)
     {
         _context = context;
         _outbox = outbox;
-        _planner = new(context, outbox);
+        _events = events;
+        _planner = new(context, outbox, events);
         context.Journal.Committed += ReplyToStored;
     }
 
@@ -24,11 +26,13 @@ internal sealed class Enqueuer
         Call call = new(_planner.Plan(batch.Messages), reply);
         if (Array.TrueForAll(call.Messages, planned => planned.IsDuplicate))
         {
+            _events.Revive(call.Messages);
             ReplyWithDuplicates(call);
             return;
         }
 
         MakeRoom(call.Messages);
+        _events.Revive(call.Messages);
         Store(call);
     }
 
@@ -38,7 +42,7 @@ internal sealed class Enqueuer
     private void MakeRoom(PlannedMessage[] messages)
     {
         _outbox.RequireRoom(messages[0].To, size: 0);      // only checks the disk
-        _outbox.Table.Memory.Require(messages.Count(planned => !planned.IsDuplicate));
+        _outbox.Table.Memory.Require(messages.Sum(planned => planned.Count));
         if (CheckInTurn(messages, static (table, planned) => planned.Growth <= 0 || table.HasFreeRoom(planned.To, planned.Growth)))
             return;
 
@@ -92,9 +96,14 @@ internal sealed class Enqueuer
         {
             if (planned.IsDuplicate)
                 continue;
-            _context.Journal.Add(planned.Message, planned.Body, onRefused, joinsPrevious);
+            _context.Journal.Add(planned.Event ?? (IJournaled)planned.Message, planned.Body, onRefused, joinsPrevious);
             joinsPrevious = true;
-            if (planned.IsRevival)
+            if (planned.Event is { } whole)
+            {
+                _outbox.AddParts(planned.Parts);
+                _outbox.Table.FanOuts.Add(whole);
+            }
+            else if (planned.IsRevival)
             {
                 Revive(planned);
             }
@@ -126,11 +135,13 @@ internal sealed class Enqueuer
         if (call.IsRefused)
             return;
         call.IsRefused = true;
-        foreach (PlannedMessage planned in call.Messages)
+        foreach (PlannedMessage planned in call.Messages.Where(planned => !planned.IsDuplicate))
         {
             if (planned.UndoRevival is { } undo)
                 undo();
-            else if (!planned.IsDuplicate)
+            else if (planned.Event is { } whole)
+                _outbox.Table.Refuse(whole);
+            else
                 _outbox.Table.Delete(planned.Message);
         }
 
@@ -158,8 +169,10 @@ internal sealed class Enqueuer
         });
     }
 
-    private bool IsStillEnqueued(PlannedMessage duplicate) => duplicate.Message.Block is not null
-        || (_outbox.FindListed(duplicate.Message.MessageId) is { CanBeRevived: false } found && found.Row == duplicate.Message.Row);
+    private bool IsStillEnqueued(PlannedMessage duplicate) => duplicate.Event is { } whole ? !whole.IsRefused : IsStillEnqueued(duplicate.Message);
+
+    private bool IsStillEnqueued(OutgoingMessage earlier) =>
+        earlier.Block is not null || (_outbox.FindListed(earlier.MessageId) is { CanBeRevived: false } found && found.Row == earlier.Row);
 
     private sealed record Call(PlannedMessage[] Messages, Action<object> Reply)
     {

@@ -5,8 +5,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>A message to every member of a selection. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
-/// <remarks>A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent.</remarks>
+/// <summary>An event, or a message to every member. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
+/// <remarks>
+/// A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent. The part of an event is work
+/// for one subscriber.
+/// </remarks>
 /// <param name="id">The id that the sender's application and all addressees see.</param>
 /// <param name="to">The selection, as a work queue.</param>
 internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArchivable
@@ -23,7 +26,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public RowKind Kind => RowKind.FanOut;
 
-    /// <summary>Whether it was scheduled. It and its parts then stay guarded, because neither can be read without the other.</summary>
+    /// <summary>Whether it is an event, or was scheduled. Its parts are guarded with it, because neither can be read without the other.</summary>
     public bool IsGuarded { get; set; }
 
     public DurableId Id => id;
@@ -36,7 +39,21 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public required PeerId From { get; init; }
 
-    public required ImmutableArray<PeerId> Addressees { get; init; }
+    public ImmutableArray<PeerId> Addressees { get; init; } = [];
+
+    public bool IsEvent => to.IsForSubscribers;
+
+    /// <summary>For an event, the subscribers that have been given a part.</summary>
+    public ImmutableArray<string> Subscribers { get; set; } = [];
+
+    /// <summary>For an event: whether it has a further part, for <see cref="To.Subscribers"/>, which stands for those not selected yet.</summary>
+    public bool IsOpen { get; set; }
+
+    /// <summary>The number of its parts, including those that are no longer listed.</summary>
+    public int PartCount => Addressees.Length + Subscribers.Length + (IsOpen ? 1 : 0);
+
+    /// <summary>The parts that are neither listed nor forgotten, because their rows are lost or have not been loaded yet.</summary>
+    public int MissingParts => Math.Max(PartCount - ListedParts - _forgotten.Sum(), 0);
 
     /// <inheritdoc cref="OutgoingMessage.KeyHash" />
     public UInt128 KeyHash { get; set; }
@@ -57,7 +74,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public int ListedParts => _listed.Sum();
 
-    public bool HasForgottenAllParts => _forgotten.Sum() >= Addressees.Length;
+    public bool HasForgottenAllParts => _forgotten.Sum() >= PartCount;
 
     /// <summary>The number of parts that need the body, and of those among them that cannot be evicted.</summary>
     public (int All, int Pinned) Users { get; private set; }
@@ -88,12 +105,13 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
             fanOut._forgotten[state] = fields.ReadCount();
         fanOut.MayLackAddressees = !fields.Remaining.IsEmpty && fields.ReadFlag();
         fanOut.IsGuarded = !fields.Remaining.IsEmpty && fields.ReadFlag();
+        if (fanOut.IsEvent)
+            fanOut.ReadSubscribers(ref fields);
         return fields.HasFailed ? null : fanOut;
     }
 
     /// <summary>The number of addressees with this state. A part whose row was lost counts as rejected, and never as handled.</summary>
-    public int CountOf(QueueState state) => _listed[(int)state] + _forgotten[(int)state]
-        + (state == QueueState.Rejected ? Math.Max(Addressees.Length - ListedParts - _forgotten.Sum(), 0) : 0);
+    public int CountOf(QueueState state) => _listed[(int)state] + _forgotten[(int)state] + (state == QueueState.Rejected ? MissingParts : 0);
 
     public DateTimeOffset LastExpiryOf(IEnumerable<OutgoingMessage> parts) => parts.Select(part => part.ExpiresAt).Append(id.ExpiresAt).Max();
 
@@ -102,7 +120,13 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
     public void CountUser(bool isEvictable, int sign) => Users = (Users.All + sign, Users.Pinned + (isEvictable ? 0 : sign));
 
     /// <summary>Keeps only the outcome of a part that is no longer listed.</summary>
-    public void Forget(OutgoingMessage part) => _forgotten[(int)part.State]++;
+    public void Forget(OutgoingMessage part)
+    {
+        if (part is { IsOpenPart: true, State: QueueState.Handled })
+            IsOpen = false;
+        else
+            _forgotten[(int)part.State]++;
+    }
 
     public void Write(ArrayBufferWriter<byte> output)
     {
@@ -123,5 +147,22 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
         output.WriteFlag(MayLackAddressees);
         if (IsGuarded)
             output.WriteFlag(true);
+        if (IsEvent)
+            WriteSubscribers(output);
+    }
+
+    private void ReadSubscribers(ref BinaryFieldReader fields)
+    {
+        IsOpen = fields.ReadFlag();
+        for (int left = fields.ReadCount(); left > 0 && !fields.HasFailed; left--)
+            Subscribers = Subscribers.Add(fields.ReadText(Registration.MaxNameBytes));
+    }
+
+    private void WriteSubscribers(ArrayBufferWriter<byte> output)
+    {
+        output.WriteFlag(IsOpen);
+        output.WriteNumber(Subscribers.Length);
+        foreach (string subscriber in Subscribers)
+            output.WriteText(subscriber);
     }
 }

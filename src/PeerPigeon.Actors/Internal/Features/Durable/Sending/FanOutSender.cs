@@ -82,15 +82,14 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             MayLackAddressees = doubt is not null, IsGuarded = dueAt > 0,
         };
         MessageContent content = outbox.ContentOf(fanOut.Id, call, dueAt);
-        byte[] body = Seal(fanOut, content);
+        byte[] body = outbox.Seal(fanOut, content);
         fanOut.Size = body.Length + QueueQuota.Overhead;
         Table.Memory.Require(allowed.Length);
         outbox.RequireRoom(fanOut.To, fanOut.Size + ((long)allowed.Length * QueueQuota.Overhead));
 
         context.Journal.Add(fanOut, body, error =>
         {
-            fanOut.IsRefused = true;
-            Table.Delete(fanOut);
+            Table.Refuse(fanOut);
             reply(DurableOutbox.NotStored(error));
         });
         ILookup<PeerId, string> names = addresses.FindNames();
@@ -104,9 +103,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
                 From = context.Self, PublicKey = key, EnqueuedAt = context.Now, MaxAttempts = content.MaxAttempts, Size = QueueQuota.Overhead,
                 Name = name, Parent = fanOut, After = outbox.LastWaiting(id), Terms = terms, DueAt = dueAt,
             };
-            Table.Add(part);
-            context.Journal.Save(part);
-            outbox.SendWhenStored(part, isOld: false);
+            outbox.AddParts(part);
         }
 
         Table.FanOuts.Add(fanOut);
@@ -164,7 +161,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         }
 
         MessageContent content = outbox.ContentOf(earlier.Id, call, dueAt);
-        byte[] body = Seal(earlier, content);
+        byte[] body = outbox.Seal(earlier, content);
         outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier);
         earlier.IsGuarded |= dueAt > 0;
         int sizeBefore = earlier.Size;
@@ -186,7 +183,4 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
     // The key of a temporary member that has left is not kept, which must not stop the other parts from being revived.
     private bool MayRevive(OutgoingMessage part) => part.CanBeRevived && (context.Managed is not null || addresses.HasKeyOf(part.Key.To));
-
-    private byte[] Seal(FanOut fanOut, MessageContent content) =>
-        context.Cipher.Seal(fanOut.Key, context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);
 }

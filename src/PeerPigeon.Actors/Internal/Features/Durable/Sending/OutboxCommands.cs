@@ -129,7 +129,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         {
             if (Reader.FindFailed(selected.Left.Dequeue()) is not { } message || !selected.Includes(message))
                 continue;
-            bytes += message.Parent?.Size ?? message.Size;
+            bytes += message.BodySize;
             change(message);
         }
 

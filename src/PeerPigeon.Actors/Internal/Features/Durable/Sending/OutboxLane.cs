@@ -19,12 +19,18 @@ internal enum LaneKind
 
     /// <summary>The outcome of earlier work with their <see cref="CallOptions.OrderingKey"/>.</summary>
     Blocked,
+
+    /// <summary>The selection of subscribers, for the <see cref="OutgoingMessage.IsOpenPart">open parts</see> of events on any topic.</summary>
+    Unselected,
 }
 
-/// <param name="Topic">Empty for the messages to an addressee.</param>
+/// <param name="Topic">Empty for the messages to an addressee, and for open parts.</param>
 internal readonly record struct LaneKey(To To, string Topic, LaneKind Kind)
 {
-    public static LaneKey Of(OutgoingMessage message, LaneKind kind) => new(message.To, message.IsWork ? message.Topic : "", kind);
+    public static LaneKey Unselected => new(To.Subscribers, "", LaneKind.Unselected);
+
+    public static LaneKey Of(OutgoingMessage message, LaneKind kind) =>
+        new(message.To, message is { IsWork: true, IsOpenPart: false } ? message.Topic : "", kind);
 }
 
 /// <summary>Messages of one queue that wait for the same thing: some in the window, and the others in a tail on the disk.</summary>

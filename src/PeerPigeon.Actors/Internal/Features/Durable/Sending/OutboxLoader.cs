@@ -13,6 +13,7 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 
     private readonly List<OutgoingMessage> _history = [];
     private readonly List<(RowPosition Position, OutgoingMessage? InMemory)> _unsent = [];
+    private readonly HashSet<long> _incomplete = [];      // events whose subscribers were selected later, so that their parts have later rows
     private FanOut? _fanOut;      // the rows of its parts follow it
     private int _waiting;
     private long _lastSequence;
@@ -54,6 +55,12 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         if (OutgoingMessage.Read(row, ref fields, Table.Reader.Intern) is not { } message)
             return false;
 
+        if (_fanOut?.Row != parentRow && _incomplete.Remove(parentRow))
+        {
+            EndFanOut();
+            _fanOut = Table.FanOuts.Load(parentRow);
+        }
+
         // A part whose fan-out is lost becomes a message with a damaged body.
         message.Parent = _fanOut?.Row == parentRow ? _fanOut : null;
         message.After = after;
@@ -72,6 +79,8 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     public void Start()
     {
         EndFanOut();
+        foreach (long row in _incomplete)
+            Close(Table.FanOuts.Load(row));
         foreach ((RowPosition position, OutgoingMessage? inMemory) in _unsent.OrderBy(unsent => unsent.Position.Sequence))
         {
             OutgoingMessage message = inMemory ?? Reload(position);
@@ -88,6 +97,8 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         _unsent.TrimExcess();
         _history.Clear();
         _history.TrimExcess();
+        _incomplete.Clear();
+        _incomplete.TrimExcess();
     }
 
     private void Add(OutgoingMessage message)
@@ -134,11 +145,25 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     {
         if (_fanOut?.From != context.Self)
             return;
-        if (_fanOut.ListedParts == 0)
-            Table.History.Retire(_fanOut);
-        else
+        if (_fanOut is { IsEvent: true, MissingParts: > 0 })
+        {
+            _incomplete.Add(_fanOut.Row);
             Table.FanOuts.UnloadIfIdle(_fanOut.Row);
+        }
+        else
+        {
+            Close(_fanOut);
+        }
+
         _fanOut = null;
+    }
+
+    private void Close(FanOut loaded)
+    {
+        if (loaded.ListedParts == 0)
+            Table.History.Retire(loaded);
+        else
+            Table.FanOuts.UnloadIfIdle(loaded.Row);
     }
 
     // The messages of a former key cannot be sent. They are kept, in case that key returns.

@@ -170,6 +170,7 @@ internal sealed class OutboxReports
         { MemberName: { } name } => Labels.NameComparer.Equals(name, storedName)
             || (to.MemberId is not null && Labels.NameComparer.Equals(name, NameOf(to))),
         { MemberId: { } id } => to.MemberId?.SameBytes(id) == true,
+        { } work when work == To.Subscribers => to.IsForSubscribers,
         { } work => to == work.AsWorkQueue(),
     };
 
@@ -240,17 +241,32 @@ internal sealed class OutboxReports
             return null;
         OutgoingMessage? part = _table.Reader.FindPart(finished, state);
         MeshException first = Explain(part, part?.Outcome ?? new Outcome(state));
-        return new(
-            first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
+        if (finished is { IsEvent: true, Subscribers.IsEmpty: true })
+            return first;
+        string all = finished.IsEvent ? $"{finished.Subscribers.Length} subscribers" : $"{finished.Addressees.Length} addressees";
+        return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {all} handled the message; {first.Message}");
     }
+
+    private string DescribeReceiver(OutgoingMessage? message) => message switch
+    {
+        null => "the addressee",
+        { To.SubscriberName: { } subscriber } => $"the subscriber '{subscriber}'",
+        _ => (message.To.MemberId ?? message.Worker) is { } id ? $"member {_context.View.LabelOf(id)}" : "a worker",
+    };
 
     private MeshException Explain(OutgoingMessage? message, Outcome outcome)
     {
-        string role = message is null ? "the addressee" : "a worker";
-        string receiver = (message?.To.MemberId ?? message?.Worker) is { } id ? $"member {_context.View.LabelOf(id)}" : role;
+        string receiver = DescribeReceiver(message);
         string reason = outcome.Reason.Length > 0 ? $": {outcome.Reason}" : "";
         return outcome switch
         {
+            { Reason: DurableOutbox.NoSubscriber } when message is { IsOpenPart: true } => new(
+                MeshErrors.NoHandler,
+                $"the event on '{message.Topic}' has no subscriber; check the topic, and then register a subscriber and retry the event, "
+                + "or purge it"),
+            { State: QueueState.Expired } when message is { IsOpenPart: true } => new(
+                MeshErrors.Expired,
+                "the event expired before this peer had learned the network's subscribers; check its connection, and then retry the event"),
             { State: QueueState.Expired } => new(
                 MeshErrors.Expired,
                 $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.ExpiresAt:u}")}; "

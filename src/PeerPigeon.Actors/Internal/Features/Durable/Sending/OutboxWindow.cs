@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Decides what each of this peer's stored messages waits for, and keeps only a window of those that can run in memory.</summary>
 /// <remarks>
 /// <code>
-/// stored ─┬─► Scheduled ──due───────────────┐
+/// stored ─┬─► Unselected ──► a part for each further subscriber is stored
+///         ├─► Scheduled ──due───────────────┐
 ///         ├─► Blocked ────first of its key──┤
 ///         └─────────────────────────────────┴─► Queue ──► sent, or assigned ──failed──┬─► Retries ──► assigned
 ///                                                                                     └─► Delayed ──► Retries
@@ -155,6 +156,8 @@ internal sealed class OutboxWindow
 
     private LaneKind KindOf(OutgoingMessage message)
     {
+        if (message.IsOpenPart)
+            return LaneKind.Unselected;
         if (message.IsScheduled)
             return LaneKind.Scheduled;
         if (!message.IsWork)

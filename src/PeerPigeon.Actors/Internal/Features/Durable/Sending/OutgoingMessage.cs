@@ -46,6 +46,9 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public bool IsWork => To.MemberId is null;
 
+    /// <summary>Whether it is the part of an event that stands for the subscribers that are not selected yet. No worker gets it.</summary>
+    public bool IsOpenPart => To == To.Subscribers;
+
     public string Topic => topic;
 
     public required PeerId From { get; init; }
@@ -60,6 +63,9 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     public UInt128 KeyHash { get; init; }
 
     public int Size { get; set; }
+
+    /// <summary>The size of its body, which for a part is that of its fan-out.</summary>
+    public int BodySize => Parent?.Size ?? Size;
 
     public long EnqueuedAt { get; set; }
 

@@ -52,6 +52,9 @@ internal sealed class OutgoingTable
     /// <summary>The number of messages that are kept to be retried or purged.</summary>
     public int Failed => _addressees.Values.Sum(queue => queue.Failed);
 
+    /// <summary>The number of events that wait for the selection of further subscribers.</summary>
+    public long OpenEvents => _addressees.GetValueOrDefault(To.Subscribers)?[QueueState.Waiting] ?? 0;
+
     public IReadOnlyDictionary<To, AddresseeQueue> Addressees => _addressees;
 
     /// <summary>Finds a message in memory, which a failed, spilled or archived one is not.</summary>
@@ -224,14 +227,17 @@ internal sealed class OutgoingTable
     /// <inheritdoc cref="Delete(OutgoingMessage)" />
     public void Delete(FanOut fanOut)
     {
-        if (fanOut.IsRefused)
-        {
-            FanOuts.FreeKey(fanOut);
-            Array.ForEach(Reader.PartsOf(fanOut), Delete);
-        }
-
         FanOuts.Remove(fanOut);
         _context.Journal.Delete(fanOut.Row, hasBody: true);
+    }
+
+    /// <summary>Deletes a new fan-out that the disk has refused, with its parts.</summary>
+    public void Refuse(FanOut fanOut)
+    {
+        fanOut.IsRefused = true;
+        FanOuts.FreeKey(fanOut);
+        Array.ForEach(Reader.PartsOf(fanOut), Delete);
+        Delete(fanOut);
     }
 
     private MeshException NoRoom(QueueQuota quota, To to, long size) => new(

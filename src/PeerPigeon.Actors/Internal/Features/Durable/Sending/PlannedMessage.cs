@@ -21,8 +21,17 @@ internal sealed class PlannedMessage(Enqueue request, To to, string publicKey)
     /// <inheritdoc cref="OutgoingMessage.OrderingKey" />
     public long OrderingKey => Scheduling.HashOf(to, request.Options.OrderingKey);
 
-    /// <summary>The new message, or the earlier one with the same key.</summary>
+    /// <summary>The new message, or the earlier one with the same key. An event has none.</summary>
     public OutgoingMessage Message { get; set; } = null!;
+
+    /// <summary>The new event, or the earlier one with the same key; null for any other message.</summary>
+    public FanOut? Event { get; set; }
+
+    /// <summary>The parts of a new event.</summary>
+    public OutgoingMessage[] Parts { get; set; } = [];
+
+    /// <summary>The number of messages that it adds to the table.</summary>
+    public int Count => IsDuplicate ? 0 : Math.Max(Parts.Length, 1);
 
     /// <summary>Whether nothing is stored for it, so that it has no id, content or body of its own.</summary>
     public bool IsDuplicate { get; set; }
@@ -44,6 +53,7 @@ internal sealed class PlannedMessage(Enqueue request, To to, string publicKey)
 
     public Action? UndoRevival { get; set; }
 
-    public EnqueuedMessage Describe() =>
-        new(Message.MessageId.ToString(), Message.To.MemberId ?? default, Message.ExpiresAt) { IsDuplicate = IsDuplicate };
+    public EnqueuedMessage Describe() => Event is { } whole
+        ? new(whole.Id.ToString(), default, whole.Id.ExpiresAt) { IsDuplicate = IsDuplicate }
+        : new(Message.MessageId.ToString(), Message.To.MemberId ?? default, Message.ExpiresAt) { IsDuplicate = IsDuplicate };
 }

@@ -61,7 +61,10 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
         {
             if (queue is not { DueSince: { } dueSince, HasWorker: { } hasWorker })
                 continue;
-            if (hasWorker || !_matched.TryPromote((queue.To, queue.Topic), out _))
+
+            // A subscriber has had a replica, or it would not be registered.
+            bool hasHadWorker = queue.To.IsForSubscribers || _matched.TryPromote((queue.To, queue.Topic), out _);
+            if (hasWorker || !hasHadWorker)
                 yield return new Front((queue.To, queue.Topic, hasWorker), queue.Topic, dueSince);
         }
     }

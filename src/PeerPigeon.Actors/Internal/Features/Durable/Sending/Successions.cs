@@ -138,7 +138,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
                 {
                     // The operator may have purged or retried it meanwhile.
                     if (Table.Reader.FindFailed(position) is { } dead && TryMove(dead, move))
-                        bytes += dead.Parent?.Size ?? dead.Size;
+                        bytes += dead.BodySize;
                     move.Dead.Dequeue();
                 }
                 else if (move.From.Id == move.To.Id || Table.Addressees.GetValueOrDefault(move.From.Id)?.Waiting.Min is not { } waiting)
@@ -147,7 +147,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
                 }
                 else
                 {
-                    bytes += waiting.Parent?.Size ?? waiting.Size;
+                    bytes += waiting.BodySize;
                     if (!TryMove(waiting, move))
                         GiveUp(waiting);
                 }

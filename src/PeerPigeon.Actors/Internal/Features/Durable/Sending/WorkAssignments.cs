@@ -51,7 +51,10 @@ internal sealed class WorkAssignments(
 
         _assigned[message] = assignment;
         worker.Add(assignment, assignment.SentAt);
-        context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
+        context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body)
+        {
+            Subscriber = message.To.SubscriberName,
+        });
         outbox.Window.Release(message);
         if (!context.Clock.IsRunning(worker))
             Watch(worker);

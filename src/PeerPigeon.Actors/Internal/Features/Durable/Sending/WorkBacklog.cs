@@ -26,6 +26,9 @@ internal sealed class WorkBacklog(QueueContext context, DurableOutbox outbox, Ac
     /// <summary>The number of scheduled messages, also those to an addressee.</summary>
     public int Scheduled => outbox.Table.Addressees.Values.Sum(queue => queue.Scheduled);
 
+    /// <inheritdoc cref="OutgoingTable.OpenEvents" />
+    public long OpenEvents => outbox.Table.OpenEvents;
+
     private OutboxLanes Lanes => outbox.Window.Lanes;
 
     public bool WaitsUpTo(To queue, DurableId last) => Lanes.HasSpilledUpTo(queue, last)

@@ -54,8 +54,12 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
 
     private string? DescribeUnhandled(WorkQueue queue) => queue.HasReady && UnhandledFor(queue) >= BlockedTopics.StartupTime
         ? $"{queue.Waiting} durable messages on '{queue.Topic}' are blocked: no online {queue.To} handles the topic; "
-            + "check its spelling, and register a handler or cancel the messages"
+            + RemedyOfUnhandled(queue)
         : null;
+
+    private static string RemedyOfUnhandled(WorkQueue queue) => queue.To.IsForSubscribers
+        ? "restore its handler, or delete that topic of the subscriber (pigeon queue unsubscribe)"
+        : "check its spelling, and register a handler or cancel the messages";
 
     private TimeSpan? UnhandledFor(WorkQueue queue) => context.Clock.Now - queue.UnhandledSince;
 

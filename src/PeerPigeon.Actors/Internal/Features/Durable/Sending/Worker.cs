@@ -12,7 +12,7 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(25), MaxAvoidance = TimeSpan.FromHours(4);
 
-    private readonly Dictionary<string, WorkerSlots> _slots = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Pattern, string? Subscriber), WorkerSlots> _slots = [];
     private readonly List<Assignment> _assignments = [];
     private long _bytesOnLine;
     private int _silences, _suspects;
@@ -43,12 +43,12 @@ internal sealed class Worker(PeerId id, string publicKey)
     /// <summary>One second, doubling up to hours.</summary>
     public static TimeSpan Avoidance(int failures) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), MaxAvoidance.TotalSeconds));
 
-    public WorkerSlots SlotsFor(string pattern)
+    public WorkerSlots SlotsFor(string pattern, string? subscriber)
     {
-        if (!_slots.TryGetValue(pattern, out WorkerSlots? slots))
+        if (!_slots.TryGetValue((pattern, subscriber), out WorkerSlots? slots))
         {
             slots = new(this);
-            _slots[pattern] = slots;
+            _slots[(pattern, subscriber)] = slots;
         }
 
         return slots;
@@ -89,7 +89,7 @@ internal sealed class Worker(PeerId id, string publicKey)
     /// <returns>The queues that were waiting for room.</returns>
     public IEnumerable<WorkQueue> OnArrived(Assignment assignment, int concurrency)
     {
-        _bytesOnLine -= assignment.HasArrived ? 0 : assignment.Message.Size;
+        _bytesOnLine -= assignment.HasArrived ? 0 : assignment.Message.BodySize;
         assignment.HasArrived = true;
         assignment.Slots.Window = concurrency > 0 ? Math.Min(concurrency, MaxWindow) : assignment.Slots.Window;
         return TakeWaiting();
@@ -110,7 +110,7 @@ internal sealed class Worker(PeerId id, string publicKey)
         assignment.Slots.Load += sign;
         assignment.Slots.Retries += assignment.IsRetry ? sign : 0;
         _suspects += assignment.IsSuspect ? sign : 0;
-        _bytesOnLine += assignment.HasArrived ? 0 : sign * assignment.Message.Size;
+        _bytesOnLine += assignment.HasArrived ? 0 : sign * assignment.Message.BodySize;
     }
 
     private WorkQueue[] TakeWaiting() => [.. _slots.Values.SelectMany(slots => slots.TakeWaiting())];
@@ -124,6 +124,9 @@ internal sealed class WorkerSlots(Worker worker)
     private readonly List<WorkQueue> _deferred = [];
 
     public Worker Worker => worker;
+
+    /// <summary>The subscriber or the subscription group of the receiver, if it has one.</summary>
+    public string? Group { get; set; }
 
     public int Window { get; set; } = 1;
 

@@ -5,7 +5,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Finds the members that may take the work of a queue, this peer included.</summary>
 internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
 {
+    private const int MaxSplitWarnings = 100;
+
     private readonly Dictionary<PeerIdentity, Worker> _workers = [];
+    private readonly HashSet<string> _splitTopics = new(Topics.Comparer);
 
     /// <summary>Raised for a queue that has found its first candidate.</summary>
     public event Action<WorkQueue>? Matched;
@@ -19,17 +22,44 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
     private List<WorkerSlots> FindCandidates(WorkQueue queue)
     {
         context.Members.Follow(queue.To.ToSelector(queue.Topic));
-        context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
+        if (!queue.To.IsForSubscribers)
+            context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
         List<WorkerSlots> found = [.. context.Members.All.Select(member => SlotsOf(member, queue)).OfType<WorkerSlots>()];
 
-        MeshStatus self = context.View.Status;
-        queue.SelectsSelf = queue.To.Matches(context.Self, self.Name, self.Tags, context.Managed?.Access.RolesOf(context.Self))
-            && MayWork(context.Self, queue.Topic);
-        if (queue.SelectsSelf && receivers.Find(queue.Topic, isWork: true) is { } endpoint)
-            found.Add(WorkerOf(context.Self, context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
+        if (FindOwnSlots(queue) is { } own)
+            found.Add(own);
         TrackUnhandled(queue, found);
         TrackWorkers(queue, hasWorker: found.Count > 0);
+        WarnOfSplit(queue, found);
         return found;
+    }
+
+    private WorkerSlots? FindOwnSlots(WorkQueue queue)
+    {
+        MeshStatus self = context.View.Status;
+        bool isSelected = queue.To.IsForSubscribers
+            || queue.To.Matches(context.Self, self.Name, self.Tags, context.Managed?.Access.RolesOf(context.Self));
+        queue.SelectsSelf = isSelected && MayWork(context.Self, queue.Topic);
+        if (!queue.SelectsSelf || receivers.Find(queue.Topic, isWork: true, queue.To.SubscriberName) is not { } endpoint)
+            return null;
+
+        Worker worker = WorkerOf(context.Self, context.Mesh.Ports.Key!.PublicKey, endpoint.Version);
+        WorkerSlots slots = worker.SlotsFor(endpoint.Pattern, endpoint.Options.Subscriber);
+        slots.Group = endpoint.Options.Subscriber ?? endpoint.Options.Group;
+        return slots;
+    }
+
+    // On a publication, each group gets every message. A team that makes such a topic durable expects the same.
+    private void WarnOfSplit(WorkQueue queue, List<WorkerSlots> candidates)
+    {
+        string? first = candidates.Find(slots => slots.Group is not null)?.Group;
+        if (!candidates.Exists(slots => slots.Group is not null && slots.Group != first))
+            return;
+        if (_splitTopics.Count >= MaxSplitWarnings || !_splitTopics.Add(queue.Topic))
+            return;
+
+        IEnumerable<string> groups = candidates.Select(slots => slots.Group).OfType<string>().Distinct().Order(StringComparer.Ordinal);
+        MeshLog.WorkSplitBetweenGroups.To(context.Log, queue.Topic, string.Join(", ", groups.Select(group => $"'{group}'")));
     }
 
     private void TrackWorkers(WorkQueue queue, bool hasWorker)
@@ -64,12 +94,19 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
         if (member.Profile is not { } profile || !IsSelected(member, queue))
             return null;
 
-        string? pattern = profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
-            .FirstOrDefault(interest => Topics.Matches(interest.Pattern, queue.Topic))?.Pattern;
-        if (pattern is null || context.Mesh.Ports.PeerKeys.Identity.Find(member.Id) is not { } key)
+        IEnumerable<TopicInterest> groups = profile.Subscriptions.Where(interest => interest.Group is not null);
+        IEnumerable<TopicInterest> announced = queue.To.SubscriberName is { } subscriber
+            ? profile.Handlers.Where(handler => handler.Subscriber == subscriber)
+            : profile.Handlers.Concat(groups);
+        if (announced.FirstOrDefault(Matches) is not { } receiver || context.Mesh.Ports.PeerKeys.Identity.Find(member.Id) is not { } key)
             return null;
 
-        return WorkerOf(member.Id, key, profile.Version).SlotsFor(pattern);
+        // The group of a handler is announced with the subscription that feeds it.
+        WorkerSlots slots = WorkerOf(member.Id, key, profile.Version).SlotsFor(receiver.Pattern, receiver.Subscriber);
+        slots.Group = receiver.Subscriber ?? groups.FirstOrDefault(group => group.Pattern == receiver.Pattern)?.Group;
+        return slots;
+
+        bool Matches(TopicInterest interest) => Topics.Matches(interest.Pattern, queue.Topic);
     }
 
     private bool MayWork(PeerId member, string topic) => context.Managed?.Access is not { } access

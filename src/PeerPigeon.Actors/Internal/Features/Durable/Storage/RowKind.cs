@@ -22,10 +22,13 @@ internal enum RowKind
     FailedIncoming = 8,
 
     /// <summary>
-    /// A prefix of another kind, for a message that is scheduled or has an ordering key. Versions up to 0.6.0 leave it alone, instead of sending
-    /// it early or out of order.
+    /// A prefix of another kind, for an event, and for a message that is scheduled or has an ordering key. Versions up to 0.6.0 leave it alone,
+    /// instead of sending it to any worker, early or out of order.
     /// </summary>
     Guarded = 9,
+
+    /// <summary>One topic of a durable subscriber, or its deletion.</summary>
+    Registration = 10,
 }
 
 internal static class RowKinds

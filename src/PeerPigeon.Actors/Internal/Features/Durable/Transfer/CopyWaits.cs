@@ -37,8 +37,11 @@ internal sealed class CopyWaits
             return;
         }
 
-        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Backlog.Newest], then);
-        if (wait.Flows.Count == 0 && wait.Work.Count == 0)
+        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Backlog.Newest], then)
+        {
+            AwaitsSelection = _dispatcher.Backlog.OpenEvents > 0,
+        };
+        if (wait.Flows.Count == 0 && wait.Work.Count == 0 && !wait.AwaitsSelection)
         {
             then(null);
             return;
@@ -59,6 +62,8 @@ internal sealed class CopyWaits
         _context.Clock.Next(() =>
         {
             _isScheduled = false;
+            if (_dispatcher.Backlog.OpenEvents == 0 && _waits.Exists(wait => wait.AwaitsSelection))
+                _context.Journal.AfterCommit(IncludeSelected);
             foreach (Wait wait in _waits.ToArray().Where(IsComplete))
                 End(wait, refused: null);
         });
@@ -66,11 +71,24 @@ internal sealed class CopyWaits
 
     public void End(MeshProtocol.Refused refused) => Array.ForEach([.. _waits], wait => End(wait, refused));
 
+    // The parts for subscribers that were selected after the call began enter the backlog with their commit.
+    private void IncludeSelected()
+    {
+        foreach (Wait wait in _waits.Where(wait => wait.AwaitsSelection))
+        {
+            wait.Work.AddRange(_dispatcher.Backlog.Newest.Where(work => work.Queue.IsForSubscribers));
+            wait.AwaitsSelection = false;
+        }
+
+        Review();
+    }
+
     private bool IsComplete(Wait wait) =>
         WaitingWork(wait) is null && wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members);
 
-    private To? WaitingWork(Wait wait) =>
-        wait.Work.Where(work => _dispatcher.Backlog.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
+    private To? WaitingWork(Wait wait) => wait.AwaitsSelection
+        ? To.Subscribers
+        : wait.Work.Where(work => _dispatcher.Backlog.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
@@ -122,6 +140,9 @@ internal sealed class CopyWaits
         public List<(FlowKey Key, QueueItem Last)> Flows => flows;
 
         public List<(To Queue, DurableId Last)> Work => work;
+
+        /// <summary>Whether some events were open when it began, so that their parts are not among its work yet.</summary>
+        public bool AwaitsSelection { get; set; }
 
         public Action<MeshProtocol.Refused?> Then => then;
     }

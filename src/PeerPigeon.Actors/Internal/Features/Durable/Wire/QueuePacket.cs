@@ -92,7 +92,10 @@ internal abstract record QueuePacket
             4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
             5 => new Query(ReadIds(ref fields)),
             6 => new Finished(ReadIds(ref fields)),
-            7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock()),
+            7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock())
+            {
+                Subscriber = fields.Remaining.IsEmpty ? null : fields.ReadText(Registration.MaxNameBytes),
+            },
             8 => new WorkReport(DurableId.Read(ref fields), fields.ReadCount(), (WorkStatus)fields.ReadNumber((long)WorkStatus.Busy))
             {
                 Concurrency = fields.ReadCount(), MaxAttempts = fields.ReadCount(), RetryAfter = fields.ReadTime(), State = ReadState(ref fields),
@@ -101,6 +104,8 @@ internal abstract record QueuePacket
             9 => new Resend(),
             11 => ReadHandled(ref fields),
             12 => new Confirmed(DurableId.Read(ref fields)),
+            14 => new RegistryQuery(fields.ReadNumber(), fields.ReadCount()),
+            15 => new RegistryPage(fields.ReadNumber(), fields.ReadCount(), fields.ReadFlag(), ReadRegistrations(ref fields)),
             _ => null,
         };
         return fields.HasFailed ? null : packet;
@@ -129,6 +134,18 @@ internal abstract record QueuePacket
         for (var i = 0; i < ids.Length; i++)
             ids[i] = DurableId.Read(ref fields);
         return [.. ids];
+    }
+
+    private static ImmutableArray<Registration> ReadRegistrations(ref BinaryFieldReader fields)
+    {
+        ImmutableArray<Registration>.Builder entries = ImmutableArray.CreateBuilder<Registration>();
+        for (long left = fields.ReadNumber(RegistryPage.MaxEntries); left > 0; left--)
+        {
+            if (Registration.Read(ref fields) is { } entry)
+                entries.Add(entry);
+        }
+
+        return entries.DrainToImmutable();
     }
 
     private static void WriteIds(ArrayBufferWriter<byte> output, int type, ImmutableArray<DurableId> ids)
@@ -245,6 +262,9 @@ internal abstract record QueuePacket
     /// <summary>Gives a message of a work queue to a worker. The body is sealed for that worker.</summary>
     public sealed record Assign(DurableId Id, int Attempt, TimeSpan TimeLeft, ReadOnlyMemory<byte> Body) : QueuePacket
     {
+        /// <summary>For the part of an event, its subscriber. Only a member that announces that subscriber gets one.</summary>
+        public string? Subscriber { get; init; }
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(7);
@@ -252,6 +272,36 @@ internal abstract record QueuePacket
             output.WriteNumber(Attempt);
             output.WriteTime(TimeLeft);
             output.WriteBlock(Body.Span);
+            if (Subscriber is not null)
+                output.WriteText(Subscriber);
+        }
+    }
+
+    /// <summary>Asks for a member's registry of subscribers, from an offset on. The digest is that of the asking peer's own.</summary>
+    public sealed record RegistryQuery(long Digest, int Offset) : QueuePacket
+    {
+        public override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(14);
+            output.WriteNumber(Digest);
+            output.WriteNumber(Offset);
+        }
+    }
+
+    /// <summary>Answers a <see cref="RegistryQuery"/>. It has no entries if the two digests are equal.</summary>
+    public sealed record RegistryPage(long Digest, int Offset, bool IsLast, ImmutableArray<Registration> Entries) : QueuePacket
+    {
+        public const int MaxEntries = 64;
+
+        public override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(15);
+            output.WriteNumber(Digest);
+            output.WriteNumber(Offset);
+            output.WriteFlag(IsLast);
+            output.WriteNumber(Entries.Length);
+            foreach (Registration entry in Entries)
+                entry.Write(output);
         }
     }
 

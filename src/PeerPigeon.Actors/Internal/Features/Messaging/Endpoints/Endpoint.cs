@@ -21,7 +21,7 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>Whether callers can take their work to another member, so that a draining peer withdraws the endpoint.</summary>
     public abstract bool SharesWork { get; }
 
-    public virtual TopicInterest Interest => new(Pattern, Version);
+    public virtual TopicInterest Interest => new(Pattern, Version) { Subscriber = options.Subscriber };
 
     /// <summary>How many durable messages it takes in one call.</summary>
     public virtual int BatchSize => 1;
@@ -51,6 +51,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
 {
     /// <summary>The id of a durable message; otherwise null.</summary>
     public string? MessageId { get; init; }
+
+    /// <inheritdoc cref="TopicMessage{T}.Subscriber" />
+    public string? Subscriber { get; init; }
 
     /// <inheritdoc cref="TopicMessage{T}.Attempt" />
     public int Attempt { get; init; }
@@ -97,6 +100,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             FromName = Access is { } access ? access.LastEntryOf(From)?.Name : FromName,
             FromRoles = Access is null ? Array.Empty<string>() : Access.LastEntryOf(From)?.Roles ?? [],
             MessageId = MessageId,
+            Subscriber = Subscriber,
             Attempt = Attempt,
             Handle = MessageId is null && timeLeft is null ? default : new(this),
             DeduplicationKey = MessageMetadata.KeyOf(this),

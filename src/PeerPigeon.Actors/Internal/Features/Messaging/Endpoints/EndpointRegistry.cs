@@ -98,6 +98,7 @@ internal sealed class EndpointRegistry
     /// <exception cref="MeshException">The endpoint is a second handler for its pattern, or adds one pattern or group too many.</exception>
     public void Add(Endpoint endpoint)
     {
+        CheckSubscriber(endpoint);
         lock (_gate)
         {
             Snapshot next = _current;
@@ -118,7 +119,12 @@ internal sealed class EndpointRegistry
             endpoint.StartedAt = Context?.Now;
             endpoint.Number = next.LastNumber + 1;
             _index.Add(endpoint.Pattern, endpoint);
-            _current = next with { Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint), LastNumber = endpoint.Number };
+            _current = next with
+            {
+                Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint),
+                Replicas = endpoint.Options.Subscriber is null ? next.Replicas : next.Replicas.Add(endpoint),
+                LastNumber = endpoint.Number,
+            };
         }
 
         Changed?.Invoke();
@@ -138,6 +144,7 @@ internal sealed class EndpointRegistry
             _current = next with
             {
                 Endpoints = next.Endpoints.RemoveAt(index),
+                Replicas = endpoint.Options.Subscriber is null ? next.Replicas : next.Replicas.Remove(endpoint),
                 HandlerRemovedAt = endpoint is RequestHandler ? Context?.Now : next.HandlerRemovedAt,
             };
         }
@@ -178,7 +185,33 @@ internal sealed class EndpointRegistry
         Changed?.Invoke();
     }
 
+    /// <summary>Announces the state of this peer's registry of subscribers, if it has changed.</summary>
+    public void ReportRegistry(RegistryAnnouncement? registry)
+    {
+        if (_current.Registry == registry)
+            return;
+        lock (_gate)
+            _current = _current with { Registry = registry, Version = _current.Version + 1 };
+        Changed?.Invoke();
+    }
+
     public void Resume() => SetDraining(false);
+
+    // Ignoring the option would lose events without a trace.
+    private static void CheckSubscriber(Endpoint endpoint)
+    {
+        if (endpoint.Options.Subscriber is not { } name)
+            return;
+        if (endpoint is not RequestHandler)
+        {
+            throw new MeshException(
+                MeshErrors.BadContent,
+                $"the subscriber '{name}' needs a handler for '{endpoint.Pattern}'; use AddMeshHandler, Handle, HandleBatch or MeshPubSub.Serve");
+        }
+
+        if (!endpoint.Options.AcceptDurable)
+            throw new MeshException(MeshErrors.BadContent, $"the events of the subscriber '{name}' are durable messages; omit AcceptDurable = false");
+    }
 
     private void SetDraining(bool isDraining)
     {
@@ -215,7 +248,8 @@ internal sealed class EndpointRegistry
     private void CheckPattern(Endpoint endpoint)
     {
         string subject = ServiceNames.SubjectOf(endpoint.Pattern);
-        if (endpoint is not Subscription && _index.ValuesOf(endpoint.Pattern).Any(other => other is not Subscription))
+        IEnumerable<Endpoint> handlers = _index.ValuesOf(endpoint.Pattern).Where(other => other is not Subscription);
+        if (endpoint is not Subscription && handlers.Any(other => !endpoint.Options.MayShareTopicWith(other.Options)))
             throw new MeshException(MeshErrors.Conflict, $"this peer already has a handler for '{subject}'; dispose that one first");
         if (_patterns >= MaxPatterns)
         {
@@ -226,19 +260,22 @@ internal sealed class EndpointRegistry
         }
 
         if (endpoint.Interest.Group is { } group && !_groups.ContainsKey(group))
-            CheckGroups(group);
+            CheckNames([.. _groups.Keys, group], "subscription groups", "group");
+        IEnumerable<string> subscribers = _current.Replicas.Select(other => other.Options.Subscriber!);
+        if (endpoint.Options.Subscriber is { } subscriber)
+            CheckNames([.. subscribers.Except([subscriber]), subscriber], "subscribers", "subscriber");
     }
 
-    private void CheckGroups(string added)
+    /// <param name="groups">The names that this peer would announce. The new one is the last.</param>
+    private static void CheckNames(string[] groups, string plural, string singular)
     {
-        string[] groups = [.. _groups.Keys, added];
         int bytes = groups.Sum(group => RawJson.FromString(group).Utf8.Length - 2);
         if (groups.Length > MemberProfile.MaxGroups || bytes > MemberProfile.MaxGroupBytes)
         {
             throw new MeshException(
                 MeshErrors.TooLarge,
-                $"with '{added}', this peer would be in {groups.Length} subscription groups whose names have {bytes} bytes, and the limits are "
-                + $"{MemberProfile.MaxGroups} and {MemberProfile.MaxGroupBytes}; use one group for several topics");
+                $"with '{groups[^1]}', this peer would be in {groups.Length} {plural} whose names have {bytes} bytes, and the limits are "
+                + $"{MemberProfile.MaxGroups} and {MemberProfile.MaxGroupBytes}; use one {singular} for several topics");
         }
     }
 
@@ -248,6 +285,11 @@ internal sealed class EndpointRegistry
         public MonotonicTime? HandlerRemovedAt { get; init; }
 
         public ImmutableArray<string> Problems { get; init; } = [];
+
+        /// <summary>The handlers that have a <see cref="ReceiveOptions.Subscriber"/>. The list is replaced only when they change.</summary>
+        public ImmutableList<Endpoint> Replicas { get; init; } = [];
+
+        public RegistryAnnouncement? Registry { get; init; }
 
         public long LastNumber { get; init; }
 
@@ -275,3 +317,9 @@ internal sealed class EndpointRegistry
         }
     }
 }
+
+/// <summary>What this peer announces of its registry of durable subscribers.</summary>
+/// <param name="Network">The home network to which it belongs. No other may see it.</param>
+/// <param name="Digest">See <see cref="MemberProfile.RegistryDigest"/>.</param>
+/// <param name="IsSpreading">See <see cref="MemberProfile.IsSpreading"/>.</param>
+internal sealed record RegistryAnnouncement(NetworkName Network, long Digest, bool IsSpreading);

@@ -1,0 +1,25 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A durable subscriber, and the events that this peer keeps for it. Each publisher has its own backlog.</summary>
+/// <param name="Name">Its <see cref="ReceiveOptions.Subscriber"/>.</param>
+/// <param name="Topics">The topics and patterns for which it is registered.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record SubscriberStatus(string Name, IReadOnlyList<string> Topics)
+{
+    /// <summary>The members that run it now. A leaf knows only those to which it sends events.</summary>
+    public IReadOnlyList<PeerId> Replicas { get; init; } = [];
+
+    /// <summary>The number of this peer's events that wait for it.</summary>
+    public int Waiting { get; init; }
+
+    /// <summary>The part of the quota that they keep in use.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>How long the oldest of them has waited; null if none is due.</summary>
+    public TimeSpan? OldestAge { get; init; }
+
+    /// <summary>The number of this peer's events that have failed for it, and can be retried.</summary>
+    public int Failed { get; init; }
+}

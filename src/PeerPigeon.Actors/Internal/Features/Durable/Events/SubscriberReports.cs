@@ -1,0 +1,81 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
+
+/// <summary>Describes the subscribers for operators, and reports events that are not getting to them.</summary>
+internal sealed class SubscriberReports(QueueContext context, OutgoingTable table, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
+{
+    // The backlog of a subscriber can reach half of the quota before events are refused.
+    private const int QuotaDivisor = 16;
+
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
+
+    private MonotonicTime? _openSince;
+
+    /// <summary>The time until <see cref="Review"/> may find a problem without any other change; null for never.</summary>
+    public TimeSpan? NextReview { get; private set; }
+
+    private long[] Quotas => [context.Settings.QueueBytes, context.Settings.QueueSenderBytes, context.Settings.QueueAddresseeBytes];
+
+    private long LargeBacklog => Quotas.Where(quota => quota > 0).Min() / QuotaDivisor;
+
+    // While this peer is offline, that is the problem to report.
+    private bool IsOnline => context.Members.HasLinks || sync.KnowsMembers;
+
+    public SubscriberStatus[] Measure() =>
+        [.. registry.Current.Registered.GroupBy(entry => entry.Topic.Subscriber, entry => entry.Topic.Pattern).Select(Describe)];
+
+    /// <summary>Describes the first problem; null if there is none.</summary>
+    public string? Review(IReadOnlyList<SubscriberStatus> subscribers)
+    {
+        NextReview = null;
+        string? open = ReviewOpenEvents();
+        string? abandoned = IsOnline ? ReviewAbsent([.. subscribers.Where(one => one is { Replicas.Count: 0, Waiting: > 0 })]) : null;
+        return own.Warning ?? open ?? abandoned;
+    }
+
+    private SubscriberStatus Describe(IGrouping<string, string> topics)
+    {
+        var to = To.ParseSubscriber(topics.Key);
+        AddresseeQueue queue = table.Addressees.GetValueOrDefault(to) ?? new();
+        IEnumerable<PeerId> others = context.Memory.Members
+            .Where(member => context.Members.HasLinks && !member.IsSuspected && to.Matches(member.Id, member.Profile))
+            .Select(member => member.Id);
+        return new(topics.Key, [.. topics])
+        {
+            Replicas = [.. (own.Runs(topics.Key) ? others.Append(context.Self) : others).Order()],
+            Waiting = (int)queue[QueueState.Waiting],
+            Bytes = queue.Bytes,
+            OldestAge = queue.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(context.Now - oldest.EnqueuedAt, 0)) : null,
+            Failed = queue.Failed,
+        };
+    }
+
+    private string? ReviewOpenEvents()
+    {
+        _openSince = table.OpenEvents > 0 && IsOnline ? _openSince ?? context.Clock.Now : null;
+        if (_openSince is not { } since || !HasPassed(context.Clock.Now - since, BlockedTopics.StartupTime))
+            return null;
+        string cause = sync.HasSources
+            ? "this peer cannot fetch the subscribers from a member; check the members' health"
+            : "no other member that knows the network's subscribers is present; start a subscriber, or cancel the events";
+        return $"{table.OpenEvents} events wait for the selection of their subscribers, because {cause}";
+    }
+
+    private string? ReviewAbsent(SubscriberStatus[] absent)
+    {
+        SubscriberStatus? abandoned = Array.Find(absent, one => one.Bytes >= LargeBacklog || HasPassed(one.OldestAge, AbandonedAfter));
+        return abandoned is null
+            ? null
+            : $"the subscriber '{abandoned.Name}' has no running replica, and {abandoned.Waiting} events with {abandoned.Bytes} bytes wait for it; "
+                + "start it, or delete it (pigeon queue unsubscribe) before its events fill the quota";
+    }
+
+    private bool HasPassed(TimeSpan? age, TimeSpan limit)
+    {
+        TimeSpan? left = limit - age;
+        if (left > TimeSpan.Zero && !(NextReview <= left))
+            NextReview = left;
+        return left <= TimeSpan.Zero;
+    }
+}
