@@ -1,6 +1,8 @@
+using System.Data.Common;
 using System.Text.Json;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
@@ -26,6 +28,72 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
             await db.SaveChangesAsync();
             await transaction.CommitAsync();
             await UntilAsync(() => shop.Database.Booked.Length == number);
+        }
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Lone_message_costs_the_relay_two_queries_and_one_update(Provider provider)
+    {
+        (Database database, CommandCounter commands) = await NewCountedDatabaseAsync(provider);
+        Database observer = new(provider, database.Connection);
+        Site office = await StartSiteAsync("office");
+        Site shop = AddSite("shop", database);
+        shop.PollInterval = TimeSpan.FromDays(1);
+        shop.LeaseTimeout = TimeSpan.FromDays(1);
+        shop.RetryDelay = TimeSpan.FromDays(1);
+        await shop.StartAsync();
+        await UntilAsync(() => shop.Mesh.FindMembers(office.Address).Count > 0);
+
+        // The first messages also take the lease, and check the outcomes.
+        List<int> costs = [];
+        foreach (int number in Enumerable.Range(1, 6))
+        {
+            int before = commands.Counts.All;
+            shop.Send(office.Address, [number]);
+            await UntilAsync(() => office.Database.Booked.Length == number && observer.Outbox.All(row => row.State == OutboxState.Enqueued));
+            costs.Add(commands.Counts.All - before);
+        }
+
+        // The fourth command is the application's insertion.
+        Assert.Equal([4, 4, 4], costs[3..]);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Rows_that_are_saved_during_a_batch_or_exceed_it_are_sent_without_a_poll(Provider provider)
+    {
+        Site shop = AddSite("shop", await NewDatabaseAsync(provider));
+        shop.PollInterval = TimeSpan.FromDays(1);
+        await shop.StartAsync();
+        const int Singles = 50, Total = Singles + OutboxTable.PageSize + 10;
+
+        foreach (int number in Enumerable.Range(1, Singles))
+            shop.Send(shop.Address, [number]);
+        await UntilAsync(() => shop.Database.Booked.Length == Singles);
+        shop.Send(shop.Address, Enumerable.Range(Singles + 1, Total - Singles));
+        await UntilAsync(() => shop.Database.Booked.Length == Total);
+
+        Assert.Equal(Enumerable.Range(1, Total), shop.Database.Booked.Order());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    [NotOnMariaDb("Its keys have savepoints of their own")]
+    public async Task Last_save_of_an_effect_has_a_savepoint_only_if_the_context_overrides_it(Provider provider)
+    {
+        Assert.Equal(0, await CountSavepointsAsync(options => new Store(options)));
+        Assert.Equal(1, await CountSavepointsAsync(options => new OverridingStore(options)));
+
+        async Task<int> CountSavepointsAsync(Func<DbContextOptions<Store>, Store> create)
+        {
+            SavepointCounter savepoints = new();
+            Database database = await NewDatabaseAsync(
+                provider, options => create(new DbContextOptionsBuilder<Store>(options).AddInterceptors(savepoints).Options));
+            await using Store db = database.Open();
+
+            await NewInbox("billing").HandleAsync(db, Sale(1), async token => await db.AddAsync(new Booking(1), token));
+
+            Assert.Equal([1], database.Booked);
+            Assert.True(db.Database.AutoSavepointsEnabled);
+            return savepoints.Count;
         }
     }
 
@@ -83,7 +151,7 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
     {
         (Database database, CommandCounter commands) = await NewCountedDatabaseAsync(provider);
 
-        foreach ((int number, string? name) in ((int, string?)[])[(1, null), (2, "billing")])
+        foreach ((int number, string? name) in ((int, string?)[])[(1, null), (2, "billing"), (2, "shipping")])
         {
             int before = commands.Counts.All;
             Assert.True(await BookAsync(NewInbox(name), database, Sale(number)));
@@ -155,5 +223,23 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
         Database database = await NewDatabaseAsync(
             provider, options => new Store(new DbContextOptionsBuilder<Store>(options).AddInterceptors(commands).Options));
         return (database, commands);
+    }
+
+    private sealed class OverridingStore(DbContextOptions<Store> options) : Store(options)
+    {
+        public override async Task<int> SaveChangesAsync(bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) =>
+            await base.SaveChangesAsync(acceptAllChangesOnSuccess, cancellationToken);
+    }
+
+    private sealed class SavepointCounter : DbTransactionInterceptor
+    {
+        public int Count { get; private set; }
+
+        public override Task CreatedSavepointAsync(
+            DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default)
+        {
+            Count++;
+            return Task.CompletedTask;
+        }
     }
 }

@@ -186,7 +186,7 @@ public sealed class MeshInbox<TContext>
         bool mayHaveEnded = db.Database.CurrentTransaction != transaction || !failsAfterRollback;
         if (mayHaveEnded && !await claim.IsHeldAsync(cancel))
             throw new InvalidOperationException(NotCommitted);
-        await db.SaveChangesAsync(cancel);
+        await db.SaveWithoutSavepointAsync(cancel);
         if (!await claim.TryConfirmAsync(cancel))
             throw new InvalidOperationException(NotCommitted);
         int yielded = batch.Pending.RemoveAll(entry => YieldsToUnnamed(claim, entry));

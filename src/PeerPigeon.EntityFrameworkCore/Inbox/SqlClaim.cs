@@ -45,23 +45,35 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
             return await IsHeldAsync(cancel);
 
         InboxKey[] shared = [.. Claimed.SelectMany(entry => SharedIdsOf(entry).Select(entry.RowOf))];
-        SqlBatch sql = new(Db);
-        string own = sql.BindAll(_id, Claimed.Select(entry => entry.Own));
-        string isHeld = $"(SELECT count(*) FROM {keys.Name} WHERE {_id.Name} IN ({own})) = {Claimed.Length}";
-
-        // If the effect has ended the transaction with SQL of its own, these keys must not be committed by themselves.
-        if (shared.Length > 0)
-            AddInsertion(sql, $"SELECT * FROM ({ValuesOf(sql, shared)}) AS fresh WHERE {isHeld}");
-        sql.Add($"SELECT 1 WHERE {isHeld}");
-
-        await using RelationalDataReader reader = await sql.ReadAsync(cancel);
-        HashSet<Guid> inserted = shared.Length > 0 ? await ReadIdsAsync(reader.DbDataReader, cancel) : [];
+        bool hasMissingKeys = Array.Exists(shared, key => !Stored.Contains(key.Id));
+        HashSet<Guid> inserted = hasMissingKeys ? await InsertIfHeldAsync(shared, cancel) : [];
         Stored = [.. shared.Select(key => key.Id).Except(inserted)];
+        if (inserted.Count > 0)
+            return true;
+
+        SqlBatch sql = new(Db);
+        sql.Add($"SELECT 1 WHERE {IsHeldCondition(sql)}");
+        await using RelationalDataReader reader = await sql.ReadAsync(cancel);
         return await reader.DbDataReader.ReadAsync(cancel);
     }
 
     // The own key of an unnamed consumer is the shared one.
     private static Guid[] SharedIdsOf(InboxEntry entry) => entry.IsNamed ? [entry.Shared, entry.Marker] : [];
+
+    // If the effect has ended the transaction with SQL of its own, these keys must not be committed by themselves.
+    private async Task<HashSet<Guid>> InsertIfHeldAsync(InboxKey[] shared, CancellationToken cancel)
+    {
+        SqlBatch sql = new(Db);
+        AddInsertion(sql, $"SELECT * FROM ({ValuesOf(sql, shared)}) AS fresh WHERE {IsHeldCondition(sql)}");
+        await using RelationalDataReader reader = await sql.ReadAsync(cancel);
+        return await ReadIdsAsync(reader.DbDataReader, cancel);
+    }
+
+    private string IsHeldCondition(SqlBatch sql)
+    {
+        string own = sql.BindAll(_id, Claimed.Select(entry => entry.Own));
+        return $"(SELECT count(*) FROM {keys.Name} WHERE {_id.Name} IN ({own})) = {Claimed.Length}";
+    }
 
     private string ValuesOf(SqlBatch sql, IEnumerable<InboxKey> rows) => sql.ValuesOf(keys, rows.OrderBy(key => key.Id));
 

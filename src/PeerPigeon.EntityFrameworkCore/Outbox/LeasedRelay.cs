@@ -26,6 +26,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
     private readonly OutboxLease _lease = new(network, sender.Mesh.PeerId, environment.Options.LeaseTimeout, environment.Time);
     private OutboxRelay? _relay;
+    private long _readAt, _wakesAtRead;
 
     public NetworkName Network => network;
 
@@ -73,15 +74,21 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
             await EndRelayAsync();
 
         // Otherwise the rows that have just been enqueued would look pending, and cause a search.
-        if (_relay is not null)
-            await _relay.RecordBatchesAsync(table, stop);
+        bool hasSentAll = _relay is not null && await _relay.RecordBatchesAsync(table, stop);
+
+        // After a lone message, another read would find nothing. The rows of other instances wait for the next poll, as they always may.
+        bool isReadFresh = environment.Time.GetElapsedTime(_readAt) < environment.Options.PollInterval / 10;
+        if (hasSentAll && isReadFresh && sender.Wakes == _wakesAtRead)
+            return RelayProgress.Waiting;
+        _wakesAtRead = sender.Wakes;
+        _readAt = environment.Time.GetTimestamp();
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
         if (await table.ReadKindsAsync(stop) is not { } kinds)
             return RelayProgress.Empty;
         if (!await _lease.TryHoldAsync(db, stop))
             return RelayProgress.Waiting;
-        _relay ??= new(sender.Mesh, network, environment, sender.Wake) { IsInMemory = IsInMemory };
+        _relay ??= new(sender.Mesh, network, environment, sender.WakeForResults) { IsInMemory = IsInMemory };
         return await _relay.StepAsync(table, kinds, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
     }
 

@@ -31,8 +31,22 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     private readonly Dictionary<(string Addressee, string? Topic), long> _deferred = [];
     private readonly HeldRows _held = new(environment);
     private bool _isReset;
+
+    // Whether the last step has put every pending row into a batch, and has left no other work.
+    private bool _hasTakenAll;
     private long _checkedThrough = long.MinValue;
     private long? _checkedAt;
+
+    private enum PendingRead
+    {
+        All,
+
+        /// <summary>Other rows may wait for a batch to end, or for a delay.</summary>
+        Some,
+
+        /// <summary>More rows may be ready.</summary>
+        FullPage,
+    }
 
     /// <summary>Whether the mesh's queue is in memory, so that it gets only the rows that <see cref="MemoryWindow"/> allows.</summary>
     public bool IsInMemory { get; init; }
@@ -54,16 +68,26 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             return true;
 
         bool hasMore = kinds.HasRequests && await ApplyRequestsAsync(table, cancel);
+        var hasTakenAll = false;
         if (kinds.HasPending || kinds.HasRequests || mayHaveReleased)
-            hasMore |= await StartBatchesAsync(table, kinds.HasEnqueued, cancel);
+        {
+            PendingRead read = await StartBatchesAsync(table, kinds.HasEnqueued, cancel);
+            hasMore |= read == PendingRead.FullPage;
+            hasTakenAll = read == PendingRead.All;
+        }
+
         if (kinds.HasEnqueued || kinds.HasFailed)
             hasMore |= await CheckOutcomesAsync(table, cancel);
+        _hasTakenAll = hasTakenAll && !hasMore && !kinds.HasRequests;
         return hasMore;
     }
 
     /// <summary>Stores the results of the batches that have ended. Call it before reading the kinds for a step.</summary>
-    public async Task RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
+    /// <returns>True if this has completed the work of the last step: every row that it has found is enqueued.</returns>
+    public async Task<bool> RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
     {
+        bool hadTakenAll = _hasTakenAll;
+        _hasTakenAll = false;
         (string Addressee, OutboxBatch Batch)[] ended =
             [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
         await UpdateAsync(table, [.. ended.SelectMany(one => one.Batch.Changes)], cancel);
@@ -76,6 +100,9 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             if (batch.IsDeferred)
                 _deferred[(addressee, null)] = now;
         }
+
+        bool hasEnqueuedAll = ended.All(one => one.Batch.Changes.TrueForAll(change => change.State == OutboxState.Enqueued));
+        return hadTakenAll && hasEnqueuedAll && _running.Count == 0 && _deferred.Count == 0;
     }
 
     public async ValueTask DisposeAsync()
@@ -87,7 +114,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
 
-    private async Task<bool> StartBatchesAsync(OutboxTable table, bool hasEnqueued, CancellationToken cancel)
+    private async Task<PendingRead> StartBatchesAsync(OutboxTable table, bool hasEnqueued, CancellationToken cancel)
     {
         foreach (((string, string?) key, long since) in _deferred)
         {
@@ -97,11 +124,12 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
         long room = (IsInMemory ? MemoryWindow.MaxBytes : MaxBytes) - _running.Values.Sum(running => running.Batch.Bytes);
         if (room <= 0 || _running.Count >= MaxBatches)
-            return false;
+            return PendingRead.Some;
 
         List<(string Addressee, string? Topic)> waiting = [.. _deferred.Keys];
         if (IsInMemory && hasEnqueued)
             waiting.AddRange(await MemoryWindow.FindFullAsync(table, cancel));
+        bool skipsRows = _running.Count > 0 || waiting.Count > 0;
         List<OutboxMessage> rows = await table.ReadPendingAsync(
             [.. _running.Keys, .. waiting.Where(key => key.Topic is null).Select(key => key.Addressee)],
             [.. waiting.Where(key => key.Topic is not null).Select(key => OutboxTable.TopicOf(key.Addressee, key.Topic!))],
@@ -114,7 +142,10 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             _running.Add(group.Key, (batch, run));
         }
 
-        return rows.Count == OutboxTable.PageSize;
+        if (rows.Count == OutboxTable.PageSize)
+            return PendingRead.FullPage;
+        bool hasFilledRoom = _running.Values.Sum(running => running.Batch.Bytes) >= room;
+        return skipsRows || hasFilledRoom ? PendingRead.Some : PendingRead.All;
     }
 
     // A running batch may be about to enqueue a discarded row, so the requests for its addressee wait.

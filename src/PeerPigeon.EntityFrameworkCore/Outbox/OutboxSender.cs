@@ -15,6 +15,8 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
     private readonly Channel<bool> _signal =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+    private long _wakes;
+
     public IPeerPigeonMesh Mesh => mesh;
 
     public MeshView View => undecorated.View;
@@ -22,6 +24,9 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
     public OutboxMonitor Monitor { get; } = new(undecorated, environment);
 
     public QueueSweep Sweep { get; } = new(mesh, undecorated.View);
+
+    /// <summary>The number of calls of <see cref="Wake"/>.</summary>
+    public long Wakes => Interlocked.Read(ref _wakes);
 
     protected OutboxEnvironment Environment => environment;
 
@@ -39,7 +44,15 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
     /// <summary>Adds what identifies the owner of a new row.</summary>
     public virtual StoredOptions Label(StoredOptions options) => options;
 
-    public void Wake() => _signal.Writer.TryWrite(true);
+    /// <summary>The table may have changed.</summary>
+    public void Wake()
+    {
+        Interlocked.Increment(ref _wakes);
+        _signal.Writer.TryWrite(true);
+    }
+
+    /// <summary>A batch has ended, and its results have to be stored.</summary>
+    public void WakeForResults() => _signal.Writer.TryWrite(true);
 
     public void WakeWhenSaved(DbContext db)
     {
@@ -48,7 +61,7 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
         db.SavedChanges += OnSaved;
     }
 
-    /// <returns>False if the time has passed without a call of <see cref="Wake"/>.</returns>
+    /// <returns>False if the time has passed without anything waking it.</returns>
     protected async Task<bool> WaitForWorkAsync(TimeSpan limit, CancellationToken stop)
     {
         await using ITimer timer = environment.Time.CreateTimer(_ => _signal.Writer.TryWrite(false), null, limit, Timeout.InfiniteTimeSpan);

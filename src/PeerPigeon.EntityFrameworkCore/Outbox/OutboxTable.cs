@@ -14,9 +14,6 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     private const int RowsPerUpdate = 32;
 
-    // A page of such payloads is small enough to be read in vain.
-    private const int SmallPayloadBytes = 4096;
-
     private readonly string _network = network.WireName;
 
     public IQueryable<OutboxMessage> Rows => db.AllRows<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
@@ -24,20 +21,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <summary>The text by which <see cref="ReadPendingAsync"/> skips one topic of an addressee.</summary>
     public static string TopicOf(string addressee, string topic) => $"{addressee} {topic}";
 
-    /// <summary>Finds out in one query which of the others a step needs. It reads only the index, and not all of a backlog.</summary>
+    /// <summary>Finds out in one query which of the others a step needs.</summary>
     /// <returns>Null if the network has no rows.</returns>
-    public Task<RowKinds?> ReadKindsAsync(CancellationToken cancel)
-    {
-        IQueryable<OutboxMessage> rows = Rows;
-        return rows.OrderBy(row => row.State)
-            .Select(_ => new RowKinds(
-                rows.Any(row => row.State == OutboxState.Pending),
-                rows.Any(row => row.State == OutboxState.Enqueued),
-                rows.Any(row => row.State == OutboxState.Failed),
-                rows.Any(row => row.State == OutboxState.Scheduled),
-                rows.Any(row => row.State == OutboxState.Retrying || row.State == OutboxState.Discarding)))
-            .FirstOrDefaultAsync(cancel);
-    }
+    public Task<RowKinds?> ReadKindsAsync(CancellationToken cancel) => OutboxQueries.Of(db).ReadKindsAsync(db, _network, cancel);
 
     /// <summary>Makes enqueued rows pending again.</summary>
     /// <returns>Whether more may be left.</returns>
@@ -59,26 +45,10 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
     public async Task<List<OutboxMessage>> ReadPendingAsync(string[] skippedAddressees, string[] skippedTopics, long bytes, CancellationToken cancel)
     {
-        IQueryable<OutboxMessage> pending = Rows.Where(row => row.State == OutboxState.Pending).OrderBy(row => row.Sequence);
-        var page = await pending
-            .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
-            .Take(PageSize)
-            .Select(row => new
-            {
-                row.Payload.Length,
-                SmallPayload = row.Payload.Length <= SmallPayloadBytes ? row.Payload : null,
-                Row = new OutboxMessage
-                {
-                    Sequence = row.Sequence, Id = row.Id, Network = row.Network, Addressee = row.Addressee, Topic = row.Topic,
-                    CreatedAt = row.CreatedAt, State = row.State, Retries = row.Retries, MessageId = row.MessageId, Error = row.Error,
-                    Options = row.Options,
-                },
-            })
-            .ToListAsync(cancel);
-
+        List<PendingRow> page = await OutboxQueries.Of(db).ReadPending(db, _network, skippedAddressees, skippedTopics).ToListAsync(cancel);
         List<OutboxMessage> chosen = [];
         var isComplete = true;
-        foreach (var found in page)
+        foreach (PendingRow found in page)
         {
             RequireOwn(found.Row.Network);
             found.Row.Payload = found.SmallPayload ?? [];
@@ -92,6 +62,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         if (isComplete)
             return chosen;
         List<long> sequences = chosen.ConvertAll(row => row.Sequence);
+        IQueryable<OutboxMessage> pending = Rows.Where(row => row.State == OutboxState.Pending).OrderBy(row => row.Sequence);
         return await pending.Where(row => sequences.Contains(row.Sequence)).ToListAsync(cancel);
     }
 

@@ -27,6 +27,8 @@ public sealed class Site(TestMachine machine, Database database)
 
     public TimeSpan PollInterval { get; set; } = Interval;
 
+    public TimeSpan RetryDelay { get; set; } = 2 * Interval;
+
     public TimeSpan LeaseTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs inside the effect, after the booking has been saved.</summary>
@@ -47,7 +49,7 @@ public sealed class Site(TestMachine machine, Database database)
             .AddMeshOutbox<Store>(outbox =>
             {
                 outbox.PollInterval = PollInterval;
-                outbox.RetryDelay = 2 * Interval;
+                outbox.RetryDelay = RetryDelay;
                 outbox.LeaseTimeout = LeaseTimeout;
             })
             .AddMeshHandler("sales.*", BookAsync)
