@@ -22,7 +22,10 @@ internal class InboxKey
             var key when OutboxKey.Matches(key) => key,
             var key => $"key\n{message.From.ToLowerCase()}\n{key}",
         };
-        return Tables.Hash($"{message.NetworkName.WireName}\n{Topics.Normalize(message.Topic)}\n{identity}");
+
+        // Each subscriber has an effect of its own, whatever its consumer's name. A topic has no space, so this matches no other key.
+        string topic = message.Subscriber is { } subscriber ? $"{message.Topic} {subscriber}" : message.Topic;
+        return Tables.Hash($"{message.NetworkName.WireName}\n{Topics.Normalize(topic)}\n{identity}");
     }
 
     /// <summary>The key of a message at one named consumer.</summary>

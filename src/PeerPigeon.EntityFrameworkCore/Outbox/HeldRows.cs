@@ -1,6 +1,6 @@
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Makes rows pending that wait in the table: the scheduled ones when they are due, and the keyed ones that 0.6.0 has left.</summary>
+/// <summary>Makes rows pending that wait in the table: the scheduled ones when they are due, and those that 0.6.0 could not read.</summary>
 /// <remarks>No index covers either search, so a relay spends at most a twentieth of its time on them.</remarks>
 internal sealed class HeldRows(OutboxEnvironment environment)
 {
@@ -22,7 +22,7 @@ internal sealed class HeldRows(OutboxEnvironment environment)
             return false;
 
         long began = time.GetTimestamp();
-        HasMoreToResume = kinds.HasFailed && await table.ResumeKeyedAsync(cancel);
+        HasMoreToResume = kinds.HasFailed && await table.ResumeUnreadAsync(cancel);
         bool hasMoreDue = kinds.HasScheduled && await table.ReleaseDueAsync(time.GetUtcNow(), cancel);
         long pause = Math.Max(environment.Options.PollInterval.Ticks / 2, time.GetElapsedTime(began).Ticks * IdleFactor);
         _pause = HasMoreToResume || hasMoreDue ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min(pause, environment.Options.RetryDelay.Ticks));

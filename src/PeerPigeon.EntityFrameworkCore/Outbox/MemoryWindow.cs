@@ -10,10 +10,14 @@ internal static class MemoryWindow
     private const int MaxRows = 100;
 
     /// <summary>The queues that have enough enqueued rows. Work has a queue for each topic, and other messages one for each addressee.</summary>
-    /// <remarks>An ordering key spans topics, so a full topic with such rows holds back all work of its selection.</remarks>
+    /// <remarks>
+    /// An ordering key spans topics, so a full topic with such rows holds back all work of its selection. Events have no window, because one
+    /// absent subscriber would fill it. The quota and the memory budget bound them.
+    /// </remarks>
     public static async Task<IEnumerable<(string Addressee, string? Topic)>> FindFullAsync(OutboxTable table, CancellationToken cancel)
     {
-        var topics = await table.Rows.Where(row => row.State == OutboxState.Enqueued).GroupBy(row => new { row.Addressee, row.Topic })
+        var topics = await table.Rows.Where(row => row.State == OutboxState.Enqueued && row.Addressee != StoredAddressee.Subscribers)
+            .GroupBy(row => new { row.Addressee, row.Topic })
             .Select(rows => new
             {
                 rows.Key.Addressee, rows.Key.Topic, Count = rows.Count(), Bytes = rows.Sum(row => (long)row.Payload.Length),

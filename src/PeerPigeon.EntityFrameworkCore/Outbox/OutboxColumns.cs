@@ -60,6 +60,8 @@ internal static partial class OutboxColumns
             + $"modelBuilder.Entity(\"{typeof(TRow).FullName}\").Property(\"{property}\") after AddMeshOutbox(), and add a migration");
     }
 
+    public static bool HasRoom<TRow>(DbContext db, string property, string value) => value.EnumerateRunes().Count() <= LimitOf<TRow>(db, property);
+
     /// <summary>The limit that the database enforces, in characters or bytes.</summary>
     private static int LimitOf<TRow>(DbContext db, string property)
     {

@@ -102,8 +102,9 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
 
 /// <summary>The row of an <see cref="OutboxLease"/>.</summary>
 /// <remarks>
-/// <see cref="CallerKeys"/>, <see cref="Withdrawals"/>, <see cref="OutboxDatabases{TContext}"/> and <see cref="RoomRows"/> share the table, because
-/// another one would require a migration. Their rows have a colon in <see cref="Network"/>, which no network's name has.
+/// <see cref="CallerKeys"/>, <see cref="Withdrawals"/>, <see cref="OutboxDatabases{TContext}"/>, <see cref="RoomRows"/> and
+/// <see cref="StoredSubscribers"/> share the table, because another one would require a migration. Their rows have a colon in
+/// <see cref="Network"/>, which no network's name has.
 /// </remarks>
 internal class LeaseRow
 {

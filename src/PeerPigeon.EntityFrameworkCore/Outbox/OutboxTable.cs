@@ -34,11 +34,12 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     public Task<bool> ReleaseDueAsync(DateTimeOffset now, CancellationToken cancel) =>
         MakePendingAsync(Rows.Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now), cancel);
 
-    /// <summary>Makes the rows pending again that a relay of version 0.6.0 has failed, because they have an ordering key.</summary>
+    /// <summary>Makes the rows pending again that a relay of version 0.6.0 has failed, because they are events or have an ordering key.</summary>
     /// <inheritdoc cref="ResetSomeAsync" />
-    public Task<bool> ResumeKeyedAsync(CancellationToken cancel) => MakePendingAsync(
-        Rows.Where(row => row.State == OutboxState.Failed && row.Error!.StartsWith(nameof(JsonException)))
-            .Where(row => row.Options.EndsWith(StoredOptions.KeyedSuffix)),
+    public Task<bool> ResumeUnreadAsync(CancellationToken cancel) => MakePendingAsync(
+        Rows.Where(row => row.State == OutboxState.Failed).Where(row =>
+            (row.Error!.StartsWith(nameof(JsonException)) && row.Options.EndsWith(StoredOptions.KeyedSuffix))
+            || (row.Error!.StartsWith(StoredAddressee.UnknownToV060) && row.Addressee == StoredAddressee.Subscribers)),
         cancel);
 
     /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>

@@ -6,10 +6,21 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>The text of the column <see cref="OutboxMessage.Addressee"/>.</summary>
 internal static class StoredAddressee
 {
-    public static string Format(To to, bool isForAll) => isForAll ? $"all:{to.Label}"
-        : to.MemberName is { } name ? $"name:{name}"
-        : to.MemberId is { } id ? $"id:{id.ToLowerCase()}"
-        : $"any:{to.Label}";
+    /// <summary>The addressee of an event. Version 0.6.0 cannot parse it, and fails the row with <see cref="UnknownToV060"/>.</summary>
+    public const string Subscribers = "any:subscriber:*";
+
+    public const string UnknownToV060 = "FormatException: 'any:";
+
+    /// <exception cref="MeshException">It is one subscriber.</exception>
+    public static string Format(To to, bool isForAll) => to switch
+    {
+        _ when to == To.Subscribers => Subscribers,
+        { IsForSubscribers: true } => throw to.OnlyForQueries(),
+        _ when isForAll => $"all:{to.Label}",
+        { MemberName: { } name } => $"name:{name}",
+        { MemberId: { } id } => $"id:{id.ToLowerCase()}",
+        _ => $"any:{to.Label}",
+    };
 
     public static bool IsWork(string text) => text.StartsWith("any:", StringComparison.Ordinal);
 

@@ -105,6 +105,9 @@ public readonly record struct To
     /// <inheritdoc cref="Labels.NormalizeName" />
     internal static string? NormalizeName(string? name) => name is null ? null : Labels.NormalizeName(name);
 
+    /// <summary>The error for a message that is sent to <see cref="Subscriber"/>.</summary>
+    internal MeshException OnlyForQueries() => new(MeshErrors.BadContent, $"'{Label}' only selects in queries; send the event to To.Subscribers");
+
     /// <summary>The work queue with the same members, which is <see cref="Any"/> unless it has a tag, a role or a subscriber.</summary>
     internal To AsWorkQueue() => new() { RequiredTag = RequiredTag, RequiredRole = RequiredRole, SubscriberName = SubscriberName };
 

@@ -28,6 +28,8 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     private PeerPigeonMesh Peer => (PeerPigeonMesh)Mesh;
 
+    private StoredSubscribers Subscribers => field ??= new(_rows, Peer);
+
     private MeshOutboxOptions Options => Environment.Options;
 
     public override void RequireNetwork(NetworkName home)
@@ -86,7 +88,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         bool isStalled = _stall.IsStalled || _poller?.Value.IsStalled == true;
         if (!isStalled || Monitor.IsFailing)
-            return Monitor.Latest;
+            return Subscribers.Problem is { } unstored ? Monitor.Latest with { Problems = [.. Monitor.Latest.Problems, unstored] } : Monitor.Latest;
         string problem = $"the outbox has waited more than {StallWatch.Limit.TotalSeconds} s for its database; check that it is up and reachable";
         return Monitor.Latest with { Problems = [problem] };
     }
@@ -123,6 +125,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         using IDisposable? logScope = Environment.Logger.BeginScope(new KeyValuePair<string, object?>[] { new("Room", Name) });
         TimeSpan pause = Options.PollInterval;
+        Peer.QueueView.RegistryChanged += OnRegistryChanged;
         while (!stop.IsCancellationRequested)
         {
             try
@@ -145,7 +148,14 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
             }
         }
 
+        Peer.QueueView.RegistryChanged -= OnRegistryChanged;
         await LeaveDatabaseAsync();
+    }
+
+    private void OnRegistryChanged()
+    {
+        if (Subscribers.IsDue)
+            Wake();
     }
 
     // Many tenants can have a till that is off for the night. The lease is still renewed in time.
@@ -181,12 +191,14 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
         if (_poller is null || !IsRegisteredAt(address))
         {
             await JoinDatabaseAsync(db, address, stop);
-            bool needsCheck = Monitor.IsFailing || _registration!.Record.HasChangedNetwork;
+            bool needsCheck = Monitor.IsFailing || _registration!.Record.HasChangedNetwork || Subscribers.IsDue;
             if (!needsCheck)
                 return RelayProgress.Empty;      // The poller finds the rows of all rooms at once.
         }
 
         await using IAsyncDisposable turn = await databases.Steps.WaitAsync(address, stop);
+        if (Subscribers.IsDue && !_isDeleted)
+            await Subscribers.SyncAsync(db, _registration!.Home, stop);
         return await RelayAsync(db, _registration!, stop);
     }
 

@@ -25,6 +25,9 @@ internal sealed class RoomRows(string room)
     /// <summary>The key of the room's record.</summary>
     public string RecordName => $"room:{Tag}";
 
+    /// <summary>Begins the keys of the rows of <see cref="StoredSubscribers"/>.</summary>
+    public string SubscriberPrefix => $"sub:{Tag}";
+
     private string Label => $"{AnyRoomLabel}\"{Tag}\"";
 
     /// <summary>The messages that the room has added, and those that a declared mesh has left in its network.</summary>
@@ -34,6 +37,12 @@ internal sealed class RoomRows(string room)
         string network = home.WireName;
         return db.AllRows<OutboxMessage>()
             .Where(row => row.Options.StartsWith(label) || (row.Network == network && !row.Options.StartsWith(AnyRoomLabel)));
+    }
+
+    public IQueryable<LeaseRow> SubscribersIn(DbContext db)
+    {
+        string prefix = SubscriberPrefix;
+        return db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(prefix));
     }
 
     /// <summary>Counts the messages that the room has added in other networks. It reads the whole table.</summary>
@@ -148,13 +157,14 @@ internal sealed class RoomRows(string room)
         await transaction.CommitAsync(cancel);
     }
 
-    /// <summary>Deletes messages, the leases of their networks, and the room's keys that have no message then.</summary>
+    /// <summary>Deletes messages, the leases of their networks, the room's subscribers, and its keys that have no message then.</summary>
     private async Task DiscardAsync(DbContext db, IQueryable<OutboxMessage> messages, CancellationToken cancel)
     {
         string keyPrefix = CallerKeys.Prefix + Tag;
         IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
         await db.DeleteAsync(leases.Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
+        await db.DeleteAsync(SubscribersIn(db), cancel);
         await db.DeleteInPagesAsync(messages, row => row.Sequence, row => row.Sequence, cancel);
         IQueryable<LeaseRow> keys = leases.Where(key => key.Network.StartsWith(keyPrefix) && !remaining.Any(row => row.Id == key.Version));
         await db.DeleteInPagesAsync(keys, key => key.Network, key => key.Network, cancel);

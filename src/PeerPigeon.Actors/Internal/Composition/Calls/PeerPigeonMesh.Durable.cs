@@ -20,6 +20,10 @@ public sealed partial class PeerPigeonMesh
     /// <summary>The id that the state directory remembers for a name.</summary>
     internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
 
+    /// <inheritdoc cref="RestoreRegistry" />
+    internal Task RestoreRegistryAsync(NetworkName home, IReadOnlyDictionary<SubscriberTopic, long> versions, CancellationToken cancellationToken) =>
+        CallQueuesAsync<Done>(new RestoreRegistry(versions), home, cancellationToken);
+
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(messageId);

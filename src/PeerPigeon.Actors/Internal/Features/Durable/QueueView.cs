@@ -25,6 +25,15 @@ internal sealed class QueueView
     /// <summary>Whether the registration of this peer's subscribers in its home network was confirmed, or has reached its time limit.</summary>
     internal volatile bool HasSubscribed;
 
+    /// <summary>The subscribers of the home network, for an outbox that keeps them in its database.</summary>
+    internal volatile RegistrationSet Registry = RegistrationSet.Empty;
+
+    /// <summary>Whether that outbox has supplied those that its database had.</summary>
+    internal volatile bool HasRestoredRegistry;
+
+    /// <summary>Raised on the durable actor when <see cref="Registry"/> has changed.</summary>
+    public event Action? RegistryChanged;
+
     /// <summary>
     /// Raised on the durable actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
     /// </summary>
@@ -35,6 +44,12 @@ internal sealed class QueueView
 
     /// <summary>All <see cref="Warnings"/>; null if there is none.</summary>
     public string? Warning => Warnings is [_, ..] all ? string.Join(". ", all) : null;
+
+    public void SetRegistry(RegistrationSet registry)
+    {
+        Registry = registry;
+        RegistryChanged?.Invoke();
+    }
 
     public void OnFinished(DurableId id, MeshException? error) => Finished?.Invoke(id.ToString(), error);
 }

@@ -50,7 +50,18 @@ internal sealed class DurableEvents
         _handlers = _context.Endpoints.Current.Replicas;
         _context.Endpoints.Changed += OnEndpointsChanged;
         _context.Journal.Committed += OnCommitted;
+        _context.Queue.SetRegistry(Registry.Stored);
         Deletions.Start();
+    }
+
+    /// <inheritdoc cref="DurableProtocol.RestoreRegistry" />
+    public void Restore(IReadOnlyDictionary<SubscriberTopic, long> versions, Action then)
+    {
+        foreach ((SubscriberTopic topic, long version) in versions)
+            Registry.TryWrite(topic, version);
+        _context.Queue.HasRestoredRegistry = true;
+        Review();
+        _context.Journal.AfterCommit(then);
     }
 
     /// <summary>Call it when the members, the links or the roster have changed.</summary>
@@ -68,6 +79,8 @@ internal sealed class DurableEvents
     public void End()
     {
         _context.Endpoints.Changed -= OnEndpointsChanged;
+        _context.Queue.HasRestoredRegistry = false;
+        _context.Queue.SetRegistry(RegistrationSet.Empty);
         Own.End();
     }
 

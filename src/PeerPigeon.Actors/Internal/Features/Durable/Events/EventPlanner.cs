@@ -24,7 +24,7 @@ internal sealed class EventPlanner(QueueContext context, DurableOutbox outbox, E
         outbox.Table.Archive.RequireRoom(keyHash);
         FanOut whole = new(context.Journal.NewRow(), outbox.NextId(To.Subscribers, request.Lifetime), To.Subscribers, request.Payload.Topic)
         {
-            From = context.Self, KeyHash = keyHash, EnqueuedAt = context.Now, IsGuarded = true,
+            From = context.Self, KeyHash = keyHash, EnqueuedAt = CreationTimeOf(request), IsGuarded = true,
         };
         planned.Event = whole;
         planned.Content = outbox.ContentOf(whole.Id, request, planned.DueAt);
@@ -53,6 +53,10 @@ internal sealed class EventPlanner(QueueContext context, DurableOutbox outbox, E
         }
     }
 
+    // Each deployment enqueues the rows of an outbox again, which must not hide how long a subscriber has been gone.
+    private long CreationTimeOf(Enqueue request) =>
+        request.Options.CreatedAt is { } saved ? Math.Clamp(saved.ToUnixTimeMilliseconds(), 0, context.Now) : context.Now;
+
     // An event that has failed, and whose content was evicted, can only be published again.
     private FanOut? FindEarlier(UInt128 keyHash)
     {
@@ -65,8 +69,8 @@ internal sealed class EventPlanner(QueueContext context, DurableOutbox outbox, E
     private OutgoingMessage CreatePart(PlannedMessage planned, To subscriber, long orderingKey) =>
         new(context.Journal.NewRow(), outbox.NextId(subscriber, planned.Request.Lifetime), subscriber, planned.Request.Payload.Topic)
         {
-            From = context.Self, PublicKey = planned.PublicKey, EnqueuedAt = context.Now, Size = QueueQuota.Overhead, Parent = planned.Event,
-            Terms = planned.Content.Terms, MaxAttempts = planned.Content.MaxAttempts, WorkTimeout = planned.Request.Options.WorkTimeout,
-            DueAt = planned.DueAt, OrderingKey = orderingKey,
+            From = context.Self, PublicKey = planned.PublicKey, EnqueuedAt = planned.Event!.EnqueuedAt, Size = QueueQuota.Overhead,
+            Parent = planned.Event, Terms = planned.Content.Terms, MaxAttempts = planned.Content.MaxAttempts,
+            WorkTimeout = planned.Request.Options.WorkTimeout, DueAt = planned.DueAt, OrderingKey = orderingKey,
         };
 }

@@ -12,6 +12,8 @@ internal readonly record struct SubscriberTopic(string Subscriber, string Patter
 {
     public static Comparer<SubscriberTopic> ByName { get; } = Comparer<SubscriberTopic>.Create(static (left, right) =>
         string.CompareOrdinal(left.Subscriber, right.Subscriber) is not 0 and int order ? order : string.CompareOrdinal(left.Pattern, right.Pattern));
+
+    public bool IsValid => TopicInterest.ValidateSubscriber(Subscriber) is null && Topics.Validate(Pattern, allowsWildcards: true) is null;
 }
 
 /// <summary>An entry of the registry. The higher version wins, so that the entries form a causal-length set, which needs no clocks.</summary>
@@ -39,9 +41,7 @@ internal sealed record Registration(SubscriberTopic Topic, long Version, PeerId 
     {
         SubscriberTopic topic = new(fields.ReadText(MaxNameBytes), fields.ReadText(Topics.MaxBytes));
         Registration entry = new(topic, fields.ReadNumber(MaxVersion), fields.ReadPeer(), fields.ReadBlock().ToArray());
-        bool hasValidTopic =
-            TopicInterest.ValidateSubscriber(topic.Subscriber) is null && Topics.Validate(topic.Pattern, allowsWildcards: true) is null;
-        return hasValidTopic && !fields.HasFailed && entry is { Version: > 0, Signature.Length: <= MaxSignatureBytes } ? entry : null;
+        return topic.IsValid && !fields.HasFailed && entry is { Version: > 0, Signature.Length: <= MaxSignatureBytes } ? entry : null;
     }
 
     public byte[] SignedBytes(NetworkName network) => Encoding.UTF8.GetBytes($"peerpigeon-subscriber/1\n{network.WireName}\n{Text}");

@@ -115,12 +115,8 @@ internal sealed class SubscriberDeletions(
         // One cancellation can move another part into the window, so each is looked up again.
         foreach (DurableId id in ids)
         {
-            if (outbox.FindListed(id) is not { } part || !IsDeleted(subscriber.SubscriberName!, part.Topic))
-                continue;
-            if (part.IsFailed)
-                outbox.Table.Purge(part);
-            else
-                outbox.Cancel(part);
+            if (outbox.FindListed(id) is { } part && IsDeleted(subscriber.SubscriberName!, part.Topic))
+                outbox.Finish(part, new Outcome(QueueState.Cancelled, Reason: "its subscriber has been deleted"));
         }
 
         if (ids.Length == MessagesPerCommit)

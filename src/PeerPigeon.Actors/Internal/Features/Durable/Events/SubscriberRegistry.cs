@@ -63,8 +63,17 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
     {
         Registration? last = Current.Find(topic);
         long step = (last?.IsDeleted ?? true) == isDeleted ? 2 : 1;
-        Registration entry = new(topic, (last?.Version ?? 0) + step, context.Self, Signature: default);
-        return entry.Version <= Registration.MaxVersion
+        return TryWrite(topic, (last?.Version ?? 0) + step);
+    }
+
+    /// <summary>Signs and stores a version of a topic, unless a later one is known.</summary>
+    /// <returns>False if the registry is full.</returns>
+    public bool TryWrite(SubscriberTopic topic, long version)
+    {
+        Registration entry = new(topic, version, context.Self, Signature: default);
+        if (Current.Includes(entry))
+            return true;
+        return version <= Registration.MaxVersion
             && TryMerge(entry with { Signature = context.Mesh.Ports.Key!.Sign(entry.SignedBytes(context.Network)) });
     }
 
@@ -131,6 +140,7 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
             if (!ReferenceEquals(changed, Current))
                 return;
             Stored = changed;
+            context.Queue.SetRegistry(changed);
             Committed?.Invoke();
         });
     }

@@ -281,7 +281,8 @@ internal sealed class DurableOutbox
         if (message is null)
             return;
         bool becomesHandled = outcome.State == QueueState.Handled && message.State != QueueState.Handled;
-        if (message.State != QueueState.Waiting && !becomesHandled)
+        bool isDiscarded = outcome.State == QueueState.Cancelled && message.IsFailed;
+        if (message.State != QueueState.Waiting && !becomesHandled && !isDiscarded)
             return;
 
         // Custodians and the addressee may have good copies of a damaged message, so they must not learn that it has finished.

@@ -52,7 +52,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox,
     private PlannedMessage Resolve(Enqueue request)
     {
         if (request.To.IsForSubscribers && request.To != To.Subscribers)
-            throw new MeshException(MeshErrors.BadContent, $"'{request.To.Label}' only selects in queries; send the event to To.Subscribers");
+            throw request.To.OnlyForQueries();
         if (!request.To.IsSingle)
         {
             WarnOfTag(request.To);

@@ -1,0 +1,78 @@
+using System.Globalization;
+using Microsoft.EntityFrameworkCore;
+using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Keeps the subscribers of a room without a state directory in its database, so that they outlast a restart of every process.</summary>
+/// <remarks>
+/// Each version of a registration is a <see cref="LeaseRow"/>, whose <c>Holder</c> has the version, the subscriber and the pattern. Its
+/// <c>Version</c> is the hash of the network. Rows are only inserted and deleted, so replicas need no coordination.
+/// </remarks>
+internal sealed class StoredSubscribers(RoomRows room, PeerPigeonMesh mesh)
+{
+    // With it, a row's name is no longer than those of the other rows.
+    private const int HashLength = 16;
+
+    private long _storedDigest;
+
+    /// <summary>Whether the registry or the database may have something that the other lacks. A room without subscribers makes no query.</summary>
+    public bool IsDue => mesh.View.Stores is null && Queue.Registry.Digest != 0 && !IsStored;
+
+    /// <summary>Why a subscriber is not stored; null if all are.</summary>
+    public string? Problem { get; private set; }
+
+    private bool IsStored => Queue.HasRestoredRegistry && Queue.Registry.Digest == _storedDigest;
+
+    private QueueView Queue => mesh.QueueView;
+
+    public async Task SyncAsync(DbContext db, NetworkName home, CancellationToken cancel)
+    {
+        Guid network = Tables.Hash(home.WireName);
+        List<LeaseRow> rows = await room.SubscribersIn(db).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
+        Dictionary<SubscriberTopic, long> versions = rows.Select(Parse).OfType<Registration>().GroupBy(entry => entry.Topic)
+            .ToDictionary(topic => topic.Key, topic => topic.Max(entry => entry.Version));
+        await mesh.RestoreRegistryAsync(home, versions, cancel);
+
+        RegistrationSet registry = Queue.Registry;
+        if (mesh.OriginalNetworkName != home)
+            return;
+        Problem = null;
+        foreach (Registration entry in registry.Registered.Where(entry => entry.Version > versions.GetValueOrDefault(entry.Topic)))
+            await InsertAsync(db, entry, network, cancel);
+
+        string[] outdated = [.. rows.Where(row => Parse(row) is { } entry && IsOutdated(entry, registry)).Select(row => row.Network)];
+        if (outdated.Length > 0)
+            await db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => outdated.Contains(row.Network)), cancel);
+        _storedDigest = registry.Digest;
+    }
+
+    private static bool IsOutdated(Registration stored, RegistrationSet registry) => registry.Find(stored.Topic)?.Version > stored.Version;
+
+    /// <returns>Null if the row is malformed.</returns>
+    private static Registration? Parse(LeaseRow row)
+    {
+        if (row.Holder.Split(' ') is not [var digits, var subscriber, var pattern])
+            return null;
+        bool hasVersion = long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long version) && version % 2 == 1;
+        SubscriberTopic topic = new(subscriber, pattern);
+        return hasVersion && topic.IsValid ? new Registration(topic, version, Author: default, Signature: default) : null;
+    }
+
+    private async Task InsertAsync(DbContext db, Registration entry, Guid network, CancellationToken cancel)
+    {
+        string text = FormattableString.Invariant($"{entry.Version} {entry.Topic.Subscriber} {entry.Topic.Pattern}");
+        if (!OutboxColumns.HasRoom<LeaseRow>(db, nameof(LeaseRow.Holder), text))
+        {
+            Problem = $"the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}' would be forgotten if every process restarted, because "
+                + $"PeerPigeonOutboxLease.Holder is too short for it; widen that column to {text.Length} characters";
+            return;
+        }
+
+        string name = room.SubscriberPrefix + $"{Tables.Hash($"{network} {text}"):N}"[..HashLength];
+        LeaseRow row = new() { Network = name, Holder = text, Version = network };
+        await db.TryInsertAsync(row, db.AllRows<LeaseRow>().Where(other => other.Network == name), cancel);
+    }
+}

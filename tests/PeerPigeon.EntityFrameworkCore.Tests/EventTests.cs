@@ -1,0 +1,138 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+/// <summary>Rows for <see cref="To.Subscribers"/>.</summary>
+[Trait("Category", "Long")]
+public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
+{
+    private const string Paid = "order.paid";
+
+    [Theory, OnSqlite, OnPostgres, Trait("Tier", "Commit")]
+    public async Task Each_subscriber_books_once_in_a_shared_database_although_another_instance_sends_again(Provider provider)
+    {
+        Database shared = await NewDatabaseAsync(provider);
+        Site first = await StartSiteAsync("first", database: shared);
+        Site services = await StartSiteAsync("services", database: await NewDatabaseAsync(provider));
+        await SubscribeAsync(services, "billing", offset: 100);
+        await (await SubscribeAsync(services, "shipping", offset: 200)).DisposeAsync();
+
+        first.Send(To.Subscribers, [1, 2, 3], Paid);
+        await UntilAsync(() => services.Database.Booked.Length == 3);
+        await first.Machine.StopAsync();
+        await StartSiteAsync("second", database: shared);
+        await UntilAsync(() => services.Received.Count >= 6);
+        Assert.Equal(3, shared.Outbox.Length);
+        await SubscribeAsync(services, "shipping", offset: 200);
+        await UntilAsync(() => shared.Outbox.Length == 0);
+
+        Assert.Equal([101, 102, 103, 201, 202, 203], services.Database.Booked.Order());
+    }
+
+    [Fact]
+    public async Task Row_without_a_subscriber_fails_and_one_that_waits_for_a_deleted_subscriber_is_deleted()
+    {
+        Site shop = await StartSiteAsync("shop");
+        await SubscribeAsync(shop, "billing", offset: 100);
+        IAsyncDisposable failing = shop.Mesh.Handle<int, int>(Paid, (_, _) => throw new IOException("down"), new() { Subscriber = "gone" });
+        await shop.Mesh.Queue.WaitUntilSubscribedAsync();
+        Assert.Throws<MeshException>(() => shop.Send(To.Subscriber("billing"), [0], Paid));
+
+        shop.Send(To.Subscribers, [1], "order.payed");
+        shop.Send(To.Subscribers, [2], Paid, new CallOptions { MaxAttempts = 1 });
+        await UntilStatesAsync(shop, OutboxState.Failed, OutboxState.Failed);
+        await failing.DisposeAsync();
+        await shop.Mesh.Queue.DeleteSubscriberAsync("gone");
+        await UntilStatesAsync(shop, OutboxState.Failed);
+
+        Assert.Equal("rejected: its topic has no subscriber", shop.Database.Outbox[0].Error);
+        Assert.Equal([102], shop.Database.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Rows_that_an_older_relay_has_failed_are_resumed(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+        shop.Send(To.Subscribers, [1, 2], Paid);
+        await shop.Machine.StopAsync();
+        await using Store db = shop.Database.Open();
+        await db.Set<OutboxMessage>().ExecuteUpdateAsync(set => set
+            .SetProperty(row => row.State, OutboxState.Failed)
+            .SetProperty(row => row.MessageId, (string?)null)
+            .SetProperty(row => row.Error, "FormatException: 'any:subscriber:*' is not an addressee"));
+
+        Site upgraded = await StartSiteAsync("upgraded", database: shop.Database);
+        await SubscribeAsync(upgraded, "billing", offset: 100);
+        await UntilEmptyAsync(upgraded);
+
+        Assert.Equal([101, 102], upgraded.Database.Booked.Order());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Room_without_a_disk_remembers_a_subscriber_when_every_process_restarts_and_is_not_held_up_by_it(Provider provider)
+    {
+        Tenant acme = AddTenant("acme", await NewDatabaseAsync(provider));
+        Tenant other = AddTenant("other", acme.Database);
+        Backend before = await StartBackendAsync(acme);
+        Site till = await StartTillAsync(acme);
+        await SubscribeAsync(till, "shipping", offset: 1000);
+        await UntilAsync(() => StoredSubscribers(acme) is ["1 shipping order.paid"]);
+        await till.Machine.StopAsync();
+        await before.Machine.StopAsync();
+
+        Backend backend = await StartBackendAsync(acme, other);
+        Site billing = await StartTillAsync(acme);
+        await SubscribeAsync(billing, "billing", offset: 0);
+        await backend.UseAsync(acme, (outbox, db) =>
+        {
+            for (var number = 0; number < 500; number++)
+                outbox.Add(db, To.Subscribers, Paid, number);
+            return db.SaveChangesAsync();
+        });
+        await UntilAsync(() => billing.Database.Booked.Length == 500);
+        MeshHandle neighbour = backend.Rooms.Rooms.Single(room => room.Name == other.Name);
+        Assert.Empty((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers);
+        await SubscribeAsync(billing, "shipping", offset: 1000);
+        await UntilSentAsync(acme);
+
+        Assert.Equal([.. Enumerable.Range(0, 500), .. Enumerable.Range(1000, 500)], billing.Database.Booked.Order());
+    }
+
+    [Fact]
+    public async Task Deleting_a_subscriber_or_its_tenant_deletes_the_stored_registration()
+    {
+        Tenant acme = AddTenant("acme", await NewDatabaseAsync());
+        Backend backend = await StartBackendAsync(acme);
+        Site till = await StartTillAsync(acme);
+        await SubscribeAsync(till, "billing", offset: 0);
+        await (await SubscribeAsync(till, "shipping", offset: 0)).DisposeAsync();
+        await UntilAsync(() => StoredSubscribers(acme).Length == 2);
+
+        await till.Mesh.Queue.DeleteSubscriberAsync("shipping");
+        await UntilAsync(() => StoredSubscribers(acme) is ["1 billing order.paid"]);
+        await backend.Rooms.DeleteAsync("acme");
+
+        Assert.Empty(StoredSubscribers(acme));
+    }
+
+    private static string[] StoredSubscribers(Tenant tenant) =>
+        tenant.Database.Use(db => db.Set<LeaseRow>().Where(row => row.Network.StartsWith("sub:")).Select(row => row.Holder).ToArray());
+
+    /// <summary>Books each number with an offset, through the site's inbox.</summary>
+    private static async Task<IAsyncDisposable> SubscribeAsync(Site site, string subscriber, int offset)
+    {
+        var inbox = site.Machine.Services.GetRequiredService<MeshInbox<Store>>();
+        IAsyncDisposable handler = site.Mesh.Handle<int, bool>(Paid, BookAsync, new ReceiveOptions { Subscriber = subscriber });
+        await site.Mesh.Queue.WaitUntilSubscribedAsync().WaitAsync(HangGuard);
+        return handler;
+
+        async Task<bool> BookAsync(int number, TopicMessage<int> message, CancellationToken cancel)
+        {
+            site.Received.Enqueue(message);
+            await using Store db = site.Database.Open();
+            return await inbox.HandleAsync(db, message, token => db.AddAsync(new Booking(offset + number), token).AsTask(), cancel);
+        }
+    }
+}
