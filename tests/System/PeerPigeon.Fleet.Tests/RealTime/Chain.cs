@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
 namespace Fleet.RealTime;
@@ -116,16 +115,14 @@ internal sealed class Chain : IAsyncDisposable
         TestMachine shop = AddMachine(name, machine, "shop", "Leaf");
         foreach (string file in dataFrom is null ? [] : Directory.GetFiles(DataOf(dataFrom)))
             File.Copy(file, Path.Combine(Directory.CreateDirectory(DataOf(shop)).FullName, Path.GetFileName(file)));
-        shop.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "shop");
+        shop.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "shop", replace: machine != name);
         await StartAsync(name, shop, configure);
         return shop;
     }
 
-    private Task<string> InviteAsync(string name, string role)
-    {
-        MeshRoster roster = this[Offices[0]].Mesh.Roster;
-        return roster.InviteAsync(name, [role], replace: roster.GetSnapshot().Members.Any(member => member.Name == name));
-    }
+    // The admin's snapshot cannot tell whether the name is taken, because it may still be fetching a roster that was damaged.
+    private Task<string> InviteAsync(string name, string role, bool replace = false) =>
+        this[Offices[0]].Mesh.Roster.InviteAsync(name, [role], replace: replace);
 
     private TestMachine AddMachine(string name, string machineName, string role, string nodeType)
     {
