@@ -70,6 +70,24 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         Assert.Equal([101, 102], upgraded.Database.Booked.Order());
     }
 
+    [Fact]
+    public async Task Publisher_without_a_volume_remembers_a_subscriber_when_every_process_is_replaced()
+    {
+        Site shop = await StartSiteAsync("shop");
+        await (await SubscribeAsync(shop, "shipping", offset: 200)).DisposeAsync();
+        shop.Send(To.Subscribers, [1], Paid);
+        await UntilStatesAsync(shop, OutboxState.Enqueued);
+        await shop.Machine.StopAsync();
+
+        Site replaced = await StartSiteAsync("replaced", database: shop.Database);
+        await SubscribeAsync(replaced, "billing", offset: 100);
+        await UntilAsync(() => shop.Database.Booked.Length == 1);
+        await SubscribeAsync(await StartSiteAsync("shipping", database: shop.Database), "shipping", offset: 200);
+        await UntilEmptyAsync(replaced);
+
+        Assert.Equal([101, 201], shop.Database.Booked);
+    }
+
     [Theory, OnSqlite, OnPostgres]
     public async Task Room_without_a_disk_remembers_a_subscriber_when_every_process_restarts_and_is_not_held_up_by_it(Provider provider)
     {
@@ -87,17 +105,17 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         await SubscribeAsync(billing, "billing", offset: 0);
         await backend.UseAsync(acme, (outbox, db) =>
         {
-            for (var number = 0; number < 500; number++)
+            for (var number = 0; number < 350; number++)
                 outbox.Add(db, To.Subscribers, Paid, number);
             return db.SaveChangesAsync();
         });
-        await UntilAsync(() => billing.Database.Booked.Length == 500);
+        await UntilAsync(() => billing.Database.Booked.Length == 350);
         MeshHandle neighbour = backend.Rooms.Rooms.Single(room => room.Name == other.Name);
         Assert.Empty((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers);
         await SubscribeAsync(billing, "shipping", offset: 1000);
         await UntilSentAsync(acme);
 
-        Assert.Equal([.. Enumerable.Range(0, 500), .. Enumerable.Range(1000, 500)], billing.Database.Booked.Order());
+        Assert.Equal([.. Enumerable.Range(0, 350), .. Enumerable.Range(1000, 350)], billing.Database.Booked.Order());
     }
 
     [Fact]

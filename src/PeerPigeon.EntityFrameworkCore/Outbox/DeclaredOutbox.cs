@@ -14,6 +14,7 @@ internal sealed class DeclaredOutbox<TContext>(
 {
     private readonly OutboxNetworks<TContext> _networks = new(undecorated, scopes);
     private readonly OutboxDatabases<TContext> _databases = new(scopes);
+    private readonly StoredSubscribers _subscribers = new(StoredSubscribers.DeclaredPrefix, undecorated);
     private LeasedRelay? _relay;
     private long _checkedAt = environment.Time.GetTimestamp();
     private long? _cleanedAt, _signalReadAt;
@@ -35,6 +36,7 @@ internal sealed class DeclaredOutbox<TContext>(
 
     public async Task RunAsync(CancellationToken stop)
     {
+        _subscribers.Start(Wake);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -78,6 +80,8 @@ internal sealed class DeclaredOutbox<TContext>(
             _relay = new(this, home, Environment);
         }
 
+        if (_subscribers.IsDue)
+            await _subscribers.SyncAsync(db, home, stop);
         await ReadSignalIfDueAsync(db, home, stop);
         return await _relay.StepAsync(db, stop);
     }

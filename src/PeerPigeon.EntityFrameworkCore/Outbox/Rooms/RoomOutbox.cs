@@ -28,7 +28,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     private PeerPigeonMesh Peer => (PeerPigeonMesh)Mesh;
 
-    private StoredSubscribers Subscribers => field ??= new(_rows, Peer);
+    private StoredSubscribers Subscribers => field ??= new(_rows.SubscriberPrefix, Peer);
 
     private MeshOutboxOptions Options => Environment.Options;
 
@@ -88,7 +88,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         bool isStalled = _stall.IsStalled || _poller?.Value.IsStalled == true;
         if (!isStalled || Monitor.IsFailing)
-            return Subscribers.Problem is { } unstored ? Monitor.Latest with { Problems = [.. Monitor.Latest.Problems, unstored] } : Monitor.Latest;
+            return Monitor.Latest;
         string problem = $"the outbox has waited more than {StallWatch.Limit.TotalSeconds} s for its database; check that it is up and reachable";
         return Monitor.Latest with { Problems = [problem] };
     }
@@ -125,7 +125,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         using IDisposable? logScope = Environment.Logger.BeginScope(new KeyValuePair<string, object?>[] { new("Room", Name) });
         TimeSpan pause = Options.PollInterval;
-        Peer.QueueView.RegistryChanged += OnRegistryChanged;
+        Subscribers.Start(Wake);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -148,14 +148,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
             }
         }
 
-        Peer.QueueView.RegistryChanged -= OnRegistryChanged;
         await LeaveDatabaseAsync();
-    }
-
-    private void OnRegistryChanged()
-    {
-        if (Subscribers.IsDue)
-            Wake();
     }
 
     // Many tenants can have a till that is off for the night. The lease is still renewed in time.

@@ -39,12 +39,6 @@ internal sealed class RoomRows(string room)
             .Where(row => row.Options.StartsWith(label) || (row.Network == network && !row.Options.StartsWith(AnyRoomLabel)));
     }
 
-    public IQueryable<LeaseRow> SubscribersIn(DbContext db)
-    {
-        string prefix = SubscriberPrefix;
-        return db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(prefix));
-    }
-
     /// <summary>Counts the messages that the room has added in other networks. It reads the whole table.</summary>
     public Task<int> CountForeignAsync(DbContext db, NetworkName home, CancellationToken cancel) =>
         MessagesIn(db).CountAsync(row => row.Network != home.WireName, cancel);
@@ -164,7 +158,7 @@ internal sealed class RoomRows(string room)
         IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
         await db.DeleteAsync(leases.Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
-        await db.DeleteAsync(SubscribersIn(db), cancel);
+        await db.DeleteAsync(StoredSubscribers.RowsOf(db, SubscriberPrefix), cancel);
         await db.DeleteInPagesAsync(messages, row => row.Sequence, row => row.Sequence, cancel);
         IQueryable<LeaseRow> keys = leases.Where(key => key.Network.StartsWith(keyPrefix) && !remaining.Any(row => row.Id == key.Version));
         await db.DeleteInPagesAsync(keys, key => key.Network, key => key.Network, cancel);

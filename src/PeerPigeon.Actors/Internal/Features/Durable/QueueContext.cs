@@ -117,8 +117,7 @@ internal sealed class QueueContext
         ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
         : Clock.Now - _createdAt < Mesh.Settings.Documents.CatchUpTimeout;
 
-    /// <summary>Whether a room's outbox sends through this peer, which has no state directory.</summary>
-    public bool SendsFromMemory => Queue.HasRoomOutbox && !Mesh.HasState;
+    private bool SendsFromMemory => Queue.HasRoomOutbox && !Mesh.HasState;
 
     /// <summary>When the deduplication key of a finished message ends, unless the message has content.</summary>
     public long KeyEndOf(IArchivable finished) => finished.FinishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);

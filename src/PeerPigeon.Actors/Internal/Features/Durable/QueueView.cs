@@ -28,8 +28,8 @@ internal sealed class QueueView
     /// <summary>The subscribers of the home network, for an outbox that keeps them in its database.</summary>
     internal volatile RegistrationSet Registry = RegistrationSet.Empty;
 
-    /// <summary>Whether that outbox has supplied those that its database had.</summary>
-    internal volatile bool HasRestoredRegistry;
+    /// <summary>Whether there is such an outbox, and whether it has supplied those that its database had.</summary>
+    internal volatile bool HasOutbox, HasRestoredRegistry;
 
     /// <summary>Raised on the durable actor when <see cref="Registry"/> has changed.</summary>
     public event Action? RegistryChanged;
@@ -41,6 +41,9 @@ internal sealed class QueueView
 
     /// <summary>The problems of messages that are still in an application's outbox, by the type of its database.</summary>
     public ConcurrentDictionary<Type, string[]> OutboxProblems { get; } = new();
+
+    /// <summary>If every process has lost its state, only the outbox's database still has the subscribers that are off.</summary>
+    public bool AwaitsStoredRegistry => HasOutbox && !HasRestoredRegistry;
 
     /// <summary>All <see cref="Warnings"/>; null if there is none.</summary>
     public string? Warning => Warnings is [_, ..] all ? string.Join(". ", all) : null;

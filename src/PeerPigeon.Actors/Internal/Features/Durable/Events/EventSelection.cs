@@ -19,10 +19,7 @@ internal sealed class EventSelection(QueueContext context, DurableOutbox outbox,
 
     /// <summary>Whether this peer knows all subscribers, as far as it can tell.</summary>
     /// <remarks>Without another member's registry, its own may be old or incomplete. A peer that is the only service has no other.</remarks>
-    public bool IsCaughtUp => sync.HasMerged && !AwaitsDatabase && (sync.HasSources ? sync.HasReached : own.RunsAll);
-
-    // If every process has restarted, only the outbox's database still has the subscribers that are off.
-    private bool AwaitsDatabase => context.SendsFromMemory && !context.Queue.HasRestoredRegistry;
+    public bool IsCaughtUp => sync.HasMerged && !context.Queue.AwaitsStoredRegistry && (sync.HasSources ? sync.HasReached : own.RunsAll);
 
     /// <summary>Makes the parts of a new event, and records them in it.</summary>
     /// <param name="createPart">Makes the part for one subscriber, or the open one.</param>

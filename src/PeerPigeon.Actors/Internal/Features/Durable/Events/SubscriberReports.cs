@@ -10,7 +10,9 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
 
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
+    // Since when events have been open without any being completed.
     private MonotonicTime? _openSince;
+    private long _selected;
 
     /// <summary>The time until <see cref="Review"/> may find a problem without any other change; null for never.</summary>
     public TimeSpan? NextReview { get; private set; }
@@ -53,13 +55,27 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
 
     private string? ReviewOpenEvents()
     {
-        _openSince = table.OpenEvents > 0 && IsOnline ? _openSince ?? context.Clock.Now : null;
-        if (_openSince is not { } since || !HasPassed(context.Clock.Now - since, BlockedTopics.StartupTime))
+        long selected = table.Addressees.GetValueOrDefault(To.Subscribers)?[QueueState.Handled] ?? 0;
+        bool isWaiting = table.OpenEvents > 0 && IsOnline;
+        if (!isWaiting || selected != _selected)
+            _openSince = null;
+        _selected = selected;
+        if (!isWaiting)
             return null;
-        string cause = sync.HasSources
+
+        _openSince ??= context.Clock.Now;
+        return HasPassed(context.Clock.Now - _openSince, BlockedTopics.StartupTime)
+            ? $"{table.OpenEvents} events wait for the selection of their subscribers, because {ExplainOpenEvents()}"
+            : null;
+    }
+
+    private string ExplainOpenEvents()
+    {
+        if (registry.Stored.Digest != 0 && context.Queue.AwaitsStoredRegistry)
+            return "the outbox has not read the subscribers in its database; check the outbox's health";
+        return sync.HasSources
             ? "this peer cannot fetch the subscribers from a member; check the members' health"
             : "no other member that knows the network's subscribers is present; start a subscriber, or cancel the events";
-        return $"{table.OpenEvents} events wait for the selection of their subscribers, because {cause}";
     }
 
     private string? ReviewAbsent(SubscriberStatus[] absent)

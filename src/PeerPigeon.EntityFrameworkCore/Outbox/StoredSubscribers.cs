@@ -6,32 +6,47 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Keeps the subscribers of a room without a state directory in its database, so that they outlast a restart of every process.</summary>
+/// <summary>Keeps the subscribers of a network in the outbox's database, so that they last as long as the events that wait for them.</summary>
 /// <remarks>
 /// Each version of a registration is a <see cref="LeaseRow"/>, whose <c>Holder</c> has the version, the subscriber and the pattern. Its
 /// <c>Version</c> is the hash of the network. Rows are only inserted and deleted, so replicas need no coordination.
 /// </remarks>
-internal sealed class StoredSubscribers(RoomRows room, PeerPigeonMesh mesh)
+/// <param name="prefix">Begins the keys of its rows.</param>
+/// <param name="mesh">Has the registry.</param>
+internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh)
 {
+    public const string DeclaredPrefix = "sub:mesh:";
+
     // With it, a row's name is no longer than those of the other rows.
     private const int HashLength = 16;
 
     private long _storedDigest;
 
-    /// <summary>Whether the registry or the database may have something that the other lacks. A room without subscribers makes no query.</summary>
-    public bool IsDue => mesh.View.Stores is null && Queue.Registry.Digest != 0 && !IsStored;
-
-    /// <summary>Why a subscriber is not stored; null if all are.</summary>
-    public string? Problem { get; private set; }
+    /// <summary>Whether the registry or the database may have something that the other lacks. Without subscribers, no query is made.</summary>
+    public bool IsDue => Queue.Registry.Digest != 0 && !IsStored;
 
     private bool IsStored => Queue.HasRestoredRegistry && Queue.Registry.Digest == _storedDigest;
 
     private QueueView Queue => mesh.QueueView;
 
+    public static IQueryable<LeaseRow> RowsOf(DbContext db, string prefix) => db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(prefix));
+
+    /// <summary>Keeps the mesh's events open until the first <see cref="SyncAsync"/>.</summary>
+    /// <param name="wake">Called whenever that is due.</param>
+    public void Start(Action wake)
+    {
+        Queue.HasOutbox = true;
+        Queue.RegistryChanged += () =>
+        {
+            if (IsDue)
+                wake();
+        };
+    }
+
     public async Task SyncAsync(DbContext db, NetworkName home, CancellationToken cancel)
     {
         Guid network = Tables.Hash(home.WireName);
-        List<LeaseRow> rows = await room.SubscribersIn(db).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
+        List<LeaseRow> rows = await RowsOf(db, prefix).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
         Dictionary<SubscriberTopic, long> versions = rows.Select(Parse).OfType<Registration>().GroupBy(entry => entry.Topic)
             .ToDictionary(topic => topic.Key, topic => topic.Max(entry => entry.Version));
         await mesh.RestoreRegistryAsync(home, versions, cancel);
@@ -39,7 +54,7 @@ internal sealed class StoredSubscribers(RoomRows room, PeerPigeonMesh mesh)
         RegistrationSet registry = Queue.Registry;
         if (mesh.OriginalNetworkName != home)
             return;
-        Problem = null;
+        mesh.ReportOutbox(typeof(StoredSubscribers), []);
         foreach (Registration entry in registry.Registered.Where(entry => entry.Version > versions.GetValueOrDefault(entry.Topic)))
             await InsertAsync(db, entry, network, cancel);
 
@@ -66,12 +81,13 @@ internal sealed class StoredSubscribers(RoomRows room, PeerPigeonMesh mesh)
         string text = FormattableString.Invariant($"{entry.Version} {entry.Topic.Subscriber} {entry.Topic.Pattern}");
         if (!OutboxColumns.HasRoom<LeaseRow>(db, nameof(LeaseRow.Holder), text))
         {
-            Problem = $"the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}' would be forgotten if every process restarted, because "
-                + $"PeerPigeonOutboxLease.Holder is too short for it; widen that column to {text.Length} characters";
+            string problem = $"the outbox cannot remember the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}'; widen the column "
+                + $"PeerPigeonOutboxLease.Holder to {text.Length} characters";
+            mesh.ReportOutbox(typeof(StoredSubscribers), [problem]);
             return;
         }
 
-        string name = room.SubscriberPrefix + $"{Tables.Hash($"{network} {text}"):N}"[..HashLength];
+        string name = prefix + $"{Tables.Hash($"{network} {text}"):N}"[..HashLength];
         LeaseRow row = new() { Network = name, Holder = text, Version = network };
         await db.TryInsertAsync(row, db.AllRows<LeaseRow>().Where(other => other.Network == name), cancel);
     }
