@@ -1,5 +1,6 @@
 using System.Globalization;
 using PeerPigeon.Benchmarks;
+using PeerPigeon.Benchmarks.Ledgers;
 
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 
@@ -24,6 +25,12 @@ if (args is ["--client", var product, var url, var serializer, var role])
 if (args is ["--queue-client", var queue, var server, var side, var directory])
 {
     await QueueClient.RunAsync(Enum.Parse<QueueProduct>(queue), server, side, directory);
+    return 0;
+}
+
+if (args is [LedgerLab.ClientOption, var ledgerRole, var connection, var ledgerHub, var ledgerState])
+{
+    await new MeshLedgerClient(ledgerRole, connection, ledgerHub, ledgerState).RunAsync();
     return 0;
 }
 

@@ -1,12 +1,18 @@
+using System.Diagnostics;
 using System.Globalization;
 using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Another process of this program. It prints a line when it is ready, and answers each command with a number.</summary>
-internal sealed class ClientProcess(string[] arguments, CancellationToken stop) : IAsyncDisposable
+/// <summary>Another process, by default of this program. It prints a line when it is ready, and answers each command with a number.</summary>
+internal sealed class ClientProcess(ProcessStartInfo start, CancellationToken stop) : IAsyncDisposable
 {
-    private readonly ChildProcess _process = new(OwnProgram.With(typeof(ClientProcess).Assembly.Location, arguments));
+    private readonly ChildProcess _process = new(start);
+
+    public ClientProcess(string[] arguments, CancellationToken stop)
+        : this(OwnProgram.With(typeof(ClientProcess).Assembly.Location, arguments), stop)
+    {
+    }
 
     public TimeSpan CpuTime => _process.Cpu;
 
