@@ -5,12 +5,13 @@ namespace PeerPigeon.Actors.Tests;
 
 public sealed class IgnoredOptionTests : MessagingSpec
 {
-    private const string Durable = "AcceptChangedId CancelOnWorkTimeout DeduplicationKey MaxAttempts StrictOrder WorkTimeout";
+    private const string Durable = "AcceptChangedId CancelOnWorkTimeout DeduplicationKey MaxAttempts NotBefore OrderingKey StrictOrder WorkTimeout";
 
     private static readonly CallOptions Everything = new()
     {
         Timeout = TimeSpan.FromSeconds(5), Idempotent = true, IncludeAbsent = true, InGlobal = true, AcceptChangedId = true, DeduplicationKey = "key",
         MaxAttempts = 3, StrictOrder = true, WorkTimeout = TimeSpan.FromMinutes(1), CancelOnWorkTimeout = false,
+        OrderingKey = "order", NotBefore = DateTimeOffset.UnixEpoch,
         Serializer = PayloadSerializer.NewtonsoftJson, Headers = new Dictionary<string, string>(StringComparer.Ordinal) { ["a"] = "b" },
     };
 
@@ -79,8 +80,21 @@ public sealed class IgnoredOptionTests : MessagingSpec
         "publish" => _caller.Mesh.PublishAsync("news", 1, options),
         "ask" => _caller.Mesh.AskAsync<string>(To.Any, "work", 1, options),
         "ask all" => _caller.Mesh.AskAllAsync<string>(To.All, "work", 1, options).ToListAsync().AsTask(),
-        _ => _caller.Mesh.EnqueueAsync(To.Any, "work", 1, TimeSpan.FromHours(1), options),
+        _ => EnqueueAsync(options),
     };
+
+    // These three options exclude each other.
+    private async Task EnqueueAsync(CallOptions options)
+    {
+        CallOptions[] variants =
+        [
+            options with { OrderingKey = null, NotBefore = null },
+            options with { StrictOrder = false, NotBefore = null },
+            options with { StrictOrder = false, OrderingKey = null },
+        ];
+        foreach (CallOptions variant in variants)
+            await _caller.Mesh.EnqueueAsync(To.Any, "work", 1, TimeSpan.FromHours(1), variant);
+    }
 
     // Each warning begins with the option, as in "CallOptions.Timeout has no effect".
     private string[] Reported() => [.. _warnings.Of(MeshLog.OptionIgnored).Select(warning => warning.Split('.', ' ')[1])];
