@@ -119,6 +119,33 @@ public sealed class MediatorTests : MessagingSpec
     }
 
     [Fact]
+    public void Actor_serves_two_subscribers_of_one_topic_until_it_unsubscribes()
+    {
+        Call<SubscribeAck>(_edge, new Serve<int>("order.paid", _actor, new() { Subscriber = "billing" }));
+        Call<SubscribeAck>(_edge, new Serve<int>("order.paid", _actor, new() { Subscriber = "shipping" }));
+        World.Run(() => _edge.Mesh.Queue.WaitUntilSubscribedAsync());
+
+        EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Subscribers, "order.paid", 1, TimeSpan.FromHours(1)));
+        World.Run(() => _office.Mesh.WaitForReceiptAsync(sent.MessageId));
+        Call<UnsubscribeAck>(_edge, new Unsubscribe("order.paid", _actor));
+        Call<EnqueuedMessage>(_office, new Enqueue(To.Subscribers, "order.paid", 2, TimeSpan.FromHours(1)));
+        Pass(10);
+
+        Assert.Equal(["billing", "shipping"], _received.Cast<TopicMessage<int>>().Select(message => message.Subscriber).Order());
+        Assert.Equal([1, 1], World.Run(() => _office.Mesh.Queue.GetUsageAsync()).Subscribers.Select(subscriber => subscriber.Waiting));
+    }
+
+    [Fact]
+    public void Subscription_and_request_that_name_subscribers_fail()
+    {
+        Subscribe<int> subscribe = new("order.paid", _actor, new() { Subscriber = "billing" });
+
+        Assert.Contains("MeshPubSub.Serve", Fails(MeshErrors.BadContent, () => Call<SubscribeAck>(_edge, subscribe)).Message);
+        Fails(MeshErrors.BadContent, () => Call<SubscribeAck>(_edge, subscribe));
+        Fails(MeshErrors.BadContent, () => Call<object>(_office, new Request<int>(To.Subscribers, "order.paid", 1)));
+    }
+
+    [Fact]
     public void Durable_message_is_delivered_again_if_the_actor_never_replies()
     {
         Call<SubscribeAck>(_edge, new Serve<string>("ignored", _actor) { RedeliverAfter = TimeSpan.FromMinutes(2) });

@@ -39,7 +39,7 @@ public sealed partial class MeshPubSub
                 : throw new ArgumentOutOfRangeException(nameof(value), value, "RedeliverAfter must be positive and at most one day");
         } = TimeSpan.FromMinutes(1);
 
-        Registration IRegistration.Key => new(Handler, Topic, RegistrationKind.Handler);
+        Registration IRegistration.Key => new(Handler, Topic, RegistrationKind.Handler) { Subscriber = Options?.Subscriber };
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
@@ -70,7 +71,10 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh, string? room) : Untype
         // The successor of a handler can register before the mediator has received Terminated.
         EndAll(other => other == key || (other.Has(key.Topic) && _active[other].Mailbox.IsTerminated));
         var stop = new CancellationTokenSource();
-        _ = command.RunAsync(mesh, mailbox, stop.Token);
+
+        // A subscription is added by its loop, so a refusal ends that task at once.
+        if (command.RunAsync(mesh, mailbox, stop.Token).Exception?.InnerException is MeshException refusal)
+            ExceptionDispatchInfo.Throw(refusal);
         _active[key] = (command, mailbox, stop);
     }
 

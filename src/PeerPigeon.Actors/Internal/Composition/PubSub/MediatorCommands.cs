@@ -32,9 +32,13 @@ internal enum RegistrationKind
 /// <summary>Identifies one feed of an actor. The topic is null for events and messages.</summary>
 internal readonly record struct Registration(IActorRef Actor, string? Topic, RegistrationKind Kind)
 {
+    /// <summary>The durable subscriber of a handler. An actor can serve one topic for several.</summary>
+    public string? Subscriber { get; init; }
+
     public bool Has(string? topic) => Topics.Comparer.Equals(Topic, topic);
 
-    public bool Equals(Registration other) => Equals(Actor, other.Actor) && Has(other.Topic) && Kind == other.Kind;
+    public bool Equals(Registration other) =>
+        Equals(Actor, other.Actor) && Has(other.Topic) && Kind == other.Kind && Subscriber == other.Subscriber;
 
     public override int GetHashCode() => (Actor?.GetHashCode() ?? 0) ^ (Topic is null ? 0 : Topics.Comparer.GetHashCode(Topic));
 }
