@@ -62,7 +62,7 @@ public sealed partial class MeshRoster
     }
 
     /// <summary>The durable messages of a member. An admin can list, retry and cancel them, and the member logs each change.</summary>
-    /// <remarks>Reading their content, purging and decrypting fail with <see cref="MeshErrors.Forbidden"/>.</remarks>
+    /// <remarks>Reading their content, purging, decrypting and deleting a subscriber fail with <see cref="MeshErrors.Forbidden"/>.</remarks>
     public IMeshQueue QueueOf(To member)
     {
         _ = Network;

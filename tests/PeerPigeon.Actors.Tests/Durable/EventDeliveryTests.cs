@@ -217,6 +217,8 @@ public sealed class EventDeliveryTests() : EventSpec("peerpigeon.storage.queue-w
         Fails(MeshErrors.BadContent, () => World.Run(async () => await Edge.Mesh.SubscribeAsync<int>(Paid, options).FirstAsync()));
         Fails(MeshErrors.BadContent, () => Ask(Office, To.Subscribers, Paid));
         Fails(MeshErrors.BadContent, () => AskAll(Office, To.Subscribers, Paid));
+        Fails(MeshErrors.BadContent, () => World.Run(() => Office.Mesh.WaitUntilKnownAsync(To.Subscribers)));
+        Fails(MeshErrors.BadContent, () => World.Run(() => Office.Mesh.ResolveAsync(To.Subscriber("billing"))));
         Fails(MeshErrors.BadContent, () => Enqueue(1, Paid, to: To.Subscriber("billing")));
         Fails(MeshErrors.NoState, () => Raise(1, from: Add("diskless")));
     }

@@ -1,6 +1,8 @@
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
@@ -91,6 +93,47 @@ public sealed class RemoteAdministrationTests : ChainSpec
         Fails(MeshErrors.Forbidden, () => World.Run(() => queue.GetContentAsync(first)));
         Fails(MeshErrors.Forbidden, () => World.Run(() => queue.PurgeAllAsync()));
         Assert.Contains("at the member named 'shop-1'", Assert.Throws<MeshException>(() => World.Run(() => queue.RetryAsync("x"))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Admin_retries_one_subscriber_at_a_shop_and_deletes_another_at_its_own_peer()
+    {
+        Open(shops: 1);
+        IAsyncDisposable[] handlers = [Fail("billing"), Fail("shipping")];
+        World.Run(() => Offices[1].Mesh.Queue.WaitUntilSubscribedAsync());
+        foreach (To to in (To[])[To.Subscribers, To.Any])
+            World.Run(() => Shops[0].Mesh.EnqueueAsync(to, "sales", 1, TimeSpan.FromDays(1), new() { MaxAttempts = 1 }));
+        Pass(60);
+        IMeshQueue queue = Office.Mesh.Roster.QueueOf(Shop);
+
+        SubscriberStatus billing = World.Run(() => queue.GetUsageAsync()).Subscribers[0];
+        Assert.Equal(("billing", "sales", Offices[1].Id, 1), (billing.Name, billing.Topics.Single(), billing.Replicas.Single(), billing.Failed));
+        Assert.Equal(1, World.Run(() => queue.RetryAllAsync(new() { To = To.Subscriber("billing") })));
+        Assert.Equal(["subscriber:shipping"], Addressees(To.Subscriber("shipping")));
+        Assert.Equal(["subscriber:billing", "subscriber:shipping"], Addressees(To.Subscribers));
+
+        World.Run(() => handlers[1].DisposeAsync().AsTask());
+        Pass(30);
+        Fails(MeshErrors.Forbidden, () => World.Run(() => queue.DeleteSubscriberAsync("shipping")));
+        World.Run(() => Office.Mesh.Queue.DeleteSubscriberAsync("shipping"));
+        Pass(30);
+        Assert.Equal(["subscriber:billing"], Addressees(To.Subscribers));
+
+        IAsyncDisposable Fail(string subscriber) =>
+            Offices[1].Mesh.Handle<int, int>("sales", (_, _) => throw new IOException("jam"), new() { Subscriber = subscriber });
+
+        string[] Addressees(To to) =>
+            [.. World.Run(() => queue.ListAsync(new() { To = to, State = QueueState.Dead })).Select(message => message.Addressee)];
+    }
+
+    [Fact]
+    public void Older_member_cannot_mistake_a_subscriber_for_any_worker_and_its_usage_is_read()
+    {
+        RemoteRequest request = new(RemoteRequest.RetryAll) { Failed = new() { To = To.Subscriber("billing") } };
+        const string Usage = """{"usage":{"outgoing":[],"incoming":[],"custody":[],"maxBytes":1,"blocked":[],"held":[]}}""";
+
+        Assert.Contains("\"@billing\"", JsonSerializer.Serialize(request, RemoteJson.Default.RemoteRequest), StringComparison.Ordinal);
+        Assert.Empty(JsonSerializer.Deserialize(Usage, RemoteJson.Default.RemoteReply)!.Usage!.Subscribers);
     }
 
     [Fact]

@@ -238,7 +238,11 @@ public sealed record QueueUsage(
     public IReadOnlyList<QueueDepth> Held { get; init; } = [];
 
     /// <summary>The durable subscribers of the network, by name.</summary>
-    public IReadOnlyList<SubscriberStatus> Subscribers { get; init; } = [];
+    public IReadOnlyList<SubscriberStatus> Subscribers
+    {
+        get;
+        init => field = value ?? [];      // the JSON reader passes null for the answer of an older member
+    } = [];
 }
 
 /// <summary>The durable messages of one addressee or sender.</summary>

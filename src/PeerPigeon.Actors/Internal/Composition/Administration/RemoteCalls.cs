@@ -43,6 +43,8 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
     {
         if (FindOlder(member) is not null)
             throw TooOld(member, "be administered remotely");
+        if (request.SelectsSubscribers && FindPresent(member).Any(fact => !fact.Features.KeepsSubscribers))
+            throw new MeshException(MeshErrors.NoHandler, $"the {member} runs version 0.6.0 or an earlier one, which has no subscribers; upgrade it");
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, RemoteJson.Default.RemoteRequest);
         Answer answer = await messaging.AskBuiltInAsync(member, ServiceNames.Administration, body, Administration, cancellationToken);
         RemoteReply reply;
@@ -63,8 +65,10 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
         new(MeshErrors.NoHandler, $"the {member} is online, but runs version 0.4.0 or an earlier one, which cannot {what}; upgrade it");
 
     // A wildcard handler of such a member would take the request for one of its application.
-    private MemberFact? FindOlder(To member) => view.Overlay.MembersOf(view.Status.OriginalNetworkName)?.Members
-        .FirstOrDefault(fact => !fact.IsSuspected && member.Matches(fact.Id, fact.Profile) && !fact.Features.AnswersBuiltInRequests);
+    private MemberFact? FindOlder(To member) => FindPresent(member).FirstOrDefault(fact => !fact.Features.AnswersBuiltInRequests);
+
+    private IEnumerable<MemberFact> FindPresent(To member) => view.Overlay.MembersOf(view.Status.OriginalNetworkName)?.Members
+        .Where(fact => !fact.IsSuspected && member.Matches(fact.Id, fact.Profile)) ?? [];
 
     private MeshPeer? LinkTo(PeerId member) => view.Peers.Concat(view.OnDemandLinks).FirstOrDefault(link => link.PeerId.SameBytes(member));
 

@@ -17,6 +17,9 @@ internal sealed record RemoteRequest(string Operation)
     public FailedQuery? Failed { get; init; }
 
     public TimeSpan? ExpiresIn { get; init; }
+
+    [JsonIgnore]
+    public bool SelectsSubscribers => (Query?.To ?? Failed?.To) is { IsForSubscribers: true };
 }
 
 /// <summary>The answer to a <see cref="RemoteRequest"/>: an error, or the field of its operation.</summary>
@@ -55,17 +58,18 @@ internal sealed partial class RemoteJson : JsonSerializerContext
         public override void Write(Utf8JsonWriter writer, PeerId value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
     }
 
-    // A name may look like a tag, so the first character says which it is.
+    // A name may look like a tag, so the first character says which it is. Version 0.6.0 would read a subscriber's label as To.Any.
     private sealed class ToConverter : JsonConverter<To>
     {
         public override To Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString() switch
         {
             ['1', .. var member] => PeerPigeon.Actors.To.Parse(member),
             ['*', .. var group] => PeerPigeon.Actors.To.ParseGroup(group),
+            ['@', .. var subscriber] => PeerPigeon.Actors.To.ParseSubscriber(subscriber),
             _ => throw new JsonException("a selection of members is malformed"),
         };
 
         public override void Write(Utf8JsonWriter writer, To value, JsonSerializerOptions options) =>
-            writer.WriteStringValue((value.IsSingle ? "1" : "*") + value.Label);
+            writer.WriteStringValue(value.IsForSubscribers ? $"@{value.SubscriberName}" : (value.IsSingle ? "1" : "*") + value.Label);
     }
 }

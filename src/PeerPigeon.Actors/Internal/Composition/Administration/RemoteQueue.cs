@@ -53,6 +53,15 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
 
     public Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default) => Refuse<int>("decrypted");
 
+    // Nothing is lost by refusing: an admin may delete at its own peer, which signs the deletion, and every member follows.
+    public Task<IReadOnlyList<string>> DeleteSubscriberAsync(
+        string subscriber, string? topic = null, CancellationToken cancellationToken = default) =>
+        Task.FromException<IReadOnlyList<string>>(new MeshException(
+            MeshErrors.Forbidden, $"a subscriber is deleted for all members at once, not only at the {member}; use this peer's own Queue"));
+
+    public Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default) => Task.FromException(new MeshException(
+        MeshErrors.Forbidden, $"only a replica can wait for its registrations; run this at the {member}, or list them with GetUsageAsync"));
+
     private Task<RemoteReply> RunAsync(RemoteRequest request, CancellationToken cancellationToken) =>
         calls.RunAsync(member, request, cancellationToken);
 

@@ -426,7 +426,9 @@ internal sealed class MessagingCalls
 
     private static void RequireMembers(INetworkCall call)
     {
-        if (call is OutgoingCall { To.IsForSubscribers: true } or Lookup { To.IsForSubscribers: true })
+        bool selectsSubscribers = call is OutgoingCall { To.IsForSubscribers: true } or Lookup { To.IsForSubscribers: true }
+            or ConfirmProfile { Members.IsForSubscribers: true, IsInternal: false };
+        if (selectsSubscribers)
             throw new MeshException(MeshErrors.BadContent, "only durable messages go to subscribers; use EnqueueAsync, or select members");
     }
 

@@ -171,7 +171,8 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     private bool Matches(IncomingMessage message, To from, QueueState? state)
     {
         bool matchesState = state is null || state == StateOf(message);
-        return matchesState && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
+        bool selectsAll = !from.IsSingle && !from.IsForSubscribers;
+        return matchesState && (selectsAll || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
     }
 
     private IncomingMessage[] Choose(string? messageId, FailedQuery query)

@@ -27,5 +27,11 @@ internal static class ConsumerSpans
     }
 
     private static KeyValuePair<string, object?>[] TagsOf(Delivery delivery) =>
-        [.. TopicTags(delivery.Payload.Topic), new("peerpigeon.from", delivery.From.ToString()), .. RoomTags.ForSpan(delivery.Context.Mesh.Room)];
+    [
+        .. TopicTags(delivery.Payload.Topic), new("peerpigeon.from", delivery.From.ToString()), .. RoomTags.ForSpan(delivery.Context.Mesh.Room),
+        .. SubscriberTags(delivery.Subscriber),
+    ];
+
+    private static KeyValuePair<string, object?>[] SubscriberTags(string? subscriber) =>
+        subscriber is null ? [] : [new("messaging.consumer.group.name", subscriber)];
 }
