@@ -11,6 +11,8 @@ public sealed class DurableWireTests : DurableSpec
 {
     private static readonly DurableId Id = new(1, new(ulong.MaxValue, 2), 3);
 
+    private static readonly Registration Entry = new(new("billing", "order.*"), 1, default, new byte[] { 7 });
+
     [Fact]
     public void Packets_survive_encoding_and_damaged_ones_never_throw()
     {
@@ -22,6 +24,8 @@ public sealed class DurableWireTests : DurableSpec
             new QueuePacket.Handled(Id, Id, 1), new QueuePacket.Handled(Id, Id with { Sequence = 9 }, 2), new QueuePacket.Confirmed(Id),
             new QueuePacket.Assign(Id, 1, TimeSpan.FromHours(2), new byte[3]),
             new QueuePacket.WorkReport(Id, 1, WorkStatus.Failed) { Concurrency = 2, MaxAttempts = 3, RetryAfter = TimeSpan.FromHours(4) },
+            new QueuePacket.RegistryQuery((1L << 52) - 1, 64), new QueuePacket.RegistryPage(5, 64, IsLast: false, []),
+            new QueuePacket.RegistryPage(5, 0, IsLast: true, [Entry, Entry with { Topic = new("büro", ">"), Version = Registration.MaxVersion }]),
         ];
         Random random = new(1);
         foreach (byte[] bytes in packets.Select(packet => packet.Encode().ToArray()))
@@ -35,6 +39,61 @@ public sealed class DurableWireTests : DurableSpec
                 Assert.Null(Record.Exception(() => (QueuePacket.Read(damaged), MessageContent.Read(damaged))));
             }
         }
+    }
+
+    [Fact]
+    public void Registry_packets_have_fixed_bytes()
+    {
+        string author = new('0', 40);
+
+        Assert.Equal("0EAC0240", Convert.ToHexString(new QueuePacket.RegistryQuery(300, 64).Encode().Span));
+        Assert.Equal(
+            "0F05000101" + "0762696C6C696E67" + "076F726465722E2A" + $"01{author}0107",
+            Convert.ToHexString(new QueuePacket.RegistryPage(5, 0, IsLast: true, [Entry]).Encode().Span));
+    }
+
+    [Fact]
+    public void Subscriber_is_appended_to_an_assignment_and_a_part_of_it_is_refused()
+    {
+        QueuePacket.Assign work = new(Id, 1, TimeSpan.FromHours(2), new byte[3]);
+        byte[] plain = work.Encode().ToArray();
+        byte[] part = (work with { Subscriber = "billing" }).Encode().ToArray();
+
+        Assert.Equal([.. plain, 7, .. "billing"u8], part);
+        Assert.Null(Assert.IsType<QueuePacket.Assign>(QueuePacket.Read(plain)).Subscriber);
+        Assert.Equal("billing", Assert.IsType<QueuePacket.Assign>(QueuePacket.Read(part)).Subscriber);
+        Assert.All(Enumerable.Range(plain.Length + 1, 7), length => Assert.Null(QueuePacket.Read(part.AsMemory(0, length))));
+        Assert.Null(QueuePacket.Read((work with { Subscriber = new('x', Registration.MaxNameBytes + 1) }).Encode()));
+    }
+
+    [Fact]
+    public void Registry_page_skips_malformed_entries_and_has_a_limit()
+    {
+        Registration[] malformed =
+        [
+            Entry with { Topic = new("", "a") }, Entry with { Topic = new("*", "a") }, Entry with { Topic = new("a=b", "a") },
+            Entry with { Topic = new("a\u001b[2J", "a") }, Entry with { Topic = new("billing", "a..b") }, Entry with { Version = 0 },
+            Entry with { Signature = new byte[129] },
+        ];
+
+        Assert.Equal(Entry.Topic, Assert.Single(Assert.IsType<QueuePacket.RegistryPage>(ReadPage([.. malformed, Entry])).Entries).Topic);
+        Assert.Null(ReadPage([Entry with { Version = Registration.MaxVersion + 1 }]));
+        Assert.NotNull(ReadPage([.. Enumerable.Repeat(Entry, QueuePacket.RegistryPage.MaxEntries)]));
+        Assert.Null(ReadPage([.. Enumerable.Repeat(Entry, QueuePacket.RegistryPage.MaxEntries + 1)]));
+
+        static QueuePacket? ReadPage(Registration[] entries) => QueuePacket.Read(new QueuePacket.RegistryPage(1, 0, true, [.. entries]).Encode());
+    }
+
+    [Fact]
+    public void Unsolicited_registry_packets_change_nothing()
+    {
+        Send(Edge, Office, new QueuePacket.RegistryPage(Entry.Hash, 0, IsLast: true, [Entry]));
+        Send(Edge, Office, new QueuePacket.RegistryQuery(1, int.MaxValue));
+        Pass(10);
+
+        Assert.Empty(UsageOf(Office).Subscribers);
+        Serve(Edge);
+        AwaitReceipt(Enqueue(1));
     }
 
     [Fact]

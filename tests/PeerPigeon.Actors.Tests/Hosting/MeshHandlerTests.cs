@@ -60,6 +60,30 @@ public sealed class MeshHandlerTests : IAsyncLifetime
 
     [Fact]
     [Trait("Tier", "Commit")]
+    public async Task Two_subscribers_of_one_topic_in_one_host_each_get_the_event()
+    {
+        await StartAsync(services =>
+        {
+            services.AddMeshHandler("order.paid", Bill, new ReceiveOptions { Subscriber = "billing" });
+            services.AddMeshHandler("order.paid", Ship, new ReceiveOptions { Subscriber = "shipping" });
+            Assert.Throws<ArgumentException>(() => services.AddMeshHandler("order.paid", Ship, new ReceiveOptions { Subscriber = "billing" }));
+            Assert.Throws<ArgumentException>(() => services.AddMeshHandler("order.paid", Ship));
+        });
+        await Of(_office).Queue.WaitUntilSubscribedAsync().WaitAsync(HangGuard);
+
+        await DeliverAsync(To.Subscribers, "order.paid", "1041");
+
+        Assert.Equal(["billed 1041 as billing", "shipped 1041 as shipping"], (await ReadAsync(2)).Order(StringComparer.Ordinal));
+        await _office.StopAsync();
+        Assert.False(_events.Reader.TryRead(out string? extra), extra);
+
+        void Bill(TopicMessage<string> order) => Note($"billed {order.Value} as {order.Subscriber}");
+
+        void Ship(TopicMessage<string> order) => Note($"shipped {order.Value} as {order.Subscriber}");
+    }
+
+    [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Batch_shares_one_scope_and_other_kinds_of_message_are_batches_of_one()
     {
         var scopes = 0;

@@ -10,7 +10,9 @@ public sealed class SessionCodecTests
         Name = "büro",
         Tags = MemberProfile.NoTags.Add("query", "a=b c"),
         Subscriptions = [new("a.*", 1), new(">", 1), new("b", 2) { IsMonitor = true }, new("b", 2) { Group = "g" }],
-        Handlers = [new("ping", 2)],
+        Handlers = [new("ping", 2), new("order.*", 2) { Subscriber = "billing" }],
+        RegistryDigest = (1L << 52) - 1,
+        IsSpreading = true,
     };
 
     private static readonly (SessionMessage Message, string Hex)[] Messages =
@@ -46,7 +48,29 @@ public sealed class SessionCodecTests
         Assert.True(MemberProfile.TryRead(Profile.ToJson(), out MemberProfile? read));
         Assert.Equal(Profile.ToJson(), read.ToJson());
         Assert.Equal(Profile.Subscriptions.AsEnumerable(), read.Subscriptions);
+        Assert.Equal(Profile.Handlers.AsEnumerable(), read.Handlers);
+        Assert.Equal((Profile.RegistryDigest, true), (read.RegistryDigest, read.IsSpreading));
         Assert.False(MemberProfile.TryRead((Profile with { Name = "a\u001b[2J" }).ToJson(), out _));
+    }
+
+    [Theory]
+    [InlineData("""  "subscribers":["","b"]  """, "- b")]
+    [InlineData("""  "subscribers":["a"]  """, "a -")]
+    [InlineData("""  "subscribers":["a","b","c"]  """, "a b")]
+    [InlineData("""  "subscribers":["*","a b"]  """, "- -")]
+    [InlineData("""  "subscribers":"a"  """, null)]
+    [InlineData("""  "subscribers":[1]  """, null)]
+    [InlineData("""  "registry":-1  """, null)]
+    [InlineData("""  "registry":"1"  """, null)]
+    [InlineData("""  "spreading":1  """, null)]
+    public void Invalid_subscriber_is_ignored_and_a_field_of_the_wrong_type_is_refused(string field, string? subscribers)
+    {
+        byte[] text = System.Text.Encoding.UTF8.GetBytes($$"""{"run":1,"version":2,"handlers":["x 1","y 2"],{{field}}}""");
+        Assert.True(RawJson.TryParse(text, ProtocolLimits.Default, out RawJson json, out _));
+
+        Assert.Equal(
+            subscribers,
+            MemberProfile.TryRead(json, out MemberProfile? read) ? string.Join(' ', read.Handlers.Select(one => one.Subscriber ?? "-")) : null);
     }
 
     [Fact, Trait("Category", Fuzz.Category)]
