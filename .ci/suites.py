@@ -19,6 +19,7 @@ MIXED_VERSIONS = {
     "transport": ["0.4.0", "0.5.0", "0.6.0"],
     "downgrade": ["0.4.0", "0.5.0"],
     "scheduling": ["0.6.0"],
+    "events": ["0.6.0"],
     "managed": ["0.4.0"],
     "fallback": ["0.4.0"],
     "counters": ["0.4.0"],

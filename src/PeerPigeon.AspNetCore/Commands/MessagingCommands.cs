@@ -11,7 +11,7 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 
     public async Task<JObject> PublishAsync(CommandFields fields, CancellationToken stop)
     {
-        if (fields.FindSelector() is { } name)
+        if (fields.WithoutSubscribers().FindSelector() is { } name)
         {
             throw new MeshException(
                 MeshErrors.BadCommand,

@@ -24,7 +24,21 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         QueueFields.Addressee(fields), fields.Text("topic"), fields.Content("content").For(mesh),
         QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
 
-    public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await Queue.GetUsageAsync(stop));
+    public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await Queue.GetUsageAsync(stop), new ReplicaNames(mesh));
+
+    public async Task<JObject> WaitUntilSubscribedAsync(CancellationToken stop)
+    {
+        await Queue.WaitUntilSubscribedAsync(stop);
+        return new() { ["subscribed"] = true };
+    }
+
+    // A misspelt topic must not delete the whole subscriber.
+    public async Task<JObject> UnsubscribeAsync(CommandFields fields, CancellationToken stop)
+    {
+        string subscriber = fields.WithOnly(["subscriber", "topic"]).Text("subscriber");
+        IReadOnlyList<string> topics = await Queue.DeleteSubscriberAsync(subscriber, fields.OptionalText("topic"), stop);
+        return new() { ["subscriber"] = subscriber, ["topics"] = new JArray(topics) };
+    }
 
     public async Task<JObject> ListAsync(CommandFields fields, CancellationToken stop)
     {

@@ -12,12 +12,30 @@ internal static class QueueFields
 
     private const long MinTimeMs = 100_000_000_000;
 
+    private static readonly string[] Selectors = ["to", "tag", "role", "anyWorker", "subscriber", "subscribers", "from"];
+
+    private static readonly string[] EnqueueFields =
+    [
+        "subscribers", "topic", "content", "expiresInSeconds", "noExpiry", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs",
+        "acceptChangedId", "cancelOnWorkTimeout", "notBefore", "orderingKey",
+    ];
+
     public static IReadOnlyList<string> FailedStates { get; } = ["dead", "rejected", "expired", Failed];
 
-    /// <summary><c>to</c> or <c>tag</c>. Without both, any worker is meant, so a field that may be a misspelt addressee is refused.</summary>
-    public static To Addressee(CommandFields fields) => MessagingFields.Selection(
-        fields, "topic", "content", "expiresInSeconds", "noExpiry", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs",
-        "acceptChangedId", "cancelOnWorkTimeout", "notBefore", "orderingKey");
+    /// <summary>
+    /// <c>to</c>, <c>tag</c>, <c>role</c> or <c>subscribers</c>. Without them, any worker is meant, so a field that may be a misspelt addressee is
+    /// refused.
+    /// </summary>
+    public static To Addressee(CommandFields fields)
+    {
+        if (fields.Has("subscriber"))
+            throw Bad("an event goes to every subscriber of its topic; replace 'subscriber' with \"subscribers\":true");
+        bool isEvent = fields.OptionalFlag("subscribers");
+        if (isEvent && Array.Find(["to", "tag", "role"], fields.Has) is { } other)
+            throw Bad($"'{other}' and 'subscribers' are both given; use only one");
+        To members = MessagingFields.Members(fields, EnqueueFields);
+        return isEvent ? To.Subscribers : members;
+    }
 
     /// <summary><c>expiresInSeconds</c> or <c>noExpiry</c>; null without both.</summary>
     public static TimeSpan? Lifetime(CommandFields fields) =>
@@ -54,7 +72,7 @@ internal static class QueueFields
     /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "from", "state", "parentId", "after", "limit", "content"])),
+        To = Filter(fields.WithOnly([.. Selectors, "state", "parentId", "after", "limit", "content"])),
         From = Sender(fields),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
@@ -70,10 +88,10 @@ internal static class QueueFields
     /// <param name="known">The other fields of the command.</param>
     public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState, params string[] known)
     {
-        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "from", "all", "state", "topic", .. known]));
+        To? to = Filter(fields.WithOnly(["messageId", .. Selectors, "all", "state", "topic", .. known]));
         (string? id, string state) = (fields.OptionalText("messageId"), fields.OptionalText("state") ?? defaultState);
         if ((id, to ?? Sender(fields), fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
-            throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'from' and 'all'");
+            throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
         if (id is not null && Array.Find(["state", "topic", .. known], fields.Has) is { } extra)
             throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
         return FailedStates.Contains(state)
@@ -99,16 +117,28 @@ internal static class QueueFields
         : from == "*" ? To.All
         : To.Parse(from);
 
-    private static To? Filter(CommandFields fields) =>
-        (fields.OptionalText("to"), fields.OptionalText("tag"), fields.OptionalText("role"), fields.OptionalFlag("anyWorker")) switch
+    private static To? Filter(CommandFields fields)
+    {
+        List<To> given = [];
+        if (fields.OptionalText("to") is { } to)
+            given.Add(To.Parse(to));
+        if (fields.OptionalText("tag") is { } tag)
+            given.Add(MessagingFields.Tagged(tag));
+        if (fields.OptionalText("role") is { } role)
+            given.Add(To.Role(role));
+        if (fields.OptionalFlag("anyWorker"))
+            given.Add(To.Any);
+        if (fields.OptionalText("subscriber") is { } subscriber)
+            given.Add(To.Subscriber(subscriber));
+        if (fields.OptionalFlag("subscribers"))
+            given.Add(To.Subscribers);
+        return given switch
         {
-            (null, null, null, false) => default(To?),
-            ({ } to, null, null, false) => To.Parse(to),
-            (null, { } tag, null, false) => MessagingFields.Tagged(tag),
-            (null, null, { } role, false) => To.Role(role),
-            (null, null, null, true) => To.Any,
-            _ => throw Bad("give only one of 'to', 'tag', 'role' and 'anyWorker'"),
+            [] => default(To?),
+            [var only] => only,
+            _ => throw Bad("give only one of 'to', 'tag', 'role', 'anyWorker', 'subscriber' and 'subscribers'"),
         };
+    }
 
     private static MeshException Bad(string message) => new(MeshErrors.BadCommand, message);
 }

@@ -29,6 +29,7 @@ internal static class SelectorFields
         ["notBefore"] = ["delay", "delayms", "delayseconds", "dueat", "runat", "deliverat"],
         ["orderingKey"] = ["orderkey", "partitionkey"],
         ["acceptDurable"] = ["durable"],
+        ["subscriber"] = ["subscribername", "consumer", "consumergroup"],
     };
 
     /// <summary>If the command lacks the field <paramref name="selector"/>, refuses a field that seems to stand for it.</summary>
@@ -46,9 +47,19 @@ internal static class SelectorFields
     /// <summary>Refuses an addressee in a broadcast.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
     public static CommandFields WithoutAddressee(this CommandFields fields) =>
-        fields.Find("to") is { } name
+        fields.WithoutSubscribers().Find("to") is { } name
             ? throw Bad($"'{Printable.Brief(name)}' does not limit who receives this message; remove it, or use dm to address a member")
             : fields;
+
+    /// <summary>Refuses subscribers as the addressee of a message that is not durable.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static CommandFields WithoutSubscribers(this CommandFields fields) =>
+        fields.FindSubscribers() is { } name
+            ? throw Bad($"only durable messages go to subscribers; remove '{name}', or use enqueue with \"subscribers\":true")
+            : fields;
+
+    /// <summary>The name of a field that selects durable subscribers, or null.</summary>
+    public static string? FindSubscribers(this CommandFields fields) => Array.Find(["subscribers", "subscriber"], fields.Has);
 
     /// <summary>Refuses every field except the given ones and the envelope of a JSON Lines command.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
@@ -58,7 +69,7 @@ internal static class SelectorFields
             : fields;
 
     /// <summary>The name of a field that seems to select the receivers of a message, or null.</summary>
-    public static string? FindSelector(this CommandFields fields) => fields.Find("to") ?? fields.Find("group");
+    public static string? FindSelector(this CommandFields fields) => fields.Find("to") ?? fields.Find("group") ?? fields.FindSubscribers();
 
     private static string? Find(this CommandFields fields, string selector) => fields.Has(selector) ? selector : fields.FindLookalike(selector);
 

@@ -62,7 +62,7 @@ internal static partial class MeshJson
         }
     }
 
-    public static JObject Of(QueueUsage usage) => new()
+    public static JObject Of(QueueUsage usage, ReplicaNames names) => new()
     {
         ["outgoing"] = new JArray(usage.Outgoing.Select(WithOutcomes)),
         ["incoming"] = new JArray(usage.Incoming.Select(Of)),
@@ -74,6 +74,18 @@ internal static partial class MeshJson
         {
             ["member"] = depth.Member, ["peerId"] = depth.Id?.ToString(), ["waiting"] = depth.Waiting, ["failed"] = depth.Failed,
         })),
+        ["subscribers"] = new JArray(usage.Subscribers.Select(subscriber => Of(subscriber, names))),
+    };
+
+    private static JObject Of(SubscriberStatus subscriber, ReplicaNames names) => new()
+    {
+        ["name"] = subscriber.Name,
+        ["topics"] = new JArray(subscriber.Topics),
+        ["replicas"] = new JArray(subscriber.Replicas.Select(id => new JObject { ["peerId"] = id.ToString(), ["name"] = names.Find(id) })),
+        ["waiting"] = subscriber.Waiting,
+        ["bytes"] = subscriber.Bytes,
+        ["oldestAgeMs"] = (long?)subscriber.OldestAge?.TotalMilliseconds,
+        ["failed"] = subscriber.Failed,
     };
 
     private static JObject Of(BlockedTopic topic) => new()

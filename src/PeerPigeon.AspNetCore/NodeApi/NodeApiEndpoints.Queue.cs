@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -11,10 +12,12 @@ internal sealed partial class NodeApiEndpoints
         ("tag", "string", "Only the work that was enqueued with this tag, as KEY=VALUE."),
         ("role", "string", "Only the work that was enqueued for this role."),
         ("anyWorker", "boolean", "Only the work that was enqueued without `to` and `tag`."),
+        ("subscriber", "string", "Only the events for this subscriber."),
+        ("subscribers", "boolean", "Only the events, for any subscriber or for none."),
         ("from", "string", "Instead, the incoming messages that need an operator: from this name or id, or with * from all."),
         ("content", "boolean", "Whether to add the contents. A page then ends after 4 MiB."),
         ("state", "string", $"Only the messages in this state: {string.Join(", ", QueueStateNames.All)}."),
-        ("parentId", "string", "Only the messages to the single addressees of this message to several."),
+        ("parentId", "string", "Only the parts of this event or message to several addressees."),
         ("after", "string", "The `next` of the previous page."),
         ("limit", "integer", $"Messages per page, 1 to {QueueFields.MaxLimit}. Default: {QueueFields.DefaultLimit}."),
     ];
@@ -24,7 +27,7 @@ internal sealed partial class NodeApiEndpoints
         new("POST", "/api/enqueue", "Send a durable message", Command(() => _commands.Queue.EnqueueAsync, StatusCodes.Status202Accepted))
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
-                + " Workers do not.",
+                + " Workers and subscribers do not.",
             Body = typeof(EnqueueRequest),
             Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
@@ -38,7 +41,7 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        new("GET", "/api/queue", "Count the durable messages of each addressee", async http =>
+        new("GET", "/api/queue", "Count the durable messages of each addressee and subscriber", async http =>
             await OkAsync(http, await _commands.Queue.UsageAsync(http.RequestAborted)))
         {
             Responses = [(200, typeof(QueueUsageBody), Json)],
@@ -88,6 +91,14 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
+        new("POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics", UnsubscribeAsync)
+        {
+            Description = "It applies to the whole network, and every publisher discards the waiting and failed events. 409 conflict: a running "
+                + "replica still handles the topic. In a managed network, this request needs the API's token, also on loopback.",
+            Body = typeof(UnsubscribeRequest),
+            Responses = [(200, typeof(UnsubscribedBody), Json)],
+            Problems = [400, 404, 409, 503, 507],
+        },
         new("POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
             Command(() => _commands.Queue.DecryptAsync))
         {
@@ -97,4 +108,14 @@ internal sealed partial class NodeApiEndpoints
             Problems = [400, 409, 507],
         },
     ];
+
+    private async Task UnsubscribeAsync(HttpContext http)
+    {
+        // The deletion is signed with this member's rights, which may be an admin's, and discards the events of other members.
+        if (_mesh.FindRoster() is not null)
+            RequireAdministrationToken(http);
+        if (http.Request.Query.Count > 0)
+            throw new MeshException(MeshErrors.BadCommand, "this call does not read the query; put 'subscriber' and 'topic' in the body");
+        await OkAsync(http, await _commands.Queue.UnsubscribeAsync(await BodyAsync(http), http.RequestAborted));
+    }
 }

@@ -104,7 +104,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private async Task SendAsync(HttpContext http)
     {
         CommandFields fields = _commands.WithNames(await BodyAsync(http));
-        if (fields.WithoutLookalikeOf("to").OptionalText("to") is null)
+        if (fields.WithoutSubscribers().WithoutLookalikeOf("to").OptionalText("to") is null)
         {
             RefuseSelectorsInQuery(http);
             SentMessage sent = await _commands.SendAsync(fields, http.RequestAborted);

@@ -5,7 +5,12 @@ namespace PeerPigeon.AspNetCore;
 
 // The bodies of durable messages, for the OpenAPI document.
 
-[Description("A durable message. Without `to` and `tag`, it is work for any member that handles the topic. Without `to`, unknown fields give 400.")]
+internal static class QueueDescriptions
+{
+    public const string EventLabels = "For events, subscriber:NAME, or subscriber:* without a single subscriber.";
+}
+
+[Description("A durable message. Without an addressee, it is work for any member that handles the topic. Without `to`, unknown fields give 400.")]
 internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,
@@ -14,6 +19,7 @@ internal sealed record EnqueueRequest(
     [property: Description("The name or id of a member that this peer has seen.")] string? To = null,
     [property: Description("Makes it work for one of the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Makes it work for one of the members with this role, in a managed network.")] string? Role = null,
+    [property: Description("Makes it an event, which one replica of each subscriber of the topic gets.")] bool Subscribers = false,
     [property: Description("A repeated call with this key, addressee and topic returns the earlier message, or revives it if rejected or expired.")]
     string? DedupKey = null,
     [property: Description("How often it may fail before it becomes a dead letter. By default it is retried until it expires.")]
@@ -26,7 +32,7 @@ internal sealed record EnqueueRequest(
     bool? CancelOnWorkTimeout = null,
     [property: Description("When it becomes due, in ms since the Unix epoch, and before its expiry. Not with `strictOrder` or `orderingKey`.")]
     long? NotBefore = null,
-    [property: Description("Work with the same key runs in order, one at a time. Only for work, and not with `strictOrder`.")]
+    [property: Description("Work with the same key runs in order, one at a time. Only for work and events, and not with `strictOrder`.")]
     string? OrderingKey = null,
     [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
@@ -34,7 +40,7 @@ internal sealed record EnqueueRequest(
 [Description("A durable message that was stored.")]
 internal sealed record EnqueuedBody(
     [property: Description("Its id, which the addressee also sees.")] string MessageId,
-    [property: Description("The addressee's id; null for work.")] string? To,
+    [property: Description("The addressee's id; null for work and events.")] string? To,
     [property: Description("When it expires, ms since the Unix epoch; null if it does not.")] long? ExpiresAt,
     [property: Description("Whether this is an earlier message with the same `dedupKey`, so nothing was enqueued.")] bool Duplicate,
     [property: Description("Only from /api/enqueue/all: the ids of its addressees.")] string[]? Addressees = null,
@@ -43,8 +49,9 @@ internal sealed record EnqueuedBody(
 [Description("A durable message of this peer. Its times are ms since the Unix epoch.")]
 internal sealed record QueuedBody(
     [property: Description("Its id.")] string MessageId,
-    [property: Description("The addressee's id; null for work.")] string? To,
-    [property: Description("The addressee's name, or its id if it has none. For work, the tag as KEY=VALUE, or *.")] string Addressee,
+    [property: Description("The addressee's id; null for work and events.")] string? To,
+    [property: Description("The addressee's name, or its id if it has none. For work, the tag as KEY=VALUE, or *. " + QueueDescriptions.EventLabels)]
+    string Addressee,
     [property: Description("For an incoming message, its sender's id.")] string? From,
     [property: Description("For an incoming message, its sender's name, or its id if that is unknown.")] string? Sender,
     [property: Description("Its topic.")] string Topic,
@@ -79,7 +86,33 @@ internal sealed record QueueUsageBody(
     [property: Description("The limit for each of the three: storage.queue-bytes.")] long MaxBytes,
     [property: Description("The outgoing messages that are not due yet.")] int Scheduled,
     [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked,
-    [property: Description("The senders whose messages need an operator at this peer.")] HeldBody[] Held);
+    [property: Description("The senders whose messages need an operator at this peer.")] HeldBody[] Held,
+    [property: Description("The durable subscribers of the network, by name.")] SubscriberBody[] Subscribers);
+
+[Description("A durable subscriber, and the events that this peer keeps for it. Each publisher has its own backlog.")]
+internal sealed record SubscriberBody(
+    [property: Description("Its name.")] string Name,
+    [property: Description("The topics and patterns for which it is registered.")] string[] Topics,
+    [property: Description("The members that run it now. A leaf knows only those to which it sends events.")] ReplicaBody[] Replicas,
+    [property: Description("The number of events that wait for it.")] int Waiting,
+    [property: Description("The part of the quota that they keep in use.")] long Bytes,
+    [property: Description("How long the oldest has waited; null if none is due.")] long? OldestAgeMs,
+    [property: Description("The events that have failed for it, and can be retried.")] int Failed);
+
+[Description("A member that runs a subscriber.")]
+internal sealed record ReplicaBody(
+    [property: Description("Its id.")] string PeerId,
+    [property: Description("Its name; null if it has none, or if that is unknown.")] string? Name);
+
+[Description("Selects a subscriber, or one of its topics. Unknown fields give 400.")]
+internal sealed record UnsubscribeRequest(
+    [property: Description("Its name.")] string Subscriber,
+    [property: Description("One of its topics or patterns, as it is registered. By default, all are deleted.")] string? Topic = null);
+
+[Description("The result of deleting a subscriber.")]
+internal sealed record UnsubscribedBody(
+    [property: Description("Its name.")] string Subscriber,
+    [property: Description("The topics that were deleted.")] string[] Topics);
 
 [Description("The messages of one sender that need an operator.")]
 internal sealed record HeldBody(
@@ -106,8 +139,9 @@ internal sealed record QueueDepthBody(
 
 [Description("The messages to one addressee. Outcomes are counted since this peer started, beginning with the messages that it listed then.")]
 internal sealed record AddresseeBody(
-    [property: Description("Its name, or its id if it has none. For work, the tag as KEY=VALUE, or *.")] string Member,
-    [property: Description("Its id; null for work.")] string? PeerId,
+    [property: Description("Its name, or its id if it has none. For work, the tag as KEY=VALUE, or *. " + QueueDescriptions.EventLabels)]
+    string Member,
+    [property: Description("Its id; null for work and events.")] string? PeerId,
     [property: Description("The number of waiting messages.")] int Waiting,
     [property: Description("Their size, as quotas count it.")] long Bytes,
     [property: Description("How long the oldest has waited; null if none is waiting.")] long? OldestAgeMs,
@@ -128,13 +162,15 @@ internal sealed record QueueStateBody(
     [property: Description("Its id.")] string MessageId,
     [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State);
 
-[Description("Selects failed messages. Give exactly one of the first seven fields.")]
+[Description("Selects failed messages. Give exactly one of the first nine fields.")]
 internal sealed record PurgeRequest(
     [property: Description("The id of one message.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
+    [property: Description("The events for this subscriber.")] string? Subscriber = null,
+    [property: Description("The events for any subscriber or for none.")] bool Subscribers = false,
     [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
     [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")] string State = "dead",
@@ -149,13 +185,15 @@ internal sealed record DecryptRequest([property: Description("The field `key` of
 [Description("The result of a decryption.")]
 internal sealed record DecryptedBody([property: Description("How many messages were decrypted.")] int Decrypted);
 
-[Description("Selects failed messages. Give exactly one of the first seven fields. The others apply only without `messageId`.")]
+[Description("Selects failed messages. Give exactly one of the first nine fields. The others apply only without `messageId`.")]
 internal sealed record RetryRequest(
     [property: Description("The id of one message.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
+    [property: Description("The events for this subscriber.")] string? Subscriber = null,
+    [property: Description("The events for any subscriber or for none.")] bool Subscribers = false,
     [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
     [property: Description("dead, rejected, expired, or failed for all three.")] string State = "failed",

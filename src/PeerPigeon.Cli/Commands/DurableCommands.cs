@@ -28,7 +28,10 @@ internal sealed class DurableCommands : IDisposable
 
     /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
-        ["enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueReject", "queueRetry", "queuePurge"];
+    [
+        "enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueReject", "queueRetry", "queuePurge", "queueUnsubscribe",
+        "waitUntilSubscribed",
+    ];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
     public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
@@ -42,6 +45,8 @@ internal sealed class DurableCommands : IDisposable
         "queueReject" => await _queue.RejectAsync(fields, stop),
         "queueRetry" => Watch(await _queue.RetryAsync(fields, stop)),
         "queuePurge" => await _queue.PurgeAsync(fields, stop),
+        "queueUnsubscribe" => await _queue.UnsubscribeAsync(fields, stop),
+        "waitUntilSubscribed" => await _queue.WaitUntilSubscribedAsync(stop),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a command for durable messages"),
     };
 

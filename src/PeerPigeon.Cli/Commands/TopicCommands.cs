@@ -29,7 +29,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     {
         "subscribe" => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields)),
         "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.Serving, fields), Serve),
+        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.ServeOptions(fields), fields), Serve),
         "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
         "answer" => Answer(fields),
         "ask" => await messaging.AskAsync(fields, stop),
@@ -64,9 +64,8 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     private static JObject StartOnce(
         Dictionary<string, ReceiveOptions> started, string topic, ReceiveOptions options, Action<string, ReceiveOptions> start)
     {
-        string? group = options.Group;
-        // Neither a topic nor a group contains a space.
-        string key = To.NormalizeName($"{Payloads.CheckTopic(topic, allowsWildcards: true)} {group}")!;
+        // Neither a topic, a group nor a subscriber contains a space.
+        string key = To.NormalizeName($"{Payloads.CheckTopic(topic, allowsWildcards: true)} {options.Group} {options.Subscriber}")!;
         if (!started.TryGetValue(key, out ReceiveOptions? earlier))
         {
             if (started.Count >= MaxTopics)
@@ -81,7 +80,12 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
                 $"'{Printable.Brief(topic)}' is already received with another 'acceptDurable' or 'maxAttempts'; restart the peer to change them");
         }
 
-        return group is null ? new() { ["topic"] = topic } : new() { ["topic"] = topic, ["group"] = group };
+        JObject result = new() { ["topic"] = topic };
+        if (options.Group is { } group)
+            result["group"] = group;
+        if (options.Subscriber is { } subscriber)
+            result["subscriber"] = subscriber;
+        return result;
     }
 
     // The enumerator registers the subscription, so a refusal fails the command.
@@ -134,7 +138,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
                 ("fromRoles", new JArray(request.FromRoles)),
                 ("content", request.Value), ("headers", MeshJson.Of(request.Headers)), ("networkName", request.NetworkName.Value),
                 ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId),
-                ("attempt", MeshJson.AttemptOf(request)));
+                ("attempt", MeshJson.AttemptOf(request)), ("subscriber", request.Subscriber));
             return _isAbandoned ? throw Abandoned() : await answer.Task.WaitAsync(cancel);
         }
         finally

@@ -324,7 +324,7 @@ internal static class JoinCommand
             "                   fromName if the sender has a name, and bridged if a bridge forwarded it;",
             "                   after subscribe also topic, fromRoles, headers, group, missed (messages lost before this one) and attempt",
             "request            requestId, topic, from, fromName, fromRoles, content, headers, networkName, timeLeftMs: after serve; reply with answer;",
-            "                   messageId and attempt are null unless it is a durable message",
+            "                   messageId and attempt are null unless it is a durable message, and subscriber unless it is an event",
             "receipt            messageId, ok, error: when an enqueued message is handled, rejected, expired, cancelled or dead",
             "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; streams have additional fields",

@@ -90,18 +90,20 @@ internal static partial class QueueCommand
     private static Verb[] ChangeVerbs(CliEnvironment env) =>
     [
         NodeVerb.Sub(
-            "queue", "add", "Send a durable message to a member or a work queue, and print its id.", env, AddAsync, [Topic, ValueInput.Text],
+            "queue", "add", "Send a durable message to a member, a work queue or the subscribers, and print its id.", env, AddAsync,
+            [Topic, ValueInput.Text],
             [
-                Member, Tag, Role, AnyWorker, ToAll, ExpiresIn, NoExpiry, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, CancelOnWorkTimeout,
-                NotBefore, OrderingKey, AcceptChangedId, Wait, HeaderOption.Option, ValueInput.File, ValueInput.AsText,
+                Member, Tag, Role, AnyWorker, Subscribers, ToAll, ExpiresIn, NoExpiry, DedupKey, MaxAttempts, StrictOrder, WorkTimeout,
+                CancelOnWorkTimeout, NotBefore, OrderingKey, AcceptChangedId, Wait, HeaderOption.Option, ValueInput.File, ValueInput.AsText,
             ],
             [
                 "pigeon queue add reboot '{}' --to edge-1 --expires-in 3600",
                 "pigeon queue add jobs.print --file job.json --tag role=printer --dedup-key job-7 --max-attempts 5",
                 "pigeon queue add recall 4711 --to-all --tag role=shop --no-expiry",
+                "pigeon queue add order.paid 1041 --subscribers --ordering-key order-1041",
             ],
             [
-                "One enqueued line: messageId, to (null for work), expiresAt, duplicate, and with --to-all addressees.",
+                "One enqueued line: messageId, to (null for work and events), expiresAt, duplicate, and with --to-all addressees.",
                 "With --wait, a message-listed line follows.",
             ]),
         NodeVerb.Sub(
@@ -115,15 +117,18 @@ internal static partial class QueueCommand
         NodeVerb.Sub(
             "queue", "retry", "Enqueue dead, rejected or expired messages again, in order: by id, those of one addressee, or all.", env, RetryAsync,
             [FailedIds],
-            [Member, Tag, Role, AnyWorker, All, Incoming, From, RetriedState, OfTopic, NewExpiresIn, NoExpiry, MemberOption.Option, MemberRole],
+            [
+                Member, Tag, Role, AnyWorker, Subscriber, Subscribers, All, Incoming, From, RetriedState, OfTopic, NewExpiresIn, NoExpiry,
+                MemberOption.Option, MemberRole,
+            ],
             [
                 "pigeon queue retry ID", "pigeon queue retry --all --topic sales --expires-in 604800", "pigeon queue retry --all --member shop-31",
-                "pigeon queue retry --all --member-role shop",
+                "pigeon queue retry --all --member-role shop", "pigeon queue retry --subscriber billing",
             ],
             ["One message-changed line for each id: messageId, state. For a selection, one retried line: count."], RoleHelp),
         NodeVerb.Sub(
             "queue", "purge", "Delete failed messages: by id, those of one addressee, or all.", env, PurgeAsync, [FailedIds],
-            [Member, Tag, Role, AnyWorker, All, Incoming, From, PurgedState, OfTopic],
+            [Member, Tag, Role, AnyWorker, Subscriber, Subscribers, All, Incoming, From, PurgedState, OfTopic],
             ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all --state expired"], ["One purged line: count."]),
         NodeVerb.Sub(
             "queue", "decrypt", "Deliver the messages that are encrypted for a machine that this one has replaced.", env, DecryptAsync, [OldState],
@@ -143,9 +148,11 @@ internal static partial class QueueCommand
         JObject request = ReadAddressee(Name, parsed);
         bool isForAll = parsed.GetValue(ToAll);
         if (request.Count == 0 && !isForAll)
-            throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE, --any-worker or --to-all");
+            throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE, --any-worker, --subscribers or --to-all");
         if (isForAll && parsed.GetValue(AnyWorker))
             throw Usage.Error(Name, "give only one of --to-all and --any-worker");
+        if (isForAll && parsed.GetValue(Subscribers))
+            throw Usage.Error(Name, "give only one of --to-all and --subscribers");
         request.Remove("anyWorker");
         request["topic"] = NodeVerb.Validate(Name, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
         request["dedupKey"] = NodeVerb.Validate(Name, () => QueueFields.CheckKey(parsed.GetValue(DedupKey)));
@@ -208,11 +215,13 @@ internal static partial class QueueCommand
             options["orderingKey"] = NodeVerb.Validate(verb, () => QueueFields.CheckKey(key, "ordering"));
         if (parsed.GetValue(CancelOnWorkTimeout) is { } cancels)
             options["cancelOnWorkTimeout"] = cancels == "on";
-        if (options.Count == 0)
+        if (options.Count == 0 && !parsed.GetValue(Subscribers))
             return;
 
         // An older peer ignores fields that it does not know, and would send the message at once.
         JObject usage = await ReadUsageAsync(node, MemberOption.OwnApi);
+        if (parsed.GetValue(Subscribers) && !usage.ContainsKey("subscribers"))
+            throw node.TooOld("durable subscribers");
         if (!usage.ContainsKey("scheduled"))
         {
             throw new CliException(
@@ -302,7 +311,7 @@ internal static partial class QueueCommand
         else
             env.Out.WriteLine(result.Summary);
         if (Count(result.Lines[0], "count") == 0)
-            HintAtMemberRole(Name, parsed, env);
+            ExplainEmptySelection(Name, parsed, env);
 
         async Task<MemberResult> RetryAtAsync(string api)
         {
@@ -361,7 +370,11 @@ internal static partial class QueueCommand
         if (parsed.GetValue(All))
             selection["all"] = true;
         if (selection.Count != (ids.Length == 0 ? 1 : 0))
-            throw Usage.Error(verb, "give either ids, or one of --to, --tag, --any-worker, --incoming, --from and --all");
+        {
+            throw Usage.Error(
+                verb, "give either ids, or one of --to, --tag, --any-worker, --subscriber, --subscribers, --incoming, --from and --all");
+        }
+
         if (parsed.GetValue(stateOption) is { } state)
             selection["state"] = state;
         if (parsed.GetValue(OfTopic) is { } topic)

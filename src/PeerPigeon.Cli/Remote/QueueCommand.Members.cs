@@ -30,13 +30,13 @@ internal static partial class QueueCommand
     ]);
 
     /// <summary>Makes a subcommand refuse the options for other members. Ahead of its name, they would otherwise be accepted and ignored.</summary>
-    private static void RefuseOtherMembers(Command command)
+    private static void RefuseOtherMembers(Command command, string reason)
     {
         command.Options.Add(UnsupportedMember);
         command.Validators.Add(result =>
         {
             if (Array.Exists([MemberOption.Option, MemberRole, MemberRoleAlias, UnsupportedMember], option => result.GetResult(option) is not null))
-                result.AddError($"another member's messages can only be listed, retried and cancelled; run {command.Name} at that member");
+                result.AddError(reason);
         });
     }
 
@@ -48,9 +48,11 @@ internal static partial class QueueCommand
             : throw Usage.Error(verb, "give either one member with --member, or one role of members");
     }
 
-    /// <summary>Explains an empty result for <c>--role</c>, which is easily taken for <c>--member-role</c>.</summary>
-    private static void HintAtMemberRole(string verb, ParseResult parsed, CliEnvironment env)
+    /// <summary>Explains an empty result for a subscriber's label in <c>--to</c>, or for <c>--role</c> in place of <c>--member-role</c>.</summary>
+    private static void ExplainEmptySelection(string verb, ParseResult parsed, CliEnvironment env)
     {
+        if (parsed.GetValue(Member)?.StartsWith("subscriber:", StringComparison.Ordinal) == true)
+            env.Error.WriteLine($"pigeon {verb}: --to selects a member; for events, use --subscriber NAME or --subscribers");
         if (parsed.GetValue(Role) is not { } role || parsed.GetValue(MemberOption.Option) is not null)
             return;
         env.Error.WriteLine(

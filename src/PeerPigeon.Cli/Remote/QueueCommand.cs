@@ -27,6 +27,10 @@ internal static partial class QueueCommand
 
     private static readonly Option<bool> AnyWorker = new("--any-worker") { Description = "The work queue of all members that handle the topic" };
 
+    private static readonly Option<bool> Subscribers = new("--subscribers") { Description = "The durable subscribers, which each get every event" };
+
+    private static readonly Option<string?> Subscriber = new("--subscriber") { Description = "The events for one subscriber", HelpName = "NAME" };
+
     private static readonly Option<bool> Incoming = new("--incoming")
     {
         Description = "The incoming messages that need an operator instead: they keep failing, or their sender was removed or may have lost them",
@@ -40,7 +44,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<string?> Parent = new("--parent")
     {
-        Description = "Only the messages to the single addressees of this message to all", HelpName = "ID",
+        Description = "Only the parts of this event or message to all", HelpName = "ID",
     };
 
     private static readonly Option<int?> Limit = CliOptions.Number(
@@ -62,10 +66,14 @@ internal static partial class QueueCommand
             NodeUrl.Json,
             NodeVerb.Sub(
                 "queue", "list", "List waiting messages, failed messages and recently finished messages, oldest first.", env, ListAsync, [],
-                [Member, Tag, Role, AnyWorker, Incoming, From, State, Parent, Limit, Content, MemberOption.Option, MemberRole],
+                [
+                    Member, Tag, Role, AnyWorker, Subscriber, Subscribers, Incoming, From, State, Parent, Limit, Content, MemberOption.Option,
+                    MemberRole,
+                ],
                 [
                     "pigeon queue list --to edge-1", "pigeon queue list --state dead --json", "pigeon queue list --content --json > unsent.jsonl",
-                    "pigeon queue list --member shop-31", "pigeon queue list --state dead --member-role shop",
+                    "pigeon queue list --subscriber billing", "pigeon queue list --member shop-31",
+                    "pigeon queue list --state dead --member-role shop",
                 ],
                 ["One message-listed line for each:", MessageFields], RoleHelp),
             NodeVerb.Sub(
@@ -76,19 +84,21 @@ internal static partial class QueueCommand
         foreach (Verb change in ChangeVerbs(env))
             verb.Subcommands.Add(change);
         foreach (Command local in verb.Subcommands.Where(command => !command.Options.Contains(MemberOption.Option)))
-            RefuseOtherMembers(local);
+            RefuseOtherMembers(local, $"another member's messages can only be listed, retried and cancelled; run {local.Name} at that member");
+        verb.Subcommands.Add(UnsubscribeVerb(env));
         verb.Sections = NodeVerb.Help(
             ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting", "pigeon queue --member-role shop"],
             ("Without a verb",
             [
-                "outgoing  this peer's messages, by addressee; outcomes count from those that were listed at its start",
-                "incoming  the messages that wait for this peer's handlers, by sender",
-                "custody   the messages that this peer keeps for other members, by addressee",
-                "blocked   the topics whose messages are not getting through at this peer, if there are any",
-                "held      the senders whose messages need an operator at this peer, if there are any",
+                "outgoing     this peer's messages, by addressee; outcomes count from those that were listed at its start",
+                "incoming     the messages that wait for this peer's handlers, by sender",
+                "custody      the messages that this peer keeps for other members, by addressee",
+                "blocked      the topics whose messages are not getting through at this peer, if there are any",
+                "held         the senders whose messages need an operator at this peer, if there are any",
+                "subscribers  the network's durable subscribers and this peer's events for each, if there are any",
             ]),
             RoleHelp,
-            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked, held, scheduled and maxBytes, as in GET /api/queue."]));
+            ("With --json", ["One queue-usage line with the fields of GET /api/queue, such as outgoing, incoming, blocked and subscribers."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
         return verb;
     }
@@ -127,6 +137,8 @@ internal static partial class QueueCommand
             WriteTable(env, ["sender", "id", "waiting", "failed"], held.Select(row => (string[])
                 [NodeJson.Text(row["member"]), NodeJson.Text(row["peerId"]), $"{Count(row, "waiting")}", $"{Count(row, "failed")}"]));
         }
+
+        WriteSubscribers([.. NodeJson.Objects(usage["subscribers"])], env);
 
         void WritePart(string part, string role, params string[] outcomes)
         {
@@ -182,7 +194,7 @@ internal static partial class QueueCommand
         if (count == 0 && !parsed.GetValue(NodeUrl.Json))
             env.Out.WriteLine("no messages");
         if (count == 0)
-            HintAtMemberRole("queue list", parsed, env);
+            ExplainEmptySelection("queue list", parsed, env);
         if (hasMore)
             env.Error.WriteLine("pigeon queue list: more messages follow; raise or omit --limit");
     }
@@ -241,7 +253,7 @@ internal static partial class QueueCommand
             throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeJson.Text(message["state"])}");
     }
 
-    /// <summary>The field <c>to</c>, <c>tag</c> or <c>anyWorker</c>, or no field.</summary>
+    /// <summary>The one field that selects an addressee, or no field.</summary>
     private static JObject ReadAddressee(string verb, ParseResult parsed)
     {
         JObject fields = [];
@@ -261,7 +273,12 @@ internal static partial class QueueCommand
             fields["role"] = role;
         if (parsed.GetValue(AnyWorker))
             fields["anyWorker"] = true;
-        return fields.Count <= 1 ? fields : throw Usage.Error(verb, "give only one of --to, --tag, --role and --any-worker");
+        if (parsed.GetValue(Subscribers))
+            fields["subscribers"] = true;
+        if (parsed.GetValue(Subscriber) is { } subscriber)
+            fields["subscriber"] = CheckSubscriber(verb, subscriber);
+        return fields.Count <= 1 ? fields
+            : throw Usage.Error(verb, "give only one of --to, --tag, --role, --any-worker, --subscribers and --subscriber");
     }
 
     /// <summary>The same, or the field <c>from</c>.</summary>

@@ -42,6 +42,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/queue/retry", "post", "200 400 404 409 413 507")]
     [InlineData("/api/queue/decrypt", "post", "200 400 409 413 507")]
     [InlineData("/api/queue/purge", "post", "200 400 404 409 413 507")]
+    [InlineData("/api/queue/unsubscribe", "post", "200 400 404 409 413 503 507")]
     [InlineData("/api/wait-until-known", "post", "200 400 404 409 413 503")]
     [InlineData("/api/ask", "post", "200 400 404 409 413 502 503 504")]
     [InlineData("/api/ask/all", "post", "200 400 409 413 503")]
@@ -160,7 +161,10 @@ public sealed class OpenApiTests : IAsyncLifetime
     {
         PeerId other = PeerId.Parse(new string('b', 40));
         NetworkName global = NetworkName.Global;
-        JObject queues = MeshJson.Of(new QueueUsage([new("*", null)], [new("edge", other)], [], 1));
+        QueueUsage usage = new([new("*", null)], [new("edge", other)], [], 1) { Subscribers = [new("billing", ["paid"]) { Replicas = [other] }] };
+        JObject queues = MeshJson.Of(usage, new ReplicaNames(_api.Mesh));
+        Same<SubscriberBody>((JObject)queues["subscribers"]![0]!);
+        Same<ReplicaBody>((JObject)queues["subscribers"]![0]!["replicas"]![0]!);
         Same<QueueUsageBody>(queues);
         Same<AddresseeBody>((JObject)queues["outgoing"]![0]!);
         Same<QueueDepthBody>((JObject)queues["incoming"]![0]!);

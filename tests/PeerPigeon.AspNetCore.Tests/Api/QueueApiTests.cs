@@ -85,6 +85,74 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Subscribers_are_listed_retried_purged_and_deleted_one_at_a_time()
+    {
+        await using IAsyncDisposable billing = FailAs("billing");
+        IAsyncDisposable shipping = FailAs("shipping");
+        await _peers.Second.Queue.WaitUntilSubscribedAsync();
+        const string Event = """{"subscribers":true,"maxAttempts":1,"dedupKey":"k","orderingKey":"o"}""";
+        JToken sent = await EnqueueAsync(Event);
+        Assert.Equal(IdOf(sent), IdOf(await EnqueueAsync(Event)));
+        await EnqueueAsync("""{"subscribers":false,"topic":"other"}""");
+        JToken whole = await GetAsync($"queue/messages/{IdOf(sent)}?wait=50");
+        Assert.Equal("subscriber:* 2", $"{whole["addressee"]} {whole["parts"]!["dead"]}");
+
+        JToken listed = (await GetAsync("queue"))["subscribers"]![0]!;
+        Assert.Equal("billing jobs edge 1", $"{listed["name"]} {listed["topics"]![0]} {listed["replicas"]![0]!["name"]} {listed["failed"]}");
+        Assert.Equal(2, (await GetAsync("queue/messages?subscribers&state=dead"))["messages"]!.Count());
+        Assert.NotEqual(await OnlyAsync("subscriber=billing"), await OnlyAsync("anyWorker"));
+        await WaitForHealthAsync(queue => (int)queue["dead"]! == 2);
+        string[] metrics = (await _peers.Host.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n');
+        Assert.Contains("peerpigeon_queue_dead_letters{network=\"gaming\",addressee=\"subscriber:billing\"} 1", metrics);
+        Assert.Equal(1, (int)(await PostAsync("queue/purge", 200, """{"subscriber":"billing"}"""))["purged"]!);
+        await PostAsync("queue/unsubscribe", 409, """{"subscriber":"shipping"}""");
+
+        await shipping.DisposeAsync();
+        await Polling.UntilAsync(
+            async () => (await _peers.First.Queue.GetUsageAsync()).Subscribers[1] is { Replicas.Count: 0 } stopped ? stopped : null,
+            TimeSpan.FromMinutes(1), "the end of the replica");
+        Assert.Equal(1, (int)(await PostAsync("queue/retry", 200, """{"subscriber":"shipping"}"""))["retried"]!);
+        await PostAsync("queue/unsubscribe", 400, """{"subscriber":"shipping","topics":"jobs"}""");
+        await PostAsync("queue/unsubscribe?topic=jobs", 400, """{"subscriber":"shipping"}""");
+        await PostAsync("queue/unsubscribe", 404, """{"subscriber":"shipping","topic":"other"}""");
+        Assert.Equal("jobs", (string?)Assert.Single((await PostAsync("queue/unsubscribe", 200, """{"subscriber":"shipping"}"""))["topics"]!));
+        Assert.Single((await GetAsync("queue"))["subscribers"]!);
+
+        IAsyncDisposable FailAs(string subscriber) =>
+            _peers.Second.Handle<int, int>("jobs", (_, _) => throw new IOException("jam"), new() { Subscriber = subscriber });
+    }
+
+    [Fact]
+    public async Task Deleting_a_subscriber_of_a_managed_network_needs_a_token_on_loopback()
+    {
+        string state = Path.Combine(_state.Path, "admin");
+        MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = "chain", Name = "office", SignalingUrl = new(_peers.Host.Url) });
+        await using ApiHost admin = await ApiHost.StartAsync(
+            services => services.AddAkka("admin", akka => akka.WithPeerPigeon(mesh => mesh.StatePath = state)), routes => routes.MapPeerPigeonApi());
+
+        await admin.SendAsync("GET", "/api/queue", 200);
+        await admin.SendAsync("POST", "/api/queue/unsubscribe", 401, """{"subscriber":"billing"}""");
+    }
+
+    [Fact]
+    public async Task Call_that_cannot_reach_subscribers_refuses_them()
+    {
+        foreach (string path in (string[])["ask", "ask/all", "publish", "messages", "wait-until-known"])
+        {
+            JToken problem = await PostAsync(path, 400, """{"topic":"jobs","content":1,"subscribers":true}""");
+            Assert.Contains("only durable messages go to subscribers", problem.ToString(), StringComparison.Ordinal);
+        }
+
+        await PostAsync("ask", 400, """{"to":"edge","topic":"jobs","content":1,"subscriber":"billing"}""");
+        await _peers.Host.SendAsync("GET", "/api/subscribe?topic=jobs&subscriber=billing", 400);
+        await EnqueueAsync("{}", 400, "?subscribers");
+        await EnqueueAsync("""{"subscriber":"billing"}""", 400);
+        await EnqueueAsync("""{"subscribers":true,"to":"edge"}""", 400);
+        await PostAsync("queue/purge", 400, """{"subscriber":"*"}""");
+        await PostAsync("queue/purge", 400, """{"subscriber":"billing","subscribers":true}""");
+    }
+
+    [Fact]
     public async Task Metrics_combine_the_addressees_beyond_the_limit()
     {
         const int Limit = 200;

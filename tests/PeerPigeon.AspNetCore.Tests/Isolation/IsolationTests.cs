@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
@@ -121,6 +122,8 @@ public sealed class IsolationTests
         private readonly string _api = $"{RoomHost.PathOf(name)}/api";
         private readonly List<string> _responses = [];
         private readonly List<Task<string>> _streams = [];
+        private readonly ConcurrentQueue<string> _events = [];
+        private readonly TaskCompletionSource _firstEvent = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private MeshHandle? _room;
 
         public string Name => name;
@@ -136,6 +139,11 @@ public sealed class IsolationTests
                 StatePath = Path.Combine(state, mark),
             };
             _room = await host.Registry().OpenAsync(name, options);
+
+            // One subscriber has the same name in all rooms, and one shows whose registry is listed.
+            _room.AddHandler("paid", OnEvent, new ReceiveOptions { Subscriber = "billing" });
+            _room.AddHandler("paid", OnEvent, new ReceiveOptions { Subscriber = $"{mark}-subscriber" });
+            await _room.Mesh.Queue.WaitUntilSubscribedAsync().WaitAsync(TimeSpan.FromMinutes(1));
             host.SignIn(name);
             foreach (string stream in (string[])["events", "subscribe?topic=news", "storage?watch=true"])
             {
@@ -157,6 +165,8 @@ public sealed class IsolationTests
             await WriteAsync("PUT", "dht/shared", $"\"{mark}-record-{step}\"");
             await WriteAsync("POST", "publish", $$"""{"topic":"news","content":"{{mark}}-publication-{{step}}"}""");
             await WriteAsync("POST", "enqueue", $$"""{"tag":"role=till","topic":"{{mark}}-durable","content":{{step}},"expiresInSeconds":3600}""");
+            await WriteAsync("POST", "enqueue", $$"""{"subscribers":true,"topic":"paid","content":"{{mark}}-event","expiresInSeconds":3600}""");
+            await _firstEvent.Task.WaitAsync(TimeSpan.FromMinutes(1));
         }
 
         public async Task ReadAsync()
@@ -168,11 +178,17 @@ public sealed class IsolationTests
 
         public void AssertSawOnlyItself(Tenant[] tenants)
         {
-            string seen = string.Join('\n', _responses.Concat(_streams.Select(stream => stream.Result)));
-            foreach (string feature in (string[])["document", "record", "publication", "durable"])
+            string seen = string.Join('\n', _responses.Concat(_events).Concat(_streams.Select(stream => stream.Result)));
+            foreach (string feature in (string[])["document", "record", "publication", "durable", "event", "subscriber"])
                 Assert.Contains($"{mark}-{feature}", seen);
             foreach (Tenant other in tenants.Where(other => other != this))
                 Assert.DoesNotContain(other.Mark, seen);
+        }
+
+        private void OnEvent(TopicMessage<string> message)
+        {
+            _events.Enqueue(message.Value);
+            _firstEvent.TrySetResult();
         }
 
         private async Task WriteAsync(string method, string path, string body)

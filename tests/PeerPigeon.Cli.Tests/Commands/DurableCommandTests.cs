@@ -53,6 +53,25 @@ public sealed class DurableCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Script_subscribes_to_events_and_another_publishes_one()
+    {
+        Assert.Equal(MeshErrors.BadCommand, await _edge.FailAsync("subscribe", new { topic = "jobs", subscriber = "billing" }));
+        Assert.Equal(MeshErrors.BadCommand, await _edge.FailAsync("serve", new { topic = "jobs", subscribers = "billing" }));
+        Assert.Equal(MeshErrors.BadName, await _edge.FailAsync("serve", new { topic = "jobs", subscriber = "two words" }));
+        Assert.Equal(MeshErrors.BadCommand, await _office.FailAsync("send", new { content = 1, subscribers = true }));
+        Assert.Equal("billing", (string?)(await _edge.RunAsync("serve", new { topic = "jobs", subscriber = "billing" }))["subscriber"]);
+        await _edge.RunAsync("waitUntilSubscribed", new { });
+
+        string id = await EnqueueAsync(new { subscribers = true, topic = "jobs", content = 1, expiresInSeconds = 600 });
+        await _edge.RunAsync("answer", new { requestId = await RequestAsync(attempt: 1), reject = "no paper" });
+
+        Assert.Equal(id, await ReceiptAsync(MeshErrors.Rejected));
+        JObject request = _edge.Screen.Lines.Select(Screen.Parse).Single(line => (string?)line["event"] == "request");
+        Assert.Equal((id, "billing"), ((string?)request["messageId"], (string?)request["subscriber"]));
+        Assert.Equal(MeshErrors.Conflict, await _office.FailAsync("queueUnsubscribe", new { subscriber = "billing" }));
+    }
+
+    [Fact]
     public async Task Addressee_rejects_a_message_that_keeps_failing()
     {
         await using IAsyncDisposable handler = _peers.Second.Handle<int, bool>("jobs", (int _, CancellationToken _) => throw new IOException("jam"));

@@ -20,6 +20,7 @@ public sealed class FleetAnswerTests : IAsyncLifetime
         ["/api/peers"] = "[]",
         ["/api/members"] = $$"""{"networkName":"chain","members":[{"peerId":"{{new string('b', 40)}}","name":"edge","path":"direct"}]}""",
         ["/api/roster"] = """{"members":[]}""",
+        ["/api/queue"] = """{"outgoing":[],"maxBytes":1}""",
         ["/api/queue/retry"] = """{"retried":1}""",
         ["/api/queue/purge"] = """{"purged":1}""",
         ["/api/ask/all"] = $$"""{"replies":[{"from":"{{new string('b', 40)}}","fromName":"edge","content":7}]}""",
@@ -37,7 +38,7 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     {
         foreach (string line in (string[])["queue retry --all --member shop", "queue retry --all --role shop", "queue --member shop retry --all",
             "store clear-losses --member shop", "status --member shop", "ping shop", "hubs", "servers set office",
-            "ask work 1 --all --require-all"])
+            "ask work 1 --all --require-all", "queue unsubscribe billing", "queue add paid 1 --subscribers"])
         {
             Assert.Empty(await RunAsync(1, line));
             Assert.Contains("runs an older version", _error, StringComparison.Ordinal);

@@ -47,6 +47,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
     {
         await RepairsAFailedMessageAsync();
         await CancelsWaitingMessagesAsync();
+        await LooksAfterASubscriberAsync();
         await RefusesCallersWithoutTheRightAsync();
         await NamesAnOfflineShopAsync();
         await ChecksHubsBeforeSigningAsync();
@@ -115,6 +116,19 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Contains("no member of the role has message", _error, StringComparison.Ordinal);
         await RunAsync(1, "queue --role shpo");
         Assert.Contains("no member has the role 'shpo'", _error, StringComparison.Ordinal);
+    }
+
+    private async Task LooksAfterASubscriberAsync()
+    {
+        IAsyncDisposable handler = MeshOf(_office).Handle<int, int>("sales", (_, _) => throw new IOException("jam"), new() { Subscriber = "books" });
+        await MeshOf(_office).Queue.WaitUntilSubscribedAsync();
+        await RunAsync(1, "queue add sales 1 --subscribers --max-attempts 1 --wait 60", _shop);
+
+        Assert.Matches("^books +0 .* 1 +sales +office$", (await RunAsync(0, "queue --member shop-1"))[^1]);
+        await handler.DisposeAsync();
+        await MeshOf(_office).WaitUntilKnownAsync();
+        Assert.Equal(["1 message retried"], await RunAsync(0, "queue retry --subscriber books --member shop-1"));
+        Assert.Equal(["books unsubscribed from sales"], await RunAsync(0, "queue unsubscribe books"));
     }
 
     private async Task RefusesCallersWithoutTheRightAsync()

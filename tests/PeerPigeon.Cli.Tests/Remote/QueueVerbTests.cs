@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
@@ -12,6 +13,7 @@ public sealed class QueueVerbTests : IAsyncLifetime
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-queue");
     private TwoPeers _peers = null!;
     private string _error = "";
+    private string? _typed;      // the input of a person at a terminal
 
     public async Task InitializeAsync() => _peers = await TwoPeers.StartDurableAsync(_state.FullName);
 
@@ -42,6 +44,41 @@ public sealed class QueueVerbTests : IAsyncLifetime
         Assert.Equal("dead", (string?)Screen.Parse(Assert.Single(await RunAsync(1, "show", id, "--wait", "60", "--json")))["state"]);
         Assert.Equal(["1 dead letter purged"], await RunAsync(0, "purge", id));
         Assert.Equal(["no messages"], await RunAsync(0, "list", "--state", "dead"));
+    }
+
+    [Fact]
+    public async Task Event_is_sent_and_its_subscribers_are_listed_retried_purged_and_deleted()
+    {
+        IAsyncDisposable[] handlers = [FailAs("billing", "paid"), FailAs("shipping", "paid"), FailAs("shipping", "quoted.*")];
+        await _peers.Second.Queue.WaitUntilSubscribedAsync();
+        await RunAsync(1, "add", "paid", "1", "--subscribers", "--max-attempts", "1", "--wait", "60");
+
+        Assert.Matches(@"^shipping +0 .* - +1 +paid, quoted\.\* +edge$", (await RunAsync(0))[^1]);
+        Assert.Matches(" subscriber:billing +paid +dead ", Assert.Single((await RunAsync(0, "list", "--subscriber", "billing")).Skip(1)));
+        Assert.Equal(["no messages"], await RunAsync(0, "list", "--to", "subscriber:billing"));
+        Assert.Contains("use --subscriber NAME", _error, StringComparison.Ordinal);
+        await RunAsync(1, "unsubscribe", "shipping");
+        Assert.Contains("still handles", _error, StringComparison.Ordinal);
+
+        foreach (IAsyncDisposable handler in handlers)
+            await handler.DisposeAsync();
+        await Polling.UntilAsync(
+            async () => (await _peers.First.Queue.GetUsageAsync()).Subscribers[1] is { Replicas.Count: 0 } stopped ? stopped : null,
+            TimeSpan.FromMinutes(1), "the end of the replica");
+        Assert.Equal(["1 message retried"], await RunAsync(0, "retry", "--subscriber", "shipping"));
+        Assert.Equal(["1 dead letter purged"], await RunAsync(0, "purge", "--subscribers"));
+        Assert.Matches("^shipping +1 .* none$", (await RunAsync(0))[^1]);
+
+        _typed = "n\n";
+        await RunAsync(1, "unsubscribe", "shipping");
+        _typed = "y\n";
+        Assert.Equal(["shipping unsubscribed from quoted.*"], await RunAsync(0, "unsubscribe", "shipping", "--topic", "quoted.*"));
+        _typed = "n\n";
+        Assert.Equal(["shipping unsubscribed from paid"], await RunAsync(0, "unsubscribe", "shipping", "--force"));
+        Assert.Equal("unsubscribed", (string?)Screen.Parse(Assert.Single(await RunAsync(0, "unsubscribe", "billing", "--json")))["event"]);
+
+        IAsyncDisposable FailAs(string subscriber, string topic) =>
+            _peers.Second.Handle<int, int>(topic, (_, _) => throw new IOException("jam"), new() { Subscriber = subscriber });
     }
 
     [Fact]
@@ -144,7 +181,9 @@ public sealed class QueueVerbTests : IAsyncLifetime
     {
         foreach (string line in (string[])["purge", "purge 1 --all", "purge --to edge --all", "add jobs 1", "add jobs 1 --to edge --any-worker",
             "add jobs 1 --tag role", "list --state gone", "lst", "cancel", "retry", "retry 1 --no-expiry", "retry --all --state waiting",
-            "add jobs 1 --to-all --any-worker", "add jobs 1 --to edge --no-expiry --expires-in 5"])
+            "add jobs 1 --to-all --any-worker", "add jobs 1 --to edge --no-expiry --expires-in 5", "add jobs 1 --subscribers --to-all",
+            "add jobs 1 --subscribers --to edge", "purge --subscriber a --all", "list --subscriber *", "unsubscribe", "unsubscribe a --topic a..b",
+            "unsubscribe a --member edge", "--member edge unsubscribe a"])
         {
             Assert.Empty(await RunAsync(2, line.Split(' ')));
             Assert.StartsWith("pigeon queue", _error, StringComparison.Ordinal);
@@ -176,9 +215,12 @@ public sealed class QueueVerbTests : IAsyncLifetime
     private async Task<string[]> RunVerbAsync(int exit, params string[] arguments)
     {
         using Screen output = new(), error = new();
-        int code = await PigeonProgram.RunAsync(
-            arguments,
-            new() { In = Stream.Null, Out = output, Error = error, Variable = name => name == "PIGEON_NODE" ? _peers.Host.Url : null });
+        using MemoryStream input = new(Encoding.UTF8.GetBytes(_typed ?? ""));
+        int code = await PigeonProgram.RunAsync(arguments, new()
+        {
+            In = input, Out = output, Error = error, InIsTerminal = _typed is not null, ErrorIsTerminal = _typed is not null,
+            Variable = name => name == "PIGEON_NODE" ? _peers.Host.Url : null,
+        });
         _error = string.Join('\n', error.Lines);
         Assert.True(code == exit, $"exit code {code}: {_error}");
         return [.. output.Lines];

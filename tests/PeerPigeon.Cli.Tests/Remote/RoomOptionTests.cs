@@ -5,6 +5,7 @@ using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 
@@ -24,6 +25,26 @@ public sealed class RoomOptionTests
         Assert.All(verbs, verb => Assert.Contains(NodeUrl.Room, verb.Options));
 
         static IEnumerable<Command> Descendants(Command verb) => verb.Subcommands.SelectMany(Descendants).Prepend(verb);
+    }
+
+    [Fact]
+    public async Task Subscriber_is_deleted_only_in_its_room()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
+        PeerPigeonApiOptions options = new() { Token = Token, AuthorizeRoom = (_, _) => ValueTask.FromResult(true) };
+        await using ApiHost host = await ApiHost.StartAsync(services => services.AddPeerPigeon(), routes => routes.MapPeerPigeonApi(options));
+        foreach ((string name, string network) in ((string, string)[])[(Room, "mueller"), ("globex", "globex")])
+        {
+            MeshHandle room = await host.Services.GetRequiredService<MeshRegistry>().OpenAsync(
+                name, new MeshOptions { NetworkName = network, SignalingUrl = new Uri(hub.Urls[0]), AllowGlobalFallback = false });
+            await using IAsyncDisposable handler = room.Mesh.Handle<int, int>("paid", (_, _) => Task.FromResult(0), new() { Subscriber = "billing" });
+            await room.Mesh.Queue.WaitUntilSubscribedAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        }
+
+        await ExpectAsync(host, 0, "billing unsubscribed from paid", "queue", "unsubscribe", "billing", "--room", Room);
+
+        await ExpectAsync(host, 1, "has no subscriber 'billing'", "queue", "unsubscribe", "billing", "--room", Room);
+        await ExpectAsync(host, 0, "billing", "queue", "--room", "globex");
     }
 
     [Fact]

@@ -54,4 +54,50 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         Assert.Empty(await stage.Mesh.Queue.ListAsync(new() { State = QueueState.Dead }));
         Assert.Empty(look.Errors);
     }
+
+    [BrowserTheory, InlineData(1280, false), InlineData(390, true)]
+    public async Task Failures_of_one_subscriber_are_resent_and_it_is_deleted(int width, bool isRoom)
+    {
+        const string Markup = "<b>billing</b>";
+        await using DashboardRig stage = await DashboardRig.StartAsync(
+            options => options.AuthorizeRoom = (_, _) => ValueTask.FromResult(true), statePath: isRoom ? null : _state.FullName);
+        MeshOptions room = new() { SignalingUrl = new Uri(stage.HubUrl), AllowGlobalFallback = false, StatePath = _state.FullName };
+        IPeerPigeonMesh publisher = isRoom ? (await stage.State.Registry!.OpenAsync("acme", room)).Mesh : stage.Mesh;
+        JoinedPeer replica = await stage.JoinAsync(isRoom ? "acme" : "gaming", name: "edge-1");
+        IAsyncDisposable billing = FailAs(Markup);
+        await using IAsyncDisposable other = FailAs(new string('W', 64));
+        await replica.Mesh.Queue.WaitUntilSubscribedAsync();
+        EnqueuedMessage sent = await publisher.EnqueueAsync(To.Subscribers, "order.paid", 1, TimeSpan.FromHours(1), new() { MaxAttempts = 1 });
+        await Assert.ThrowsAsync<MeshException>(() => publisher.WaitForReceiptAsync(sent.MessageId));
+
+        string url = isRoom ? $"{stage.Url}/rooms/acme/queue" : $"{stage.Url}/queue";
+        await using BrowserPage look = await (await chromium.OpenAsync(url, width, isRoom)).AliveAsync();
+        ILocator row = look.Test("subscribers").Locator("tr").First;
+        await BrowserPage.ContainsTextAsync(row, Markup);
+        await BrowserPage.ContainsTextAsync(row, "edge-1");
+        Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
+        Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
+        await ConfirmAsync("Delete");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".queue [role=alert]"), "still handles");
+
+        await billing.DisposeAsync();
+        await BrowserPage.ContainsTextAsync(row, "none");
+        await ConfirmAsync("Resend failed");
+        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Enqueued 1 message again");
+        Assert.Equal([0, 1], (await publisher.Queue.GetUsageAsync()).Subscribers.Select(subscriber => subscriber.Failed));
+        await ConfirmAsync("Delete");
+        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), $"Deleted the subscriber {Markup}");
+        await Assertions.Expect(look.Test("subscribers").Locator("tr")).ToHaveCountAsync(1);
+        Assert.Empty(look.Errors);
+
+        IAsyncDisposable FailAs(string subscriber) =>
+            replica.Mesh.Handle<int, int>("order.*", (_, _) => throw new IOException(Reason), new() { Subscriber = subscriber });
+
+        async Task ConfirmAsync(string button)
+        {
+            await look.UseAsync(row.GetByRole(AriaRole.Button, new() { Name = button }));
+            await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), Markup);
+            await look.UseAsync(look.Button("Confirm"));
+        }
+    }
 }

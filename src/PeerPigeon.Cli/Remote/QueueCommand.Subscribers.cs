@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Terminal;
+
+namespace PeerPigeon.Cli.Remote;
+
+// The durable subscribers: their table, and the subcommand unsubscribe.
+internal static partial class QueueCommand
+{
+    private static readonly Argument<string> DeletedSubscriber = new("NAME") { Description = "The subscriber, as pigeon queue lists it" };
+
+    private static readonly Option<string?> DeletedTopic = new("--topic")
+    {
+        Description = "Delete only this topic or pattern, as it is registered [default: all]", HelpName = "TOPIC",
+    };
+
+    private static readonly Option<bool> ForceDeletion = new("--force") { Description = "On a terminal, delete without asking" };
+
+    private static Verb UnsubscribeVerb(CliEnvironment env)
+    {
+        Verb verb = NodeVerb.Sub(
+            "queue", "unsubscribe", "Delete a durable subscriber or one of its topics, and discard its events.", env, UnsubscribeAsync,
+            [DeletedSubscriber], [DeletedTopic, ForceDeletion],
+            ["pigeon queue unsubscribe loyalty", "pigeon queue unsubscribe billing --topic order.quoted"],
+            ["One unsubscribed line: subscriber, topics."],
+            ("Effect",
+            [
+                "It applies to the whole network: every publisher discards the waiting and failed events. This cannot be undone.",
+                "It fails while a running replica handles the topic. In a managed network, it needs the API's token.",
+            ]));
+        RefuseOtherMembers(verb, "a subscriber is deleted for all members at once; run unsubscribe without --member or --member-role");
+        return verb;
+    }
+
+    private static async Task UnsubscribeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        const string Name = "queue unsubscribe";
+        string subscriber = CheckSubscriber(Name, parsed.GetValue(DeletedSubscriber)!);
+        string? topic = parsed.GetValue(DeletedTopic);
+        if (topic is not null)
+            NodeVerb.Validate(Name, () => Payloads.CheckTopic(topic, allowsWildcards: true));
+        if (Confirmation.IsPossible(env) && !parsed.GetValue(ForceDeletion) && !parsed.GetValue(NodeUrl.Json))
+        {
+            string scope = topic is null ? "" : $"the topic '{CliOptions.Shown(topic)}' of ";
+            await Confirmation.RequireAsync(
+                Name, $"delete {scope}the subscriber '{CliOptions.Shown(subscriber)}', and discard those events at every publisher?", env,
+                node.Stopping);
+        }
+
+        JObject request = new() { ["subscriber"] = subscriber, ["topic"] = topic };
+        JObject deleted = await node.PostAsync("api/queue/unsubscribe", request, ("topics", JTokenType.Array));
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("unsubscribed", deleted);
+        else
+            env.Out.WriteLine($"{NodeJson.Text(deleted["subscriber"])} unsubscribed from {Join(deleted["topics"])}");
+    }
+
+    private static string CheckSubscriber(string verb, string name) => NodeVerb.Validate(verb, () => To.Subscriber(name)).SubscriberName!;
+
+    private static void WriteSubscribers(JObject[] subscribers, CliEnvironment env)
+    {
+        if (subscribers.Length == 0)
+            return;
+        env.Out.WriteLine("subscribers:");
+        WriteTable(env, ["subscriber", "waiting", "size", "oldest", "failed", "topics", "replicas"], subscribers.Select(row => (string[])
+        [
+            NodeJson.Text(row["name"]), $"{Count(row, "waiting")}", ProgressText.Bytes(Count(row, "bytes")),
+            Duration(NodeJson.Number(row["oldestAgeMs"])), $"{Count(row, "failed")}", Join(row["topics"]),
+            Join(new JArray(NodeJson.Objects(row["replicas"]).Select(replica => NodeJson.Raw(replica["name"]) ?? NodeJson.Raw(replica["peerId"])))),
+        ]));
+    }
+
+    private static string Join(JToken? texts) => texts is JArray { Count: > 0 } all ? string.Join(", ", all.Select(NodeJson.Text)) : "none";
+}
