@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors;
@@ -135,6 +136,16 @@ public sealed class MeshOptions
     /// <remarks>A relative path starts at the host's content root, and <c>~</c> is the user's home directory.</remarks>
     public string? StatePath { get; set; }
 
+    /// <summary>
+    /// Whether replicas on one machine have the same <see cref="StatePath"/>. Each then takes the first free one of the directories
+    /// <c>replica-1</c>, <c>replica-2</c> and so on below it, so that a restart finds its predecessor's id and messages. The default is false.
+    /// </summary>
+    /// <remarks>
+    /// The number is appended to <see cref="Name"/>, as in <c>billing-2</c>. A path that already is a state directory is taken first, with the
+    /// unchanged name. Durable messages in a directory that no replica uses are reported as a problem (docs/operate/replicas.md).
+    /// </remarks>
+    public bool? ShareStatePath { get; set; }
+
     /// <summary>The name by which the members of the home network address this peer: 1 to 64 characters without white space, or null.</summary>
     public string? Name { get; set; }
 
@@ -211,6 +222,8 @@ public sealed class MeshOptions
             throw new ValidationException("Invitation: it admits one identity key, which has to be kept; set StatePath, and omit PeerId");
         if (!string.IsNullOrWhiteSpace(Invitation) && IsTemporary)
             throw new ValidationException("IsTemporary: an invited member stays in the roster until an admin removes it; omit IsTemporary");
+        if (HasSharedStatePath)
+            ValidateSharedStatePath();
         if (NetworkSecret is { Length: 0 })
             throw new ValidationException("NetworkSecret is empty; omit it, or give the members of the network a secret that cannot be guessed");
         if (LanDiscovery == true && LanSettings.Validate(this) is { } badLan)
@@ -242,6 +255,9 @@ public sealed class MeshOptions
     /// <summary>Whether the home network is managed, by an invitation or by the state directory.</summary>
     internal bool IsManaged => !string.IsNullOrWhiteSpace(Invitation) || RosterFiles.ExistIn(StatePath);
 
+    /// <summary>Whether <see cref="ShareStatePath"/> applies, which needs a path.</summary>
+    internal bool HasSharedStatePath => ShareStatePath == true && StatePath is not null;
+
     /// <summary>All configured hubs, the preferred one first.</summary>
     internal ImmutableArray<Uri> Hubs => [.. (SignalingUrl is null ? SignalingUrls : SignalingUrls.Prepend(SignalingUrl)).Distinct()];
 
@@ -265,4 +281,18 @@ public sealed class MeshOptions
     internal string? GivenNetworkName { get; private set; }
 
     internal bool? GivenAllowGlobalFallback { get; set; }
+
+    private void ValidateSharedStatePath()
+    {
+        if (PeerId is not null)
+            throw new ValidationException("ShareStatePath: replicas cannot have the same PeerId; omit PeerId");
+        if (IsManaged || RequireManagedNetwork)
+        {
+            throw new ValidationException(
+                "ShareStatePath: each member of a managed network needs its own invitation; omit ShareStatePath, and give each its own StatePath");
+        }
+
+        if (Name is not null && Protocol.Labels.ValidateName(SharedStatePath.NameOf(Name, SharedStatePath.MaxReplicas)) is not null)
+            throw new ValidationException($"Name: '{Name}' leaves no room for the number that ShareStatePath appends; use at most 59 characters");
+    }
 }

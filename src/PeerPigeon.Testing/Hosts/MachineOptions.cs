@@ -8,6 +8,8 @@ internal sealed class MachineOptions(string disk, string? statePath, string? inv
 {
     public void PostConfigure(string? name, MeshOptions options)
     {
+        // Each machine has its own disk and its own name, so there is nothing to number.
+        options.ShareStatePath = null;
         bool isDefault = string.IsNullOrEmpty(name);
         if (isDefault && !string.IsNullOrEmpty(invitation))
             options.Invitation = invitation;

@@ -58,6 +58,15 @@ public static class MeshLog
         new EventId(1029, nameof(NetworkNameNull)), LogLevel.WarningLevel,
         "NetworkName is set to null, so this peer uses the network '{Network}'; name the network, or set it to 'global' for the public one");
 
+    /// <summary>With ShareStatePath, this replica has taken the first free state directory.</summary>
+    public static readonly LogLine StateDirectoryTaken = new(
+        new EventId(1030, nameof(StateDirectoryTaken)), LogLevel.InfoLevel, "This replica uses the state directory '{Directory}'");
+
+    /// <summary>With ShareStatePath, a state directory that no replica uses has durable messages, or cannot be read.</summary>
+    /// <remarks>Run more replicas until the messages have finished, or delete the directory to discard them.</remarks>
+    public static readonly LogLine MessagesStranded = new(
+        new EventId(1031, nameof(MessagesStranded)), LogLevel.WarningLevel, "Durable messages may be stranded: {Problem}");
+
     /// <summary>A room has closed.</summary>
     /// <remarks>None.</remarks>
     public static readonly LogLine RoomClosed = new(new EventId(1026, nameof(RoomClosed)), LogLevel.InfoLevel, "Closed");
@@ -592,7 +601,7 @@ public static class MeshLog
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
-        RoomInGlobal, NetworkNameNull,
+        RoomInGlobal, NetworkNameNull, StateDirectoryTaken, MessagesStranded,
         RoomSourceFailed, RoomSourceRecovered, RoomNotOpened, RoomRecovered, RoomOptionsRefused, RoomKeyRotated, RoomsNotReady,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,

@@ -140,6 +140,9 @@ public sealed class PeerState : IDisposable, IPreferenceStore
         }
     }
 
+    /// <summary>Whether opening a file or a state directory has failed because another peer has locked it.</summary>
+    internal static bool IsInUse(IOException error) => error.GetBaseException().HResult is EAgain or EAgainOnMac or SharingViolation;
+
     /// <summary>Reads the key in a directory, which may be in use.</summary>
     internal static EcdsaPeerKey ReadKey(string directory) => Load(Path.Combine(directory, KeyFileName));
 
@@ -197,7 +200,7 @@ public sealed class PeerState : IDisposable, IPreferenceStore
         {
             throw new UnauthorizedAccessException($"{error.Message.TrimEnd('.')}; {AccessRemedy}", error);
         }
-        catch (IOException error) when (error.HResult is EAgain or EAgainOnMac or SharingViolation)
+        catch (IOException error) when (IsInUse(error))
         {
             throw new IOException($"state directory '{directory}' is in use by another peer; stop that one or choose another directory", error);
         }

@@ -66,7 +66,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
             yield return ProblemCodes.From(IsAboutMemory(disk) ? Problem.Memory : Problem.Disk, disk);
         if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
-        foreach (string warning in view.Queue.Warnings.Concat(view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value)))
+        IEnumerable<string> ofOutboxes = view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value);
+        foreach (string warning in view.Queue.Warnings.Concat(ofOutboxes).Concat(view.Queue.UnusedDirectories))
             yield return ProblemCodes.From(Problem.Messages, warning);
     }
 

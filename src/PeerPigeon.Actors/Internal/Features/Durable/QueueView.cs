@@ -13,6 +13,9 @@ internal sealed class QueueView
     /// <summary>Why an operator should look at the queues, such as a quota that is nearly reached, or messages that have failed.</summary>
     internal volatile string[] Warnings = [];
 
+    /// <summary>The problems of messages in the state directories of replicas that no longer run.</summary>
+    internal volatile string[] UnusedDirectories = [];
+
     /// <summary>Replaced whenever a home network is loaded.</summary>
     internal volatile OtherNetworkQueues OtherNetworks = new();
 

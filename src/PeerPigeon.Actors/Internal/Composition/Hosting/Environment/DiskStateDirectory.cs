@@ -1,5 +1,7 @@
+using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Storage;
@@ -14,13 +16,31 @@ internal sealed class DiskStateDirectory : IStateDirectory
     private readonly bool _isRoom;
     private readonly PeerState _state;
     private readonly RosterFiles _roster;
+    private readonly TimeProvider _timers;
 
-    public DiskStateDirectory(string path, bool isRoom)
+    // Set only if replicas share the configured path.
+    private readonly SharedStatePath? _shared;
+    private readonly int _number;
+    private UnusedStateDirectories? _unused;
+
+    /// <param name="isShared">Whether to take a numbered directory below the path.</param>
+    public DiskStateDirectory(string path, bool isRoom, bool isShared, TimeProvider timers)
     {
-        _path = path;
         _isRoom = isRoom;
-        _roster = new RosterFiles(path);
-        _state = MayBeTakenOver ? UnstartedStateDirectories.Open(path) : PeerState.Open(path);
+        _timers = timers;
+        if (isShared)
+        {
+            _shared = new SharedStatePath(path);
+            (_number, _state) = _shared.TakeFirstFree();
+            _path = _shared.PathOf(_number);
+        }
+        else
+        {
+            _path = path;
+            _state = OpenExclusive();
+        }
+
+        _roster = new RosterFiles(_path);
     }
 
     public IPeerKey Key => _state.Key;
@@ -29,13 +49,25 @@ internal sealed class DiskStateDirectory : IStateDirectory
 
     public IRosterStore Roster => _roster;
 
-    // Whether it is one of the UnstartedStateDirectories until its mesh starts. A room starts at once.
-    private bool MayBeTakenOver => !_isRoom;
+    // Whether it is one of the UnstartedStateDirectories until its mesh starts. A room starts at once, and a replica takes another one.
+    private bool MayBeTakenOver => !_isRoom && _shared is null;
+
+    public MeshOptions ApplyTo(MeshOptions options)
+    {
+        if (_shared is null)
+            return options;
+        MeshOptions own = options.Copy();
+        own.StatePath = _path;
+        own.Name = options.Name is { } name ? SharedStatePath.NameOf(name, _number) : null;
+        return own;
+    }
 
     public void OnStarting(ILoggingAdapter log)
     {
         if (MayBeTakenOver)
             UnstartedStateDirectories.Start(_path, _state);
+        if (_shared is not null)
+            MeshLog.StateDirectoryTaken.To(log, _path);
         if (_state.Warning is not null)
             MeshLog.StateDamaged.To(log, _state.Warning);
         if (_roster.Warning is not null)
@@ -54,6 +86,8 @@ internal sealed class DiskStateDirectory : IStateDirectory
             DiskStores stores = new(_path, records, documents, backup, usesLan: settings.Lan is not null, log);
             foreach (string loss in stores.Losses)
                 MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
+            if (_shared is not null)
+                WatchUnusedDirectories(_shared, view, log);
             return stores;
         }
         catch
@@ -74,7 +108,37 @@ internal sealed class DiskStateDirectory : IStateDirectory
         return cipher;
     }
 
-    public void Dispose() => _state.Dispose();
+    public void Dispose()
+    {
+        _unused?.Dispose();
+        _state.Dispose();
+    }
+
+    private PeerState OpenExclusive()
+    {
+        try
+        {
+            return MayBeTakenOver ? UnstartedStateDirectories.Open(_path) : PeerState.Open(_path);
+        }
+        catch (IOException error) when (PeerState.IsInUse(error))
+        {
+            throw new IOException($"{error.Message}, or set MeshOptions.ShareStatePath if both are replicas of a service", error);
+        }
+    }
+
+    private void WatchUnusedDirectories(SharedStatePath shared, MeshView view, ILoggingAdapter log)
+    {
+        _unused = new UnusedStateDirectories(shared, _number, Report, damage => MeshLog.RecordsDamaged.To(log, damage));
+        _unused.Start(_timers);
+
+        void Report(string[] problems)
+        {
+            foreach (string problem in problems.Except(view.Queue.UnusedDirectories, StringComparer.Ordinal))
+                MeshLog.MessagesStranded.To(log, problem);
+            view.Queue.UnusedDirectories = problems;
+            view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
+        }
+    }
 
     private async Task<SqliteRecordStorage> OpenRecordsAsync(MeshSettings settings, IMeshClock clock, ILoggingAdapter log)
     {

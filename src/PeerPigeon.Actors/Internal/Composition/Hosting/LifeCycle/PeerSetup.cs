@@ -76,7 +76,7 @@ internal sealed class PeerSetup
         IStateDirectory? state = environment.OpenState(options, isRoom);
         try
         {
-            PeerSetup peer = new(options, state, environment);
+            PeerSetup peer = new(state?.ApplyTo(options) ?? options, state, environment);
             peer.PinNetwork();
             peer.SaveId();
             return peer;

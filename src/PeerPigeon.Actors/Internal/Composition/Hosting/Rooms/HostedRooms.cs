@@ -57,7 +57,9 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     {
         MeshOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
         StateLocation.Resolve(effective, services);
-        return !string.IsNullOrWhiteSpace(effective.StatePath) && StateDeletion.Delete(effective.StatePath);
+        if (string.IsNullOrWhiteSpace(effective.StatePath))
+            return false;
+        return effective.HasSharedStatePath ? new SharedStatePath(effective.StatePath).DeleteUnused() : StateDeletion.Delete(effective.StatePath);
     }
 
     // The runtime needs descriptors to start a thread or load an assembly, and without one it ends the process.

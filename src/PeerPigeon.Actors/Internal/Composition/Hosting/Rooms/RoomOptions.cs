@@ -29,6 +29,7 @@ internal static class RoomOptions
         target.AutoConnect &= given.AutoConnect;
         target.PeerId = given.PeerId ?? target.PeerId;
         target.StatePath = given.StatePath ?? target.StatePath;
+        target.ShareStatePath = given.ShareStatePath ?? target.ShareStatePath;
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
         target.CheckSerialization = given.CheckSerialization ?? target.CheckSerialization;
