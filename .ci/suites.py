@@ -107,6 +107,7 @@ def full() -> list[Suite]:
         readme_tests(),
         *(lab(file) for file in files("hocon/lab/*.conf")),
         Suite("lab-lobby", pigeon("lab", f"{lobby}/lab.conf"), BUILT, inputs=TOOL | built_from(lobby)),
+        aspire(),
         soak_lab(),
         *(mutant(patch) for patch in files("tests/Release/mutants/*.patch")),
         platforms(),
@@ -296,6 +297,13 @@ def lab(file: Path) -> Suite:
     if "PIGEON_0_1_0" not in read(file):
         return suite
     return with_releases(replace(suite, environment={"PIGEON_0_1_0": f"{build_of('0.1.0')}/pigeon.dll"}), "0.1.0")
+
+
+def aspire() -> Suite:
+    """Its projects are not in the solution, so that no other suite downloads Aspire."""
+    project = "tests/Release/aspire"
+    command = ["dotnet", f"{project}/bin/Release/net10.0/ShopCheck.dll"]
+    return Suite("aspire", command, frozenset({"tools", "aspire"}), inputs=built_from(project), runs_alone=True)
 
 
 def soak_lab() -> Suite:
