@@ -8,10 +8,11 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>A JetStream stream in files that deletes acknowledged messages, with a durable pull consumer.</summary>
 internal sealed class JetStreamClient(string url, QueueProduct product) : QueueClient
 {
-    private const string Subject = "orders";
+    private const string Subject = "orders", EventSubject = "events";
 
     private readonly NatsClient _nats = NatsClients.Create(url, usesNewtonsoft: product == QueueProduct.JetStreamMatched);
     private INatsJSContext _streams = null!;
+    private bool _hasPublishedEvents;
 
     private bool AcknowledgesBatches => product == QueueProduct.JetStreamMatched;
 
@@ -32,19 +33,34 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
         // A work-queue stream requires an acknowledgement for each message.
         StreamConfigRetention retention = AcknowledgesBatches ? StreamConfigRetention.Interest : StreamConfigRetention.Workqueue;
         await _streams.CreateStreamAsync(new StreamConfig(Subject, [Subject]) { Storage = StreamConfigStorage.File, Retention = retention });
-        ConsumerConfig config = new(Receiver) { AckPolicy = AcknowledgesBatches ? ConsumerConfigAckPolicy.All : ConsumerConfigAckPolicy.Explicit };
-        if (product == QueueProduct.JetStreamOnePending)
-            config.MaxAckPending = 1;
-        _ = ConsumeAsync(await _streams.CreateOrUpdateConsumerAsync(Subject, config));
+        await StartConsumerAsync(Subject, Receiver);
+    }
+
+    protected override async Task SubscribeAsync(string subscriber)
+    {
+        StreamConfig config = new(EventSubject, [EventSubject]) { Storage = StreamConfigStorage.File, Retention = StreamConfigRetention.Interest };
+        await _streams.CreateStreamAsync(config);
+        await StartConsumerAsync(EventSubject, subscriber);
     }
 
     protected override async ValueTask EnqueueAsync(QueueLoad load)
     {
         NatsJSPubOpts? options = load == QueueLoad.Keyed ? new() { MsgId = NextKey() } : null;
-        (await _streams.PublishAsync(Subject, Message, opts: options)).EnsureSuccess();
+        _hasPublishedEvents = load == QueueLoad.Event;
+        (await _streams.PublishAsync(load == QueueLoad.Event ? EventSubject : Subject, Message, opts: options)).EnsureSuccess();
     }
 
-    protected override async Task<bool> AwaitsReceiptsAsync() => (await _streams.GetConsumerAsync(Subject, Receiver)).Info.NumAckPending > 0;
+    protected override async Task<bool> AwaitsReceiptsAsync() => _hasPublishedEvents
+        ? await _streams.ListConsumersAsync(EventSubject).AnyAsync(consumer => consumer.Info.NumAckPending > 0)
+        : (await _streams.GetConsumerAsync(Subject, Receiver)).Info.NumAckPending > 0;
+
+    private async Task StartConsumerAsync(string stream, string name)
+    {
+        ConsumerConfig config = new(name) { AckPolicy = AcknowledgesBatches ? ConsumerConfigAckPolicy.All : ConsumerConfigAckPolicy.Explicit };
+        if (product == QueueProduct.JetStreamOnePending)
+            config.MaxAckPending = 1;
+        _ = ConsumeAsync(await _streams.CreateOrUpdateConsumerAsync(stream, config));
+    }
 
     private async Task ConsumeAsync(INatsJSConsumer consumer)
     {

@@ -11,6 +11,8 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
 
     protected static readonly To Addressee = To.Name(Receiver);
 
+    private const string EventTopic = "events";
+
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     protected IHost Host => field ??= StatefulHost.Build(hub, product, name, directory, AddServices);
@@ -23,7 +25,12 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
         Host.Dispose();
     }
 
-    protected static string TopicOf(QueueLoad load) => load is QueueLoad.Ordered or QueueLoad.Work ? Topic : BatchedTopic;
+    protected static string TopicOf(QueueLoad load) => load switch
+    {
+        QueueLoad.Ordered or QueueLoad.Work => Topic,
+        QueueLoad.Event => EventTopic,
+        _ => BatchedTopic,
+    };
 
     protected virtual void AddServices(IServiceCollection services)
     {
@@ -47,11 +54,13 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
             OnHandled();
             return Task.FromResult(true);
         });
-        Mesh.HandleBatch<Sample>(BatchedTopic, (batch, _) =>
-        {
-            OnHandled(batch.Count);
-            return Task.CompletedTask;
-        });
+        Mesh.HandleBatch<Sample>(BatchedTopic, OnBatch);
+    }
+
+    protected override Task SubscribeAsync(string subscriber)
+    {
+        Mesh.HandleBatch<Sample>(EventTopic, OnBatch, new ReceiveOptions { Subscriber = subscriber });
+        return Mesh.Queue.WaitUntilSubscribedAsync();
     }
 
     protected override Task SendAsync(QueueLoad load, int count) => load == QueueLoad.Lists ? SendListsAsync(count) : base.SendAsync(load, count);
@@ -59,12 +68,25 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
     protected override ValueTask EnqueueAsync(QueueLoad load)
     {
         CallOptions? options = load == QueueLoad.Keyed ? new() { DeduplicationKey = NextKey() } : null;
-        return new(Mesh.EnqueueAsync(load == QueueLoad.Work ? To.Any : Addressee, TopicOf(load), Message, Lifetime, options));
+        return new(Mesh.EnqueueAsync(AddresseeOf(load), TopicOf(load), Message, Lifetime, options));
     }
 
     protected override Task SetConnectedAsync(bool isConnected) => isConnected ? Mesh.ConnectAsync() : Mesh.DisconnectAsync();
 
     protected override async Task<bool> AwaitsReceiptsAsync() => (await Mesh.Queue.GetUsageAsync()).Outgoing.Any(queue => queue.Waiting > 0);
+
+    private static To AddresseeOf(QueueLoad load) => load switch
+    {
+        QueueLoad.Work or QueueLoad.BatchedWork => To.Any,
+        QueueLoad.Event => To.Subscribers,
+        _ => Addressee,
+    };
+
+    private Task OnBatch(IReadOnlyList<TopicMessage<Sample>> batch, CancellationToken cancellationToken)
+    {
+        OnHandled(batch.Count);
+        return Task.CompletedTask;
+    }
 
     private async Task SendListsAsync(int count)
     {

@@ -10,6 +10,9 @@ internal abstract class QueueClient : IAsyncDisposable
     /// <summary>The commands, beside each <see cref="QueueLoad"/>. Each has a number as its argument, and is answered with a number.</summary>
     public const string Expect = "expect", Receipts = "receipts", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
 
+    /// <summary>The command that makes a client a durable subscriber of the events, under its own name.</summary>
+    public const string Subscribe = "subscribe";
+
     private const int Callers = 64, ListLength = 100;
 
     protected static readonly Sample Message = new(0, new('x', 80));
@@ -37,6 +40,7 @@ internal abstract class QueueClient : IAsyncDisposable
                 Expect => client.ExpectAsync(count),
                 Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
+                Subscribe => client.SubscribeAsync(name),
                 Heap => Task.CompletedTask,
                 _ => client.SendAsync(Enum.Parse<QueueLoad>(words[0]), count),
             });
@@ -58,6 +62,8 @@ internal abstract class QueueClient : IAsyncDisposable
 
     /// <summary>Completes when the product has confirmed that the message is stored.</summary>
     protected abstract ValueTask EnqueueAsync(QueueLoad load);
+
+    protected abstract Task SubscribeAsync(string subscriber);
 
     protected virtual Task SetConnectedAsync(bool isConnected) => throw new NotSupportedException();
 

@@ -9,4 +9,6 @@ internal enum QueueLoad
     OneCaller,
     Lists,
     Keyed,
+    BatchedWork,
+    Event,
 }
