@@ -17,6 +17,7 @@ SUITES = {suite.name: suite for suite in suites.full()}
 # Paths that these sources mention without reading them from the checkout.
 MENTIONS = {
     "tests/PeerPigeon.TestKit.Tests/Hosts/ContentRootTests.cs": {"README.md"},
+    "tests/System/PeerPigeon.Packages.Tests/PackageContentTests.cs": {"README.md"},
     # The comparison reads the manual of a released commit.
     "tests/Release/comparison/manual.py": {"README.md", "docs/**/*.md", "docs/internals/"},
     "tests/Release/comparison/scenarios.py": {"docs/samples/", "docs/samples/**/*.cs"},

@@ -55,6 +55,10 @@ public sealed class Feed : IAsyncLifetime
         return Task.CompletedTask;
     }
 
+    /// <summary>The ids of all packages in the feed.</summary>
+    public IEnumerable<string> Ids() => Directory.EnumerateFiles(Packages, "*.nupkg")
+        .Select(file => string.Join('.', Path.GetFileName(file).Split('.').TakeWhile(part => !char.IsAsciiDigit(part[0]))));
+
     /// <summary>The version of a package in the feed.</summary>
     public string VersionOf(string package) => Directory.EnumerateFiles(Packages, $"{package}.*.nupkg")
         .Select(file => Path.GetFileNameWithoutExtension(file)[(package.Length + 1)..])
