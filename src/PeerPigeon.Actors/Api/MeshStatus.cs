@@ -140,7 +140,8 @@ public sealed partial record MeshStatus
     public string Privacy => OriginalNetworkName.IsPrivate
         ? "private: only peers with the network key can join and read"
         : EncryptsDirectMessages
-            ? "open: anyone who knows the network's name can join and read, except for direct messages, which are encrypted"
+            ? "open: anyone who knows the network's name can join and read; direct messages are encrypted end to end "
+                + "only once the recipient's key is known"
             : "open: anyone who knows the network's name can join and read, including direct messages, "
                 + "because this peer has an explicit id and no key";
 
