@@ -75,9 +75,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex(@"\[::\]|0\.0\.0\.0|192\.0\.2\.7|203\.0\.113\.7|turn\.example\.org", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex ExampleAddress();
 
-    [GeneratedRegex(
-        @"^dotnet (run --project src/PeerPigeon\.Cli -c Release --|artifacts/pigeon/pigeon\.dll) ", RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^dotnet run --project src/PeerPigeon\.Cli -c Release -- ", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex FromSource();
 
     [GeneratedRegex(@"^dotnet run --project docs/samples/(?<name>\w+) -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -23,9 +23,9 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     public async Task Chat_peers_on_two_machines_link()
     {
         const string Page = "docs/start/two-machines.md";
-        string join = Example(Page, "pigeon.dll join").Single();
+        string join = Example(Page, "pigeon join").Single();
 
-        await _shell.RunAsync([.. Example(Page, "pigeon.dll hub"), join, $"{join} --http 8080"]);
+        await _shell.RunAsync([.. Example(Page, "pigeon hub"), join, $"{join} --http 8080"]);
 
         Assert.Contains("gaming", await _shell.RunAsync(WaitFor("8080/api/peers", "connected")), StringComparison.Ordinal);
     }

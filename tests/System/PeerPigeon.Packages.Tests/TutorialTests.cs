@@ -14,7 +14,7 @@ public sealed class TutorialTests(Feed feed, ITestOutputHelper output)
     {
         // The fixture has packed the solution, which is all that the first block does.
         DocBlock[] blocks = [.. DocPage.Blocks(Page)];
-        Assert.Equal(["dotnet pack PeerPigeon.Actors.sln -c Release -o ~/tutorial/feed", "cd ~/tutorial"], DocPage.Commands(blocks[0]));
+        Assert.Equal(["dotnet pack PeerPigeon.Actors.sln -c Release -o ~/pigeon/feed", "cd ~/pigeon"], DocPage.Commands(blocks[0]));
         string directory = feed.CreateDirectoryWithoutSources("tutorial");
         await using NatLab lab = await NatLab.CreateAsync("""
             peers { terminal {} }
