@@ -14,6 +14,9 @@ internal sealed class ResultTable(string heading, (string Column, string Baselin
     /// <summary>Adds an outcome that is not a number. The cell shows how often each outcome occurred.</summary>
     public void Add(string row, string column, string outcome) => _entries.Add((row, column, outcome));
 
+    /// <summary>The median of a cell, or null if it was not measured.</summary>
+    public double? Median(string row, string column) => SpreadOf(row, column)?.Median;
+
     public string ToMarkdown()
     {
         string[] columns = [.. _entries.Select(entry => entry.Column).Distinct(StringComparer.Ordinal)];

@@ -9,16 +9,13 @@ internal static class ServicesBenchmark
 {
     // On two cores, .NET needs about ten seconds under load to optimize any of the products.
     // Round trips need little warm-up, because the first load has already run their code.
-    private static readonly Load[] Loads =
-    [
-        new(ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 12),
-        new(ServiceClient.Deliveries, "One-way messages/s", Unit.PerSecond, 3),
-        new(ServiceClient.Latency, "Median round trip, µs", Unit.Microseconds, 1),
-    ];
+    private static readonly Load Requests = new(ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 12);
+    private static readonly Load Deliveries = new(ServiceClient.Deliveries, "One-way messages/s", Unit.PerSecond, 3);
+    private static readonly Load Latency = new(ServiceClient.Latency, "Median round trip, µs", Unit.Microseconds, 1);
 
     public static Section Services { get; } = new(
         "services",
-        "Requests and topics",
+        "Requests",
         """
         Two .NET processes exchange about 100 bytes of JSON per message, for 1 s per round after a warm-up. PeerPigeon uses one encrypted link,
         either WebRTC or a direct WebSocket. NATS.Net uses its defaults: a server between the two processes, and no TLS.
@@ -27,9 +24,9 @@ internal static class ServicesBenchmark
 
     public static Section Topics { get; } = new(
         "topics",
-        "Topics with the same serializer",
+        "Topics",
         """
-        The one-way messages of the previous section, with one serializer for all. NATS.Net defaults to the first, and PeerPigeon to the second.
+        One-way messages between the same processes, with one serializer for all. NATS.Net defaults to the first, and PeerPigeon to the second.
         """,
         RunTopicsAsync)
     {
@@ -51,6 +48,7 @@ internal static class ServicesBenchmark
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
         await CompareAsync(
             run,
+            [Requests, Latency],
             new("WebRTC", "webrtc", hub.Urls[0]),
             new("WebSocket", "direct", hub.Urls[0]),
             new("NATS", NatsServiceClient.Product, await nats.Url.WaitAsync(run.Stop)));
@@ -71,6 +69,11 @@ internal static class ServicesBenchmark
         ResultTable table = run.AddTable("Messages/s", ("WebRTC", "NATS"), ("WebSocket", "NATS"), ("WebRTC", "NATS, TLS"));
         foreach (string serializer in Topics.Rows.Where(run.Includes))
             await CompareAsync(run, table, products, serializer, [new Load(ServiceClient.Deliveries, serializer, Unit.PerSecond, WarmUpSeconds: 8)]);
+
+        // The two defaults run in different rounds, so their rounds cannot be paired.
+        double? defaults = table.Median(ServiceClient.NewtonsoftJson, "WebRTC") / table.Median(ServiceClient.SystemTextJson, "NATS");
+        if (defaults is { } ratio)
+            run.Notes.Add($"With the defaults of both products, WebRTC ÷ NATS is {Spread.Format(ratio)}, as the ratio of the two medians.");
     }
 
     private static async Task RunRemotingAsync(SectionRun run)
@@ -79,6 +82,7 @@ internal static class ServicesBenchmark
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
         await CompareAsync(
             run,
+            [Requests, Deliveries, Latency],
             new("PeerPigeon", RemotingClient.Mesh, hub.Urls[0]),
             new("DotNetty", RemotingClient.DotNetty, $"akka.ssl.tcp://bench@{FreeEndPoint()}"));
     }
@@ -91,10 +95,10 @@ internal static class ServicesBenchmark
     }
 
     /// <summary>Runs every load on every product. The last product is the baseline.</summary>
-    private static Task CompareAsync(SectionRun run, params Product[] products)
+    private static Task CompareAsync(SectionRun run, Load[] loads, params Product[] products)
     {
         ResultTable table = run.AddTable("Measurement", [.. products[..^1].Select(product => (product.Title, products[^1].Title))]);
-        return CompareAsync(run, table, products, ServiceClient.OwnSerializer, Loads);
+        return CompareAsync(run, table, products, ServiceClient.OwnSerializer, loads);
     }
 
     private static async Task CompareAsync(SectionRun run, ResultTable table, Product[] products, string serializer, Load[] loads)
