@@ -6,6 +6,9 @@ namespace PeerPigeon.Docs.Tests;
 /// <summary>Generates the command line reference from the commands that also produce <c>--help</c>.</summary>
 internal static class CliPage
 {
+    // An option that this many commands share is described once.
+    private const int CommonFrom = 10;
+
     public static RootCommand CreateRoot() => PigeonProgram.Create(new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null });
 
     public static GeneratedPage Write()
@@ -18,12 +21,17 @@ internal static class CliPage
             ["Command", "Description"],
             verbs.Select(verb => new[] { $"[`{verb.Name}`](#pigeon-{verb.Name})", GeneratedPage.Escape(verb.Description) }));
         page.Add(TextOf(HelpWithSections.Exits));
+
+        OptionRow[] common = [.. verbs.SelectMany(OptionsBelow).CountBy(row => row).Where(row => row.Value >= CommonFrom).Select(row => row.Key)];
+        page.Add("## Common options");
+        page.Add("Each command below lists which of these it takes.");
+        page.AddTable(["Option", "Description"], common.Select(row => new[] { row.Usage, row.Description }));
         foreach (Command verb in verbs)
-            AddCommand(page, verb, "pigeon", [TextOf(HelpWithSections.Exits)]);
+            AddCommand(page, verb, "pigeon", common, [TextOf(HelpWithSections.Exits)]);
         return page;
     }
 
-    private static void AddCommand(GeneratedPage page, Command command, string parent, HashSet<string> shown)
+    private static void AddCommand(GeneratedPage page, Command command, string parent, OptionRow[] common, HashSet<string> shown)
     {
         string path = $"{parent} {command.Name}";
         page.Add($"{(parent == "pigeon" ? "##" : "###")} {path}");
@@ -33,9 +41,12 @@ internal static class CliPage
             [
                 .. command.Arguments.Where(argument => !argument.Hidden)
                     .Select(argument => new[] { Usage(argument), GeneratedPage.Escape(argument.Description) }),
-                .. command.Options.Where(option => !option.Hidden)
-                    .Select(option => new[] { Usage(option), GeneratedPage.Escape(option.Description) }),
+                .. OptionsOf(command).Except(common).Select(row => new[] { row.Usage, row.Description }),
             ]);
+        string[] shared = [.. OptionsOf(command).Intersect(common).Select(row => $"`{row.Name}`")];
+        if (shared.Length > 0)
+            page.Add($"[Common options](#common-options): {string.Join(", ", shared)}");
+
         foreach ((string, IReadOnlyList<string>) section in (command as Verb)?.Sections ?? [])
         {
             if (shown.Add(TextOf(section)))
@@ -43,8 +54,15 @@ internal static class CliPage
         }
 
         foreach (Command subcommand in command.Subcommands.Where(subcommand => !subcommand.Hidden))
-            AddCommand(page, subcommand, path, shown);
+            AddCommand(page, subcommand, path, common, shown);
     }
+
+    private static IEnumerable<OptionRow> OptionsOf(Command command) => command.Options
+        .Where(option => !option.Hidden)
+        .Select(option => new OptionRow(option.Name, Usage(option), GeneratedPage.Escape(option.Description)));
+
+    private static IEnumerable<OptionRow> OptionsBelow(Command command) =>
+        OptionsOf(command).Concat(command.Subcommands.Where(subcommand => !subcommand.Hidden).SelectMany(OptionsBelow));
 
     private static string Usage(Argument argument) =>
         $"`{argument.HelpName ?? argument.Name}`{(argument.Arity.MinimumNumberOfValues == 0 ? " (optional)" : "")}";
@@ -58,4 +76,6 @@ internal static class CliPage
 
     private static string TextOf((string Title, IReadOnlyList<string> Lines) section) =>
         $"{section.Title}:\n\n```text\n{string.Join('\n', section.Lines)}\n```";
+
+    private sealed record OptionRow(string Name, string Usage, string Description);
 }
