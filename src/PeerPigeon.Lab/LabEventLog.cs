@@ -35,7 +35,7 @@ internal enum LabEventKind
     /// <summary>A machine was cut off from the machines that the detail names.</summary>
     Cut,
 
-    /// <summary>A machine reaches all others again.</summary>
+    /// <summary>The cuts that named this machine are over.</summary>
     Healed,
 }
 
@@ -53,6 +53,9 @@ internal sealed class LabEventLog
     private readonly List<LabEvent> _events = [];
     private bool _isClosed;
 
+    /// <summary>Raised for each event, also after <see cref="Close"/>.</summary>
+    public event Action<LabEvent>? Added;
+
     /// <summary>Time since the lab began.</summary>
     public TimeSpan Now => Stopwatch.GetElapsedTime(_start);
 
@@ -60,8 +63,10 @@ internal sealed class LabEventLog
     {
         lock (_gate)
         {
+            LabEvent entry = new(Now, name, kind, detail);
             if (!_isClosed)
-                _events.Add(new(Now, name, kind, detail));
+                _events.Add(entry);
+            Added?.Invoke(entry);
         }
     }
 

@@ -19,12 +19,14 @@ internal sealed class LabProcess : SupervisedProcess
     /// <param name="start">The program, from <see cref="OwnProgram.Supervised"/>.</param>
     /// <param name="report">The directory for its output; null to discard the output.</param>
     /// <param name="onMessage">Called for every message that a peer receives.</param>
+    /// <param name="onError">Called for every line on standard error.</param>
     /// <param name="eventLog">Records its lifecycle events.</param>
-    public LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> onMessage, LabEventLog eventLog) : base(name, eventLog)
+    public LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> onMessage, Action<string> onError, LabEventLog eventLog)
+        : base(name, eventLog)
     {
         _output = new(name, onMessage, eventLog);
         TextWriter outputLog = OpenLog("jsonl"), errorLog = OpenLog("err");
-        _process = new(start, (Action<string>)outputLog.WriteLine + _output.OnLine, errorLog.WriteLine);
+        _process = new(start, (Action<string>)outputLog.WriteLine + _output.OnLine, errorLog.WriteLine + onError);
         _output.Requested += Echo;
         End = AwaitExitAsync(outputLog, errorLog);
 

@@ -23,16 +23,25 @@ internal sealed record LabResult(
     /// <summary>The mechanism that emulated delay and loss; null if there were none.</summary>
     public string? ImpairmentMethod { get; init; }
 
+    /// <summary>The directory in which a failed lab has left the data and state of its processes; null if it left none.</summary>
+    public string? KeptDirectory { get; init; }
+
     /// <summary>How long its steps took.</summary>
     public TimeSpan StepsDuration => Outcomes.Count > 0 ? Outcomes[^1].At + Outcomes[^1].Took : TimeSpan.Zero;
 
     /// <summary>The invariants of every lab, with their violations.</summary>
     public IReadOnlyList<LabInvariant> Invariants =>
     [
-        new("No peer receives a message twice or outside the network it was sent in.", Violations),
+        new("No peer receives a message twice or outside the network it was sent in.", Violations)
+        {
+            WhyUnchecked = Messages.Received > 0 ? null : "no message of the lab was delivered, and it does not see the messages of your programs",
+        },
         new(
             "No process exits unexpectedly.",
-            [.. Events.Where(entry => entry.Kind == LabEventKind.Lost).Select(entry => $"{entry.Name} exited unexpectedly")]),
+            [.. Events.Where(entry => entry.Kind == LabEventKind.Lost).Select(entry => $"{entry.Name} exited unexpectedly")])
+        {
+            WhyUnchecked = Events.Any(entry => entry.Kind == LabEventKind.Starts) ? null : "no process was started",
+        },
     ];
 
     /// <summary>Its fields in JSON.</summary>
@@ -40,6 +49,7 @@ internal sealed record LabResult(
     [
         ("lab", Plan.Name), ("ok", Passed), ("steps", Plan.Steps.Length), ("held", Outcomes.Count(outcome => outcome.Fault is null)),
         ("violations", new JArray(Violations)), ("said", Messages.Sent), ("heard", Messages.Received), ("seconds", Math.Round(Took.TotalSeconds, 2)),
+        ("kept", KeptDirectory),
     ];
 
     /// <summary>A step's fields in JSON.</summary>
@@ -51,4 +61,8 @@ internal sealed record LabResult(
 }
 
 /// <summary>A condition that must hold during the whole lab.</summary>
-internal sealed record LabInvariant(string Text, IReadOnlyList<string> Violations);
+internal sealed record LabInvariant(string Text, IReadOnlyList<string> Violations)
+{
+    /// <summary>Why this run had nothing to check; null if it had.</summary>
+    public string? WhyUnchecked { get; init; }
+}

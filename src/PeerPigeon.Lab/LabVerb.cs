@@ -25,8 +25,10 @@ internal static class LabVerb
         IReadOnlyList<LabEvent> events;
         await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, eventLog, stop);
         view.Begin(plan, machines?.ImpairmentMethod);
-        await using (ProcessManager processes = new(plan, tracker, eventLog, machines, report))
+        using LabDirectory directory = new();
+        await using (ProcessManager processes = new(plan, tracker, eventLog, machines, report, directory.Path))
         {
+            processes.Mark($"times are seconds since {began.UtcDateTime:O}");
             foreach (LabNetwork network in plan.ManagedNetworks)
                 await NetworkFounder.CreateAsync(network, plan, processes.Environments, stop);
             using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -46,6 +48,8 @@ internal static class LabVerb
         {
             Events = events, Began = began, ImpairmentMethod = machines?.ImpairmentMethod
         };
+        if (!result.Passed)
+            result = result with { KeptDirectory = directory.Keep() };
         if (report is not null)
             LabReport.Write(report, result);
         view.End(result);

@@ -5,6 +5,7 @@ using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Lab.Clients;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
+using PeerPigeon.Lab.Report;
 
 namespace PeerPigeon.Lab;
 
@@ -19,7 +20,8 @@ internal sealed class ProcessManager : IAsyncDisposable
     private readonly DeliveryTracker _tracker;
     private readonly LabEventLog _eventLog;
     private readonly string? _report;
-    private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-lab-").FullName;
+    private readonly TimedLogs? _timedLogs;
+    private readonly string _directory;
     private readonly ConcurrentDictionary<string, SupervisedProcess> _running = new(StringComparer.Ordinal);
     private readonly LabHubs _hubs;
 
@@ -28,8 +30,11 @@ internal sealed class ProcessManager : IAsyncDisposable
     /// <param name="eventLog">Records the lifecycle events of the processes.</param>
     /// <param name="machines">The virtual machines; null if all processes use loopback.</param>
     /// <param name="report">The directory for process output; null to discard it.</param>
-    public ProcessManager(LabPlan plan, DeliveryTracker tracker, LabEventLog eventLog, LabMachines? machines, string? report)
+    /// <param name="directory">The directory for the data, state and settings of the processes.</param>
+    public ProcessManager(LabPlan plan, DeliveryTracker tracker, LabEventLog eventLog, LabMachines? machines, string? report, string directory)
     {
+        _directory = directory;
+        _timedLogs = report is null ? null : new(report, plan, eventLog);
         _plan = plan;
         _tracker = tracker;
         _eventLog = eventLog;
@@ -59,8 +64,12 @@ internal sealed class ProcessManager : IAsyncDisposable
     public IEnumerable<LabPeer> PeersOf(IEnumerable<string> names) =>
         Expand(names, _ => true).SelectMany(name => _plan.Peers.Where(peer => peer.Name == name));
 
-    /// <summary>The path of a log in the report; null if there is no report.</summary>
-    public string? LogOf(string name) => _report is null ? null : Path.Combine(_report, $"{name}.log");
+    /// <summary>The log of a command in the report; null if there is no report.</summary>
+    public OutputLog? LogOf(string name) =>
+        _report is null ? null : new(Path.Combine(_report, $"{name}.log"), line => _timedLogs!.AddOutput(name, line));
+
+    /// <summary>Adds something that the lab does to the merged log, if there is a report.</summary>
+    public void Mark(string text) => _timedLogs?.Mark(text);
 
     /// <summary>Describes a process that exited unexpectedly; null if none did.</summary>
     public string? FindUnexpectedExit() =>
@@ -107,9 +116,11 @@ internal sealed class ProcessManager : IAsyncDisposable
             if (peer is not null)
                 Environments.AddOwnVariables(peer, start);
             _eventLog.Add(name, LabEventKind.Starts, build?.Version ?? "");
-            LabProcess process = new(name, start, _report, _tracker.CreateHandler(name), _eventLog);
+            LabProcess process = new(name, start, _report, _tracker.CreateHandler(name), OnError, _eventLog);
             _running[name] = process;
             return await process.ReadyAsync(step.Within, stop);
+
+            void OnError(string line) => _timedLogs?.AddOutput(name, ProgramOutput.Sanitize(line));
         }
     }
 
@@ -143,16 +154,9 @@ internal sealed class ProcessManager : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Mark("the lab ends, and stops all processes");
         await Task.WhenAll(_running.Values.Select(process => StopAsync(process, ShutdownTimeout, CancellationToken.None)));
-        try
-        {
-            Directory.Delete(_directory, recursive: true);
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            // A program's read-only files must not cost the lab its result.
-            await Console.Error.WriteLineAsync(Printable.Of($"pigeon lab: {_directory} cannot be removed: {refused.Message}"));
-        }
+        _timedLogs?.Dispose();
     }
 
     private async Task StartProgramAsync(LabPeer peer, int step, CancellationToken stop)

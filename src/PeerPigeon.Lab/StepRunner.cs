@@ -39,6 +39,7 @@ internal sealed class StepRunner
     public async Task<StepOutcome> RunAsync(int number, LabStep step, bool isLast)
     {
         TimeSpan begins = _eventLog.Now;
+        _processes.Mark($"step {number}: {step.Text}");
         string? fault;
         try
         {
@@ -50,6 +51,8 @@ internal sealed class StepRunner
         }
 
         _stop.ThrowIfCancellationRequested();
+        if (fault is not null)
+            _processes.Mark($"step {number} failed: {fault.Split('\n')[0]}");
         return new(number, step.Text, fault, begins, _eventLog.Now - begins);
     }
 

@@ -51,7 +51,7 @@ internal static class LabCommand
                 "Commands and env values can contain these placeholders, which are also the variables LAB_NAME, LAB_NUMBER and so on:",
                 "{name}, {number}  the peer's name, and its position in its group",
                 "{port}            a TCP port for the peer, which ASPNETCORE_URLS also names",
-                "{data}, {shared}  a directory for the peer, and its parent, which all peers share; both last until the lab ends",
+                "{data}, {shared}  a directory for the peer, and its parent, which all peers share; a failed lab keeps both",
                 "start does not wait for a command's output. Check such a peer with run; steps such as linked and say need pigeon.",
             ]),
             ("Router kinds",
@@ -78,7 +78,7 @@ internal static class LabCommand
             [
                 "Standard output, one object per line:",
                 "step    number, step, ok, detail, seconds",
-                "result  lab, ok, steps, held, violations, said, heard, seconds",
+                "result  lab, ok, steps, held, violations, said, heard, seconds, kept (the directory with a failed lab's data and state)",
             ]),
             HelpWithSections.Exits,
         ];

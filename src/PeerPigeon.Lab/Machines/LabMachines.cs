@@ -21,6 +21,7 @@ internal sealed class LabMachines : IAsyncDisposable
     private readonly VirtualCables _cables = new();
     private readonly ILabTopology _topology;
     private readonly HashSet<(LabMachine From, LabMachine To)> _cuts = [];
+    private readonly HashSet<(LabMachine From, LabMachine To)> _namedCuts = [];      // from the side that a step named
 
     private LabMachines(LabPlan plan, LabEventLog eventLog)
     {
@@ -85,9 +86,16 @@ internal sealed class LabMachines : IAsyncDisposable
                where one != other && (IsNamed(one, other) || IsNamed(other, one))
                select (one, other)];
         if (isConnected)
+        {
             _cuts.ExceptWith(pairs);
+            _namedCuts.ExceptWith(pairs);
+        }
         else
+        {
             _cuts.UnionWith(pairs);
+            _namedCuts.UnionWith(pairs.Where(pair => IsNamed(pair.From, pair.To)));
+        }
+
         await Task.WhenAll(pairs.Select(pair => pair.From).Distinct().Select(ApplyCutsAsync));
 
         bool IsNamed(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
@@ -100,7 +108,8 @@ internal sealed class LabMachines : IAsyncDisposable
     {
         LabMachine[] lost = [.. _machines.Where(other => _cuts.Contains((machine, other)))];
         await _topology.IsolateAsync(machine, lost);
-        _eventLog.Add(machine.Name, lost.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, string.Join(", ", lost.Select(other => other.Name)));
+        string[] named = [.. lost.Where(other => _namedCuts.Contains((machine, other))).Select(other => other.Name)];
+        _eventLog.Add(machine.Name, named.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, string.Join(", ", named));
     }
 
     private LabMachine Of(string process) => _machines.First(machine => machine.Runs.Contains(process));

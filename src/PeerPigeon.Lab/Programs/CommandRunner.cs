@@ -18,7 +18,8 @@ internal sealed class CommandRunner(ProcessManager processes, CancellationToken 
     public async Task<string?> RunAsync(string command, LabPeer? peer, TimeSpan? within, TimeSpan timeout, int step)
     {
         string subject = peer is null ? "the command" : $"the command on {peer.Name}";
-        string? log = processes.LogOf(peer is null ? $"step.{step}" : $"step.{step}.{peer.Name}"), earlier = null;
+        OutputLog? log = processes.LogOf(peer is null ? $"step.{step}" : $"step.{step}.{peer.Name}");
+        string? earlier = null;
         long start = Stopwatch.GetTimestamp();
         TimeSpan Left() => (within ?? timeout) - Stopwatch.GetElapsedTime(start);
         for (var attempts = 1; ; attempts++)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using PeerPigeon.Lab.Report;
 
 namespace PeerPigeon.Lab.Programs;
 
@@ -9,20 +10,17 @@ internal sealed partial class ProgramOutput : IDisposable
     /// <summary>The number and length of the lines that a failure shows.</summary>
     public const int KeptLines = 30, KeptLineLength = 400;
 
-    /// <summary>The size at which a log replaces its predecessor, <c>NAME.log.1</c>, and starts again.</summary>
-    public const long MaxLogBytes = 8 << 20;
-
     private readonly Lock _gate = new();
     private readonly Queue<string> _last = new();
-    private readonly string? _path;
-    private FileStream? _log;
+    private readonly RotatingLog? _log;
+    private readonly Action<string>? _onLine;
     private long _count;
 
-    /// <param name="path">The log; null for none.</param>
-    public ProgramOutput(string? path)
+    /// <param name="log">Where the lines are saved; null for nowhere.</param>
+    public ProgramOutput(OutputLog? log)
     {
-        _path = path;
-        _log = Open();
+        _log = log is null ? null : new(log.Path);
+        _onLine = log?.OnLine;
     }
 
     /// <summary>Appends the last lines to a failure's message, each after a line feed.</summary>
@@ -61,53 +59,36 @@ internal sealed partial class ProgramOutput : IDisposable
         Add(line);
     }
 
+    /// <summary>Escapes a line, and removes invitations from it.</summary>
+    public static string Sanitize(string line) => Printable.Of(Invitation().Replace(line, "[invitation]"));
+
     public void Dispose()
     {
         lock (_gate)
-        {
             _log?.Dispose();
-            _log = null;
-        }
     }
 
     [GeneratedRegex(@"pigeon-invitation-[\w.-]+", RegexOptions.NonBacktracking)]
     private static partial Regex Invitation();
 
-    private FileStream? Open() => _path is null ? null : new(_path, FileMode.Append, FileAccess.Write, FileShare.Read, bufferSize: 0);
-
     private void Add(StringBuilder line)
     {
         if (line.Length == 0)
             return;
-        string text = Printable.Of(Invitation().Replace(line.ToString(), "[invitation]"));
+        string text = Sanitize(line.ToString());
         line.Clear();
         lock (_gate)
         {
             _last.Enqueue(text.Length > KeptLineLength ? $"{text[..KeptLineLength]}…" : text);
             if (++_count > KeptLines)
                 _last.Dequeue();
-            Save(text);
-        }
-    }
-
-    private void Save(string text)
-    {
-        try
-        {
-            if (_log?.Position >= MaxLogBytes)
-            {
-                _log.Dispose();
-                File.Move(_path!, $"{_path}.1", overwrite: true);
-                _log = Open();
-            }
-
-            _log?.Write(Encoding.UTF8.GetBytes($"{text}\n"));
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            // The pipe must still be read, or the program would block.
-            Dispose();
-            Console.Error.WriteLine(Printable.Of($"pigeon lab: the rest of {_path} is not saved: {refused.Message}"));
+            _log?.WriteLine(text);
+            _onLine?.Invoke(text);
         }
     }
 }
+
+/// <summary>Where the output of a command is saved.</summary>
+/// <param name="Path">The log that has only its lines.</param>
+/// <param name="OnLine">Also receives each line.</param>
+internal sealed record OutputLog(string Path, Action<string> OnLine);

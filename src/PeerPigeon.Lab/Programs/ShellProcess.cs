@@ -39,7 +39,7 @@ internal sealed class ShellProcess : IAsyncDisposable
     private readonly WindowsJob? _job;
     private bool _isTerminating, _isKilled;
 
-    private ShellProcess(Process process, WindowsJob? job, string? log)
+    private ShellProcess(Process process, WindowsJob? job, OutputLog? log)
     {
         (_process, _job, Output) = (process, job, new(log));
         Exited = Task.Run(AwaitExitAsync, CancellationToken.None);
@@ -80,10 +80,10 @@ internal sealed class ShellProcess : IAsyncDisposable
 
     /// <summary>Starts the shell, and waits until signals reach its descendants.</summary>
     /// <param name="start">From <see cref="Describe"/>.</param>
-    /// <param name="log">The file for its output; null for none.</param>
+    /// <param name="log">Where its output is saved; null for nowhere.</param>
     /// <param name="keepsInputOpen">Whether a read of standard input blocks, as on an idle terminal. Otherwise the input is empty.</param>
     /// <exception cref="LabException">The shell cannot be started.</exception>
-    public static async Task<ShellProcess> StartAsync(ProcessStartInfo start, string? log, bool keepsInputOpen)
+    public static async Task<ShellProcess> StartAsync(ProcessStartInfo start, OutputLog? log, bool keepsInputOpen)
     {
         Process? process = null;
         try

@@ -24,6 +24,7 @@ internal static class HtmlReport
             Legend(result.Plan, result.Events)),
         Element("section", Element("h2", "Steps"), Steps(result)),
         Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
+        Evidence(result),
         Element("section", Element("h2", "Processes"), Processes(result.Plan)),
         result.Plan.Machines.IsEmpty ? null : Element("section", Element("h2", "Machines"), Machines(result)),
         result.Plan.Routers.IsEmpty ? null : Element("section", Element("h2", "Routers"), Routers(result.Plan)),
@@ -36,10 +37,13 @@ internal static class HtmlReport
         ("Steps passed", $"{result.Outcomes.Count(outcome => outcome.Fault is null)} of {result.Plan.Steps.Length}"),
         ("Machines", $"{Math.Max(1, result.Plan.Machines.Length)}"),
         ("Processes", $"{result.Plan.Hubs.Length + result.Plan.Peers.Length + result.Plan.Clients.Length}"),
-        ("Messages sent", $"{result.Messages.Sent}"),
-        ("Deliveries", $"{result.Messages.Received}"),
+        .. MessageFacts(result),
         ("Duration", Seconds(result.StepsDuration)),
     ];
+
+    // Zeros would suggest that the user's programs sent nothing.
+    private static IEnumerable<(string Name, string Value)> MessageFacts(LabResult result) =>
+        result.Messages.Sent == 0 ? [] : [("Messages sent", $"{result.Messages.Sent}"), ("Deliveries", $"{result.Messages.Received}")];
 
     private static XElement Steps(LabResult result) => Table(
         ["", "step", "start", "duration", "result"],
@@ -61,7 +65,18 @@ internal static class HtmlReport
     private static XElement Failure(string[] lines) =>
         Element("td", Class("bad"), $"✕ {lines[0]}", lines.Length > 1 ? Element("pre", Lines(lines.Skip(1))) : null);
 
-    private static XElement Invariant(LabInvariant invariant) => Element(
+    private static XElement Invariant(LabInvariant invariant) => invariant.WhyUnchecked is { } reason
+        ? Element("li", Class("skipped"), $"– {invariant.Text} Not checked: {reason}.")
+        : CheckedInvariant(invariant);
+
+    private static XElement Evidence(LabResult result) => Element(
+        "section", Element("h2", "Evidence"),
+        Element("p", Element("a", At("href", TimedLogs.MergedName), TimedLogs.MergedName), " has the output of all programs, with the times above."),
+        result.KeptDirectory is { } kept
+            ? Element("p", "Data and state are kept in ", Element("code", kept), ". They contain keys, so they are not part of this report.")
+            : null);
+
+    private static XElement CheckedInvariant(LabInvariant invariant) => Element(
         "li",
         Element("span", Class(invariant.Violations.Count == 0 ? "good" : "bad"), invariant.Violations.Count == 0 ? "✓ " : "✕ "),
         invariant.Text,

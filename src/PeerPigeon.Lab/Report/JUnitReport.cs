@@ -14,7 +14,7 @@ internal static class JUnitReport
         XElement[] cases =
         [
             .. result.Plan.Steps.Select((step, index) => Case(result, $"{index + 1}: {step.Text}", result.Outcomes.ElementAtOrDefault(index))),
-            .. result.Invariants.Select(invariant => Case(result, invariant.Text, TimeSpan.Zero, Failure(invariant.Violations))),
+            .. result.Invariants.Select(invariant => Case(result, invariant.Text, TimeSpan.Zero, Verdict(invariant))),
         ];
         int Count(string outcome) => cases.Count(one => one.Element(outcome) is not null);
         return new(
@@ -38,6 +38,9 @@ internal static class JUnitReport
 
     private static XElement Case(LabResult result, string name, TimeSpan took, XElement? verdict) =>
         Element("testcase", At("classname", $"pigeon.lab.{result.Plan.Name}"), At("name", name), At("time", Seconds(took)), verdict);
+
+    private static XElement? Verdict(LabInvariant invariant) =>
+        invariant.WhyUnchecked is { } reason ? Element("skipped", At("message", $"not checked: {reason}")) : Failure(invariant.Violations);
 
     private static XElement? Failure(IReadOnlyList<string> faults) => faults.Count == 0 ? null
         : Element("failure", At("message", faults[0].Split('\n')[0]), At("type", "did not hold"), Lines(string.Join("; ", faults).Split('\n')));

@@ -53,6 +53,8 @@ internal static class LabReport
             page.Append('\n').AppendJoin("", lines.Skip(1).Select(line => $"    {Printable.Of(line)}\n"));
         foreach (string violation in result.Violations)
             page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
+        if (result.KeptDirectory is { } kept)
+            page.Append(CultureInfo.InvariantCulture, $"\nData and state are kept in {Cell(kept)}\n");
         Write(directory, "report.md", page.ToString());
         Write(directory, "report.html", HtmlReport.Of(result));
         JUnitReport.Of(result).Save(Path.Combine(directory, "junit.xml"));

@@ -102,6 +102,19 @@ public sealed class LabReportTests : IDisposable
         Assert.Contains("Delay and loss apply in each direction, and are emulated by netem.", body.Value, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Invariant_without_a_delivery_is_not_ticked()
+    {
+        LabResult result = Result("one", fault: "it failed") with { Messages = (0, 0), KeptDirectory = "/kept" };
+
+        string page = HtmlReport.Of(result);
+
+        Assert.Contains("– No peer receives a message twice or outside the network it was sent in. Not checked: ", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("Deliveries", page, StringComparison.Ordinal);
+        Assert.Contains("<code>/kept</code>", page, StringComparison.Ordinal);
+        Assert.NotNull(JUnitReport.Of(result).Descendants("testcase").ElementAt(3).Element("skipped"));
+    }
+
     [Theory]
     [InlineData("hub", "hub")]
     [InlineData("p-1 p-2", "p-1 and p-2")]

@@ -1,4 +1,5 @@
 using PeerPigeon.Lab.Programs;
+using PeerPigeon.Lab.Report;
 
 namespace PeerPigeon.Cli.Tests.Lab;
 
@@ -28,12 +29,12 @@ public sealed class ProgramOutputTests : IDisposable
         Assert.EndsWith("x…\nlast", fault, StringComparison.Ordinal);
         Assert.InRange(fault.Length, 0, ProgramOutput.KeptLines * ProgramOutput.KeptLineLength);
         Assert.Equal("last", File.ReadLines(Log).Last());
-        Assert.Equal(2, Directory.GetFiles(_directory).Count(file => new FileInfo(file).Length < ProgramOutput.MaxLogBytes + 4100));
+        Assert.Equal(2, Directory.GetFiles(_directory).Count(file => new FileInfo(file).Length < RotatingLog.MaxBytes + 4100));
     }
 
     private async Task<string> ExplainAsync(string text)
     {
-        using ProgramOutput output = new(Log);
+        using ProgramOutput output = new(new(Log, static _ => { }));
         await output.ReadAsync(new StringReader(text), CancellationToken.None);
         return output.Explain("failed");
     }

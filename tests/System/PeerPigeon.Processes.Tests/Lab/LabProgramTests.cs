@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace PeerPigeon.Processes.Tests;
 
@@ -14,6 +15,8 @@ public sealed class LabProgramTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon labs ").FullName;
 
     private string Report => Path.Combine(_directory, "report");
+
+    private string Temporary => Path.Combine(_directory, "tmp");
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -81,6 +84,43 @@ public sealed class LabProgramTests : IDisposable
 
         await AssertExitAsync(lab, 0);
         Assert.Equal(["job"], Read("a b.txt"));
+        Assert.Null((string?)lab.Events[^1]["kept"]);
+        Assert.Empty(Directory.GetDirectories(Temporary, "pigeon-lab-*"));
+    }
+
+    [UnixFact(Shell)]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Failed_lab_keeps_data_and_state_privately_and_its_logs_mark_the_kill()
+    {
+        Write("shop.sh", """
+            mkdir -p "$PeerPigeon__StatePath"; echo secret >"$PeerPigeon__StatePath/key"
+            chmod 755 "$LAB_SHARED/.."
+            echo open; echo sale >>"$LAB_DATA/sales"; exec sleep 3600
+            """);
+        await using PigeonProcess lab = Start("""
+            peers.shop.command = "exec sh shop.sh"
+            steps = [
+              { start = [hub, shop], within = 90 s }
+              { run = "test -s \"{data}/sales\"", on = shop, within = 60 s }
+              { kill = shop }
+              { start = shop }
+              { run = "test $(wc -l <\"{data}/sales\") = 2", on = shop, within = 60 s }
+              { run = "echo wrong; exit 1" }
+            ]
+            """);
+
+        await AssertExitAsync(lab, 3);
+        var kept = (string)lab.Events[^1]["kept"]!;
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(kept));
+        Assert.Equal(["sale", "sale"], Read(Path.Combine(kept, "shared/shop/sales")));
+        Assert.Equal(["secret"], Read(Path.Combine(kept, "shop.state/key")));
+        Assert.Equal(["open", "open"], Read("report/shop.log"));
+        string[] timed = Read("report/shop.timed.log");
+        Assert.All(timed, line => Assert.Matches(@"^ +\d+\.\d{3} ", line));
+        Assert.Equal(["* started", "| open", "* killed", "* restarted", "| open"], timed.Take(5).Select(line => line[10..]));
+        Assert.Matches(
+            @"(?s)shop \| open.*step 3: kill shop.*shop \* killed.*step\.6 \| wrong.*step 6 failed",
+            string.Join('\n', Read("report/lab.merged.log")));
     }
 
     [LinuxTheory("signals and /proc")]
@@ -204,6 +244,9 @@ public sealed class LabProgramTests : IDisposable
     private PigeonProcess Start(string content)
     {
         Write("lab.conf", $"lab {{\n{content}\n}}");
-        return PigeonProcess.Start("lab", Path.Combine(_directory, "lab.conf"), "--json", "--report", Report);
+        // A failed lab leaves its directory behind.
+        string temporary = Directory.CreateDirectory(Temporary).FullName;
+        return PigeonProcess.Start(
+            [("TMPDIR", temporary), ("TMP", temporary)], "lab", Path.Combine(_directory, "lab.conf"), "--json", "--report", Report);
     }
 }

@@ -35,7 +35,10 @@ public sealed class LabTests : IDisposable
         JObject result = lab.Events[^1];
         Assert.Equal(("result", true, 10), ((string?)result["event"], (bool)result["ok"]!, (int)result["held"]!));
         Assert.Equal(
-            ["gamer-1.err", "gamer-1.jsonl", "gamer-2.err", "gamer-2.jsonl", "hub.err", "hub.jsonl", "junit.xml", "report.html", "report.md", "result.json"],
+            [
+                "gamer-1.err", "gamer-1.jsonl", "gamer-2.err", "gamer-2.jsonl", "hub.err", "hub.jsonl", "junit.xml", "lab.merged.log", "report.html",
+                "report.md", "result.json",
+            ],
             Directory.GetFiles(report).Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Equal(
             2,
