@@ -37,6 +37,12 @@ internal enum LabEventKind
 
     /// <summary>The cuts that named this machine are over.</summary>
     Healed,
+
+    /// <summary>A machine has the line that the detail describes, which differs from its line at the start.</summary>
+    LineChanged,
+
+    /// <summary>A machine has its line of the start again, which the detail describes.</summary>
+    LineRestored,
 }
 
 /// <summary>An entry of the <see cref="LabEventLog"/>.</summary>

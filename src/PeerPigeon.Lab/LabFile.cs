@@ -73,7 +73,7 @@ internal static class LabFile
         HubPlacement placement = new(hubs, machines);
         placement.Check(root);
 
-        LabStepReader reader = new(names, new(placement, machines, routers));
+        LabStepReader reader = new(names, new(placement, machines, routers), new(machines));
         ImmutableArray<LabStep> steps = [.. root.List("steps").Take(MaxSteps + 1).Select(reader.Read)];
         if (steps.Length is 0 or > MaxSteps)
             throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");

@@ -48,6 +48,9 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
             .Concat(Peers.Any(peer => !peer.IsStrict) ? [NetworkName.Global.Value] : Array.Empty<string>())
             .Distinct(StringComparer.Ordinal)];
 
+    /// <summary>The machines whose lines change during the run.</summary>
+    public ImmutableArray<string> ChangingLines => [.. Steps.SelectMany(step => step.ChangedLines).Distinct(StringComparer.Ordinal)];
+
     /// <summary>Whether waiting messages may move to another network with their peer.</summary>
     public bool CarriesOver => new HoconSettings(Settings).GetBoolean("peerpigeon.fallback.carry-over");
 
@@ -105,6 +108,9 @@ internal abstract record LabStep(string Text)
     /// <summary>The timeout for the action, or for the expectation to become true.</summary>
     public TimeSpan Within { get; init; }
 
+    /// <summary>The machines whose lines it changes.</summary>
+    public virtual IEnumerable<string> ChangedLines => [];
+
     /// <summary>Starts processes and waits until they are ready.</summary>
     public sealed record Start(string Text, ImmutableArray<string> Names, PigeonBuild? Build = null) : LabStep(Text)
     {
@@ -134,10 +140,16 @@ internal abstract record LabStep(string Text)
     public sealed record Thaw(string Text, ImmutableArray<string> Names) : LabStep(Text);
 
     /// <summary>Drops all packets between two sets of machines.</summary>
-    public sealed record Cut(string Text, ImmutableArray<string> Machines, ImmutableArray<string> From) : LabStep(Text);
+    public sealed record Cut(string Text, ImmutableArray<string> Machines, ImmutableArray<string> From, CutDirections Directions) : LabStep(Text);
 
     /// <summary>Removes a cut between two sets of machines.</summary>
-    public sealed record Heal(string Text, ImmutableArray<string> Machines, ImmutableArray<string> From) : LabStep(Text);
+    public sealed record Heal(string Text, ImmutableArray<string> Machines, ImmutableArray<string> From, CutDirections Directions) : LabStep(Text);
+
+    /// <summary>Gives machines other lines.</summary>
+    public sealed record ChangeLine(string Text, ImmutableArray<(string Machine, NetworkImpairment Line)> Lines) : LabStep(Text)
+    {
+        public override IEnumerable<string> ChangedLines => Lines.Select(change => change.Machine);
+    }
 
     /// <summary>A machine moves to the LAN of another router.</summary>
     public sealed record Move(string Text, LabMachine Machine, LabRouter To) : LabStep(Text);

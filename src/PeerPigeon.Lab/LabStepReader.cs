@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 using PeerPigeon.Lab.Routers;
 using PeerPigeon.Protocol;
@@ -8,7 +9,8 @@ namespace PeerPigeon.Lab;
 /// <summary>Parses the steps of a lab file. Each step is an object with one verb and that verb's fields.</summary>
 /// <param name="names">Resolves names to processes.</param>
 /// <param name="routers">Reads the steps that need routers.</param>
-internal sealed class LabStepReader(NameResolver names, RouterStepReader routers)
+/// <param name="lines">Reads the steps that change lines.</param>
+internal sealed class LabStepReader(NameResolver names, RouterStepReader routers, LineReader lines)
 {
     /// <summary>The maximum number of messages or records in one step.</summary>
     public const int MaxCount = 10_000;
@@ -30,8 +32,11 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("ends", [], 30, "ends = NAMES: expect them to exit, as a hub process does when cut off from its cluster"),
         ("freeze", [], 0, "freeze = NAMES: suspend them (SIGSTOP)"),
         ("thaw", [], 0, "thaw = NAMES: resume them (SIGCONT)"),
-        ("cut", ["from"], 0, "cut = MACHINES, from = MACHINES: drop all packets between them; from defaults to all other machines"),
-        ("heal", ["from"], 0, "heal = MACHINES, from = MACHINES: restore traffic between them"),
+        ("cut", ["from", "direction"], 0,
+            "cut = MACHINES, from = MACHINES: drop all packets between them, or only direction = outgoing|incoming; from defaults to all others"),
+        ("heal", ["from", "direction"], 0, "heal = MACHINES, from = MACHINES: restore traffic between them; direction as in cut"),
+        ("line", LineReader.Fields, 0,
+            "line = MACHINES, bandwidth = 64 kbit/s|unlimited, delay = TIME, jitter = TIME, loss = 2 %: change these; omitted fields stay"),
         ("move", ["to"], 0, "move = MACHINE, to = ROUTER: the machine changes to that router's LAN and gets new addresses"),
         ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
@@ -82,8 +87,9 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         "ends" => new LabStep.Ends(text, names.Read(fields, verb)),
         "freeze" => new LabStep.Freeze(text, OnUnix(fields, verb)),
         "thaw" => new LabStep.Thaw(text, OnUnix(fields, verb)),
-        "cut" when Sides(fields, verb) is var (these, those) => new LabStep.Cut(text, these, those),
-        "heal" when Sides(fields, verb) is var (these, those) => new LabStep.Heal(text, these, those),
+        "cut" when Sides(fields, verb) is var (these, those) => new LabStep.Cut(text, these, those, Directions(fields)),
+        "heal" when Sides(fields, verb) is var (these, those) => new LabStep.Heal(text, these, those, Directions(fields)),
+        "line" => lines.Step(text, fields, names.Machines(fields, verb)),
         "move" => routers.Move(text, fields),
         "renumber" => routers.Renumber(text, fields),
         "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),
@@ -125,6 +131,10 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
 
     private static TimeSpan Time(LabFileSection fields, string name, TimeSpan whenAbsent) =>
         fields.Time(name, whenAbsent, TimeSpan.Zero, MaxDuration);
+
+    private static CutDirections Directions(LabFileSection fields) => fields.Has("direction")
+        ? fields.Choice("direction", [("both", CutDirections.Both), ("outgoing", CutDirections.Outgoing), ("incoming", CutDirections.Incoming)])
+        : CutDirections.Both;
 
     private static int Count(LabFileSection fields) => fields.Number("count", 1, 1, MaxCount);
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 
 namespace PeerPigeon.Lab;
@@ -101,10 +102,14 @@ internal sealed class StepRunner
                     process.Thaw();
                 return null;
             case LabStep.Cut cut:
-                await _processes.Machines!.ConnectAsync(cut.Machines, cut.From, isConnected: false);
+                await _processes.Machines!.ConnectAsync(cut.Machines, cut.From, isConnected: false, cut.Directions);
                 return null;
             case LabStep.Heal heal:
-                await _processes.Machines!.ConnectAsync(heal.Machines, heal.From, isConnected: true);
+                await _processes.Machines!.ConnectAsync(heal.Machines, heal.From, isConnected: true, heal.Directions);
+                return null;
+            case LabStep.ChangeLine change:
+                foreach ((string machine, NetworkImpairment line) in change.Lines)
+                    _processes.Machines!.ChangeLine(machine, line);
                 return null;
             case LabStep.Move move:
                 await _processes.Machines!.Routers!.MoveAsync(move.Machine, move.To);

@@ -38,6 +38,7 @@ internal static class LabCommand
                 "  networks { NETWORK { admin = NAME, policy = FILE } }    a managed network; its peers can have roles = [ROLE, …]",
                 "  clients { NAME { count = 1000, networks = 10 } }    hub clients without links, in one process",
                 "  machines { NAME { runs = NAMES, delay = 0, jitter = 0, loss = 0 %, behind = ROUTER } }    per direction; needs Linux and root",
+                "  machines { NAME { bandwidth = 256 kbit/s } }    per direction; 8 kbit/s to 1 Gbit/s, by default unlimited",
                 "  routers { NAME { kind = KIND, ip = 4, behind = ROUTER } }    ip: 4, 6 or both; behind nests it in another router's LAN",
                 "  steps = [ { start = [hub, NAME] }, … ]",
                 "}",

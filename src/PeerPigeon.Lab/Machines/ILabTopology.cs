@@ -18,6 +18,8 @@ internal interface ILabTopology
     /// <summary>The addresses at which <paramref name="client"/> reaches <paramref name="server"/>, in the order to try them.</summary>
     IEnumerable<IPAddress> AddressesOf(LabMachine server, LabMachine client);
 
-    /// <summary>Sets the machines that one is cut off from. The caller does the same for the other side of each cut.</summary>
-    Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> from);
+    /// <summary>Sets the cuts of a machine. The caller does the same for the other side of each cut, so a topology may drop at either end.</summary>
+    /// <param name="receivers">The machines that its packets must not reach.</param>
+    /// <param name="senders">The machines whose packets must not reach it.</param>
+    Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> receivers, IReadOnlyCollection<LabMachine> senders);
 }

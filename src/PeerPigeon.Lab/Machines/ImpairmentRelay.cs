@@ -5,52 +5,57 @@ using Microsoft.Win32.SafeHandles;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>
-/// Emulates delay, jitter and loss between two TAP devices, for kernels without netem. It forwards Ethernet frames, so it affects both TCP and UDP.
-/// Its threads end when the devices are deleted.
+/// Emulates a line between two TAP devices. It forwards Ethernet frames, so it affects both TCP and UDP. Its threads end when the devices are
+/// deleted.
 /// </summary>
-internal static class ImpairmentRelay
+internal sealed class ImpairmentRelay(NetworkImpairment impairment)
 {
     private const int MaxFrameBytes = 2048;
 
     // The queue limit per direction, about 30 MB. Further frames are dropped, as in a congested router.
     private const int MaxQueuedFrames = 20_000;
 
-    public static void Start(SafeFileHandle one, SafeFileHandle other, NetworkImpairment impairment)
+    private readonly long _start = Stopwatch.GetTimestamp();
+    private volatile NetworkImpairment _impairment = impairment;
+
+    private TimeSpan Now => Stopwatch.GetElapsedTime(_start);
+
+    public void Start(SafeFileHandle one, SafeFileHandle other)
     {
-        StartDirection(one, other, impairment);
-        StartDirection(other, one, impairment);
+        StartDirection(one, other);
+        StartDirection(other, one);
     }
 
-    private static void StartDirection(SafeFileHandle from, SafeFileHandle to, NetworkImpairment impairment)
-    {
-        BlockingCollection<(long Due, byte[] Frame)> queue = new(MaxQueuedFrames);
-        StartThread(() => Read(from, queue, impairment));
-        StartThread(() => Write(to, queue));
-    }
+    /// <summary>Changes the line for the frames that follow.</summary>
+    public void Change(NetworkImpairment line) => _impairment = line;
 
     private static void StartThread(ThreadStart run) => new Thread(run) { IsBackground = true, Name = "pigeon-lab-relay" }.Start();
 
-    private static void Read(SafeFileHandle from, BlockingCollection<(long Due, byte[] Frame)> queue, NetworkImpairment impairment)
+    private void StartDirection(SafeFileHandle from, SafeFileHandle to)
+    {
+        BlockingCollection<(TimeSpan Due, byte[] Frame)> queue = new(MaxQueuedFrames);
+        StartThread(() => Read(from, queue));
+        StartThread(() => Write(to, queue));
+    }
+
+    private void Read(SafeFileHandle from, BlockingCollection<(TimeSpan Due, byte[] Frame)> queue)
     {
         byte[] buffer = new byte[MaxFrameBytes];
-        long last = 0;
+        LineModel line = new(Random.Shared);
         while (Tap.Read(from, buffer) is { } length)
         {
-            if (Random.Shared.NextDouble() < impairment.Loss)
-                continue;
-            TimeSpan delay = impairment.Delay + impairment.Jitter * (2 * Random.Shared.NextDouble() - 1);
-            last = Math.Max(last, Stopwatch.GetTimestamp() + (long)(delay.TotalSeconds * Stopwatch.Frequency));
-            queue.TryAdd((last, buffer[..length]));
+            if (line.Send(Now, length, _impairment) is { } due)
+                queue.TryAdd((due, buffer[..length]));
         }
 
         queue.CompleteAdding();
     }
 
-    private static void Write(SafeFileHandle to, BlockingCollection<(long Due, byte[] Frame)> queue)
+    private void Write(SafeFileHandle to, BlockingCollection<(TimeSpan Due, byte[] Frame)> queue)
     {
-        foreach ((long due, byte[] frame) in queue.GetConsumingEnumerable())
+        foreach ((TimeSpan due, byte[] frame) in queue.GetConsumingEnumerable())
         {
-            while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is var left && left > TimeSpan.Zero)
+            while (due - Now is var left && left > TimeSpan.Zero)
                 Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
             Tap.Write(to, frame);
         }

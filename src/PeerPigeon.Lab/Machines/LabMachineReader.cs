@@ -6,8 +6,6 @@ namespace PeerPigeon.Lab.Machines;
 /// <summary>Reads the machines of a lab file.</summary>
 internal static class LabMachineReader
 {
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
-
     /// <param name="root">The <c>lab</c> object.</param>
     /// <param name="names">Resolves names to processes. The machines' names are added to it.</param>
     /// <param name="peers">All peers.</param>
@@ -39,12 +37,12 @@ internal static class LabMachineReader
     private static LabMachine Read(
         int number, string name, LabFileSection fields, NameResolver names, IEnumerable<string> peers, ImmutableArray<LabRouter> routers)
     {
-        fields.RejectUnknown("runs", "delay", "jitter", "loss", "behind");
+        fields.RejectUnknown(["runs", .. LineReader.Fields, "behind"]);
         ImmutableArray<string> runs = [
             .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.AllPeers ? peers : [one]).Distinct(StringComparer.Ordinal)];
         names.Machine(name, runs, fields);
-        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, MaxDelay);
+        NetworkImpairment line = LineReader.Read(fields, NetworkImpairment.None);
         LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;
-        return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")), router);
+        return new(number, name, runs, line, router);
     }
 }

@@ -18,15 +18,18 @@ internal sealed class LabMachines : IAsyncDisposable
 
     private readonly ImmutableArray<LabMachine> _machines;
     private readonly LabEventLog _eventLog;
-    private readonly VirtualCables _cables = new();
+    private readonly VirtualCables _cables;
     private readonly ILabTopology _topology;
-    private readonly HashSet<(LabMachine From, LabMachine To)> _cuts = [];
-    private readonly HashSet<(LabMachine From, LabMachine To)> _namedCuts = [];      // from the side that a step named
+    private readonly MachineCuts _cuts;
+    private readonly Dictionary<LabMachine, string> _shownCuts;
 
     private LabMachines(LabPlan plan, LabEventLog eventLog)
     {
         _machines = plan.Machines;
         _eventLog = eventLog;
+        _cables = new(plan.ChangingLines);
+        _cuts = new([.. _machines.Select(machine => machine.Name)]);
+        _shownCuts = _machines.ToDictionary(machine => machine, _ => "");
         _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
     }
 
@@ -78,38 +81,48 @@ internal sealed class LabMachines : IAsyncDisposable
     }
 
     /// <summary>Cuts or restores the connection between two sets of machines. A cut drops packets silently.</summary>
-    public async Task ConnectAsync(ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected)
+    public Task ConnectAsync(
+        ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected, CutDirections directions = CutDirections.Both)
     {
-        (LabMachine From, LabMachine To)[] pairs = [
-            .. from one in _machines
-               from other in _machines
-               where one != other && (IsNamed(one, other) || IsNamed(other, one))
-               select (one, other)];
+        MachineCut cut = new(these, those, directions);
         if (isConnected)
-        {
-            _cuts.ExceptWith(pairs);
-            _namedCuts.ExceptWith(pairs);
-        }
+            _cuts.Heal(cut);
         else
-        {
-            _cuts.UnionWith(pairs);
-            _namedCuts.UnionWith(pairs.Where(pair => IsNamed(pair.From, pair.To)));
-        }
+            _cuts.Add(cut);
+        return ApplyAsync(cut);
+    }
 
-        await Task.WhenAll(pairs.Select(pair => pair.From).Distinct().Select(ApplyCutsAsync));
-
-        bool IsNamed(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
+    /// <summary>Changes the line of a machine in <see cref="LabPlan.ChangingLines"/>.</summary>
+    public void ChangeLine(string machine, NetworkImpairment line)
+    {
+        _cables.Change(machine, line);
+        bool isAsAtStart = line == _machines.First(other => other.Name == machine).Impairment;
+        _eventLog.Add(machine, isAsAtStart ? LabEventKind.LineRestored : LabEventKind.LineChanged, line.IsNone ? "no limits" : $"{line}");
     }
 
     /// <summary>Removes the namespaces. Their processes must have exited.</summary>
     public async ValueTask DisposeAsync() => await LabNamespaces.RemoveAsync();
 
-    private async Task ApplyCutsAsync(LabMachine machine)
+    private async Task ApplyAsync(MachineCut cut)
     {
-        LabMachine[] lost = [.. _machines.Where(other => _cuts.Contains((machine, other)))];
-        await _topology.IsolateAsync(machine, lost);
-        string[] named = [.. lost.Where(other => _namedCuts.Contains((machine, other))).Select(other => other.Name)];
-        _eventLog.Add(machine.Name, named.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, string.Join(", ", named));
+        LabMachine[] affected = [.. _machines.Where(machine => cut.Machines.Contains(machine.Name) || cut.From.Contains(machine.Name))];
+        await Task.WhenAll(affected.Select(IsolateAsync));
+        foreach (LabMachine machine in affected)
+            RecordCuts(machine);
+    }
+
+    private Task IsolateAsync(LabMachine machine) => _topology.IsolateAsync(
+        machine,
+        [.. _machines.Where(other => _cuts.Drops(machine.Name, other.Name))],
+        [.. _machines.Where(other => _cuts.Drops(other.Name, machine.Name))]);
+
+    private void RecordCuts(LabMachine machine)
+    {
+        string others = _cuts.Describe(machine.Name);
+        if (others == _shownCuts[machine])
+            return;
+        _shownCuts[machine] = others;
+        _eventLog.Add(machine.Name, others.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, others);
     }
 
     private LabMachine Of(string process) => _machines.First(machine => machine.Runs.Contains(process));

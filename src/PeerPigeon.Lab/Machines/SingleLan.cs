@@ -30,8 +30,8 @@ internal sealed class SingleLan(ImmutableArray<LabMachine> machines, VirtualCabl
 
     public IEnumerable<IPAddress> AddressesOf(LabMachine server, LabMachine client) => [AddressOf(server)];
 
-    public Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> from) =>
-        LabNamespaces.ConfigureAsync(LabNamespaces.Of(machine), Neighbours(machine, from));
+    public Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> receivers, IReadOnlyCollection<LabMachine> senders) =>
+        LabNamespaces.ConfigureAsync(LabNamespaces.Of(machine), Neighbours(machine, receivers));
 
     private IEnumerable<string> Setup(LabMachine machine) =>
     [

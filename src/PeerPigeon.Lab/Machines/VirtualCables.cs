@@ -4,11 +4,13 @@ using System.Globalization;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>
-/// Creates each machine's virtual Ethernet cable, with its delay and loss. One end is the machine's <c>eth0</c>; the other is a port in the namespace
-/// of a bridge.
+/// Creates each machine's virtual Ethernet cable, with its bandwidth, delay and loss. One end is the machine's <c>eth0</c>; the other is a port in
+/// the namespace of a bridge.
 /// </summary>
-internal sealed class VirtualCables
+/// <param name="changing">The machines whose lines change during the run.</param>
+internal sealed class VirtualCables(params IReadOnlyCollection<string> changing)
 {
+    private readonly Dictionary<string, ImpairmentRelay> _relays = new(StringComparer.Ordinal);
     private bool _hasNetem;
 
     /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
@@ -22,8 +24,10 @@ internal sealed class VirtualCables
     /// <param name="bridgeOf">The namespace that gets a machine's port.</param>
     public async Task CreateAsync(ImmutableArray<LabMachine> machines, Func<LabMachine, string> bridgeOf)
     {
-        LabMachine[] impaired = [.. machines.Where(machine => !machine.Impairment.IsNone)];
-        _hasNetem = impaired.Length > 0 && await HasNetemAsync();
+        LabMachine[] impaired = [.. machines.Where(machine => !machine.Impairment.IsNone || changing.Contains(machine.Name))];
+        // The queue of netem counts packets, also those that it only delays, so it cannot be the queue of a slow line.
+        bool needsRelay = changing.Count > 0 || impaired.Any(machine => machine.Impairment.BitsPerSecond is not null);
+        _hasNetem = impaired.Length > 0 && !needsRelay && await HasNetemAsync();
         LabMachine[] relayed = _hasNetem ? [] : impaired;
         foreach (LabMachine machine in relayed)
             await RelayAsync(machine, bridgeOf(machine));
@@ -33,8 +37,12 @@ internal sealed class VirtualCables
                 machine => $"link add {Port(machine)} netns {bridgeOf(machine)} type veth peer name eth0 netns {LabNamespaces.Of(machine)}"));
         if (_hasNetem)
             await Task.WhenAll(impaired.Select(machine => ShapeBothEndsAsync(machine, bridgeOf(machine))));
-        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : "a userspace relay, because this kernel has no netem";
+        string relay = needsRelay ? "a userspace relay" : "a userspace relay, because this kernel has no netem";
+        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : relay;
     }
+
+    /// <summary>Changes the line of a machine that was declared as changing.</summary>
+    public void Change(string machine, NetworkImpairment line) => _relays[machine].Change(line);
 
     /// <summary>Moves a machine's port to another namespace, where it arrives down and outside any bridge.</summary>
     public async Task MoveAsync(LabMachine machine, string from, string to)
@@ -59,10 +67,12 @@ internal sealed class VirtualCables
     }
 
     // One tap is the machine's interface, the other one is its port at the bridge.
-    private static async Task RelayAsync(LabMachine machine, string bridge)
+    private async Task RelayAsync(LabMachine machine, string bridge)
     {
         string card = $"pl{Environment.ProcessId}-{machine.Number}a", port = $"pl{Environment.ProcessId}-{machine.Number}b";
-        ImpairmentRelay.Start(Tap.Create(card), Tap.Create(port), machine.Impairment);
+        ImpairmentRelay relay = new(machine.Impairment);
+        relay.Start(Tap.Create(card), Tap.Create(port));
+        _relays[machine.Name] = relay;
         await NetworkTool.RunAsync(
             "ip", [], [$"link set {card} netns {LabNamespaces.Of(machine)} name eth0", $"link set {port} netns {bridge} name {Port(machine)}"]);
     }

@@ -96,7 +96,9 @@ internal static class HtmlReport
 
     private static IEnumerable<XElement> Machines(LabResult result) =>
     [
-        Table(["machine", "runs", "delay and loss"], result.Plan.Machines.Select(machine => Row(machine.Name, StepDescriptions.Names(machine.Runs), $"{machine.Impairment}"))),
+        Table(
+            ["machine", "runs", "line at the start"],
+            result.Plan.Machines.Select(machine => Row(machine.Name, StepDescriptions.Names(machine.Runs), $"{machine.Impairment}"))),
         Element(
             "p", Class("legend"),
             $"Each machine is a separate network namespace.{(result.ImpairmentMethod is { } means ? $" Delay and loss apply in each direction, and are emulated by {means}." : "")}"),
@@ -115,7 +117,8 @@ internal static class HtmlReport
     private static XElement Legend(LabPlan plan, IEnumerable<LabEvent> events) => Element(
         "p", Class("legend"),
         plan.Networks.Select(network => Sample(LabTimeline.ColorClass(plan, network), network)),
-        Sample(LabTimeline.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "suspended"),
+        Sample(LabTimeline.ColorClass(plan, ""), "hub"), Sample("starting", "starting"),
+        Sample("frozen", plan.ChangingLines.IsEmpty ? "suspended" : "suspended, or changed line"),
         plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
         Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "exited"),
         events.Any(entry => entry is { Kind: LabEventKind.Starts, Detail.Length: > 0 }) ? Element("span", "pale: another version") : null);

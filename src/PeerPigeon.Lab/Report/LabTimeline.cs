@@ -24,6 +24,7 @@ internal sealed class LabTimeline(LabResult result)
         SpanState.Starting => "starting",
         SpanState.Frozen => "suspended",
         SpanState.Cut => $"cut off from {span.Detail}",
+        SpanState.ChangedLine => $"line: {span.Detail}",
         _ => span.Detail.Length > 0 ? $"in {span.Detail}" : "running",
     };
 
@@ -45,7 +46,7 @@ internal sealed class LabTimeline(LabResult result)
         string color = span.State switch
         {
             SpanState.Cut => "cut",
-            SpanState.Frozen => "frozen",
+            SpanState.Frozen or SpanState.ChangedLine => "frozen",
             SpanState.Running when peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
             SpanState.Running when span.Detail.Length > 0 || peer is null => ColorClass(result.Plan, span.Detail),
             _ => "starting",
@@ -53,7 +54,7 @@ internal sealed class LabTimeline(LabResult result)
         string label = span.State switch
         {
             SpanState.Running => string.Join(" · ", new[] { span.Detail, span.Build }.Where(part => part.Length > 0)),
-            SpanState.Cut => Describe(span),
+            SpanState.Cut or SpanState.ChangedLine => Describe(span),
             _ => "",
         };
         bool isOtherBuild = span.Build.Length > 0;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
+using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 
 namespace PeerPigeon.Lab.Report;
@@ -24,8 +25,9 @@ internal static class StepDescriptions
         LabStep.Ends ends => $"Expect {Names(ends.Names)} to exit",
         LabStep.Freeze freeze => $"Suspend {Names(freeze.Names)}",
         LabStep.Thaw thaw => $"Resume {Names(thaw.Names)}",
-        LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}",
-        LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again",
+        LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}{Only(cut.Directions)}",
+        LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again{Only(heal.Directions)}",
+        LabStep.ChangeLine change => $"Change the line of {string.Join("; of ", change.Lines.Select(one => Change(one.Machine, one.Line)))}",
         LabStep.Move move => $"Move {move.Machine.Name} behind router {move.To.Name}",
         LabStep.Renumber renumber => $"Give router {renumber.Router.Name} another address",
         LabStep.Wait wait => $"Wait {Time(wait.Time)}",
@@ -77,6 +79,15 @@ internal static class StepDescriptions
     public static string Time(TimeSpan time) => time < TimeSpan.FromSeconds(1)
         ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
         : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
+
+    private static string Only(CutDirections directions) => directions switch
+    {
+        CutDirections.Outgoing => ", only for outgoing packets",
+        CutDirections.Incoming => ", only for incoming packets",
+        _ => "",
+    };
+
+    private static string Change(string machine, NetworkImpairment line) => $"{machine} to {(line.IsNone ? "no limits" : line)}";
 
     private static string With(PigeonBuild? build, LabProgram change) =>
         (build is not null ? $" with version {build.Version}" : change.Command is { } command ? $" as “{command}”" : "")

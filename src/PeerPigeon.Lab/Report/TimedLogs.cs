@@ -68,6 +68,7 @@ internal sealed class TimedLogs : IDisposable
         LabEventKind.Lost => "exited unexpectedly",
         LabEventKind.Cut => $"cut off from {entry.Detail}",
         LabEventKind.Healed => "no longer cut off",
+        LabEventKind.LineChanged or LabEventKind.LineRestored => $"line: {entry.Detail}",
         _ => null,
     };
 

@@ -14,6 +14,9 @@ internal enum SpanState
 
     /// <summary>The machine is cut off from the machines that the span names.</summary>
     Cut,
+
+    /// <summary>The machine has the line that the span describes, instead of its line at the start.</summary>
+    ChangedLine,
 }
 
 /// <summary>An interval in which the state of a process or a machine did not change.</summary>
@@ -28,7 +31,14 @@ internal static class TimelineSpans
 {
     /// <param name="events">The events of one process or machine, in order.</param>
     /// <param name="end">The end of the last step.</param>
+    /// <returns>The changed lines first, because a cut at the same time is drawn over them.</returns>
     public static IEnumerable<TimelineSpan> Of(IEnumerable<LabEvent> events, TimeSpan end)
+    {
+        ILookup<bool, LabEvent> isOfLine = events.ToLookup(entry => entry.Kind is LabEventKind.LineChanged or LabEventKind.LineRestored);
+        return Consecutive(isOfLine[true], end).Concat(Consecutive(isOfLine[false], end));
+    }
+
+    private static IEnumerable<TimelineSpan> Consecutive(IEnumerable<LabEvent> events, TimeSpan end)
     {
         (TimeSpan From, SpanState State)? open = null;
         string detail = "", build = "";
@@ -41,6 +51,7 @@ internal static class TimelineSpans
                 LabEventKind.Network => open?.State,
                 LabEventKind.Frozen => SpanState.Frozen,
                 LabEventKind.Cut => SpanState.Cut,
+                LabEventKind.LineChanged => SpanState.ChangedLine,
                 LabEventKind.Thawed when open is { State: SpanState.Frozen } => SpanState.Running,
                 LabEventKind.Thawed => open?.State,      // it was killed while suspended
                 _ => null,
@@ -48,7 +59,12 @@ internal static class TimelineSpans
             if (open is { } was && entry.At > was.From)
                 yield return new(was.From, entry.At, was.State, detail, build);
             open = next is { } state ? (entry.At, state) : null;
-            detail = entry.Kind switch { LabEventKind.Network or LabEventKind.Cut => entry.Detail, LabEventKind.Starts => "", _ => detail };
+            detail = entry.Kind switch
+            {
+                LabEventKind.Network or LabEventKind.Cut or LabEventKind.LineChanged => entry.Detail,
+                LabEventKind.Starts => "",
+                _ => detail,
+            };
             build = entry.Kind == LabEventKind.Starts ? entry.Detail : build;
         }
 

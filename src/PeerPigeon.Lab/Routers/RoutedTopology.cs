@@ -41,8 +41,8 @@ internal sealed class RoutedTopology(LabPlan plan, VirtualCables cables) : ILabT
         return (lasting.Length > 0 ? lasting : offered).Select(family => AddressOf(server, family));
     }
 
-    public Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> from) =>
-        LoadRulesAsync(LabNamespaces.Of(machine), FirewallRules.Cut(machine, from));
+    public Task IsolateAsync(LabMachine machine, IReadOnlyCollection<LabMachine> receivers, IReadOnlyCollection<LabMachine> senders) =>
+        LoadRulesAsync(LabNamespaces.Of(machine), FirewallRules.Cut(machine, senders));
 
     /// <summary>Unplugs a machine and plugs it into the LAN of another router. It loses its addresses and gets new ones.</summary>
     public async Task MoveAsync(LabMachine machine, LabRouter to)

@@ -77,6 +77,31 @@ public sealed class LabFileTests : IDisposable
         Assert.Equal<string>(["far"], Assert.IsType<LabStep.Cut>(plan.Steps[1]).From);
     }
 
+    [Fact]
+    public void Line_step_keeps_the_fields_that_it_omits()
+    {
+        LabPlan plan = Read(
+            """
+            peers { p {} }, machines { a { runs = [hub, p], bandwidth = 256 kbit/s, delay = 40 ms } }
+            steps = [ { line = a, loss = 2 % }, { line = a, bandwidth = 1.5 Mbit/s }, { line = a, bandwidth = unlimited, delay = 0 ms } ]
+            """);
+
+        Assert.Equal(
+            ["256 kbit/s, 40 ms, 2 % loss", "1.5 Mbit/s, 40 ms, 2 % loss", "2 % loss"],
+            plan.Steps.Cast<LabStep.ChangeLine>().Select(step => $"{step.Lines.Single().Line}"));
+    }
+
+    [Theory]
+    [InlineData("line = a, bandwidth = 256", "bandwidth '256' must be from 8 kbit/s to 1 Gbit/s; write a number with kbit/s")]
+    [InlineData("line = a, bandwidth = 32 kB/s", "bandwidth '32 kB/s' must be from 8 kbit/s")]
+    [InlineData("line = a, bandwidth = 0 kbit/s", "bandwidth '0 kbit/s' must be from 8 kbit/s")]
+    [InlineData("line = a, delay = 1 ms", "delay '1 ms' is less than the line's jitter of 5 ms; set jitter too")]
+    [InlineData("line = a", "changes nothing; add at least one of bandwidth, delay, jitter, loss")]
+    [InlineData("cut = a, direction = up", "direction 'up' is unknown; write one of both, outgoing, incoming")]
+    public void Invalid_step_on_a_machine_is_reported_with_a_remedy(string step, string named) =>
+        Invalid_file_is_reported_with_the_field_and_a_remedy(
+            $$"""peers { p {} }, machines { a { runs = p, delay = 9 ms, jitter = 5 ms }, b { runs = hub } }, steps = [ { {{step}} } ]""", named);
+
     [Theory]
     [InlineData("", "lab.peers defines 0 peers; there must be 1 to 200")]
     [InlineData("peers { p {} }", "lab.steps must hold 1 to 1000 steps")]
