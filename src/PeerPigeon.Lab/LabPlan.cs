@@ -108,6 +108,9 @@ internal abstract record LabStep(string Text)
     /// <summary>The timeout for the action, or for the expectation to become true.</summary>
     public TimeSpan Within { get; init; }
 
+    /// <summary>For a step that checks meshes: the room of each program; null for its only mesh, or the one in its network.</summary>
+    public string? Room { get; init; }
+
     /// <summary>The machines whose lines it changes.</summary>
     public virtual IEnumerable<string> ChangedLines => [];
 

@@ -41,14 +41,15 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
         ("clustered", [], 60, "clustered = NAMES: expect these hubs to have joined one cluster, with no other reachable member"),
-        ("linked", [], 30, "linked = NAMES: expect one connected mesh in one network"),
+        ("linked", ["room"], 30, "linked = NAMES: expect one connected mesh in one network"),
         ("unbroken", [], 0, "unbroken = NAMES: expect that none of these peers has lost a link since it was ready"),
-        ("path", ["between", "and", "lasts"], 30,
+        ("path", ["between", "and", "lasts", "room"], 30,
             "path = direct|relay, between = NAMES: expect a link on that path between each pair, or with and = NAMES from each to each of those; lasts = TIME requires it to stay"),
         ("connected", [], 5, "connected = NAMES: expect all these clients to be connected to a hub"),
         ("served", [], 5, "served = NAMES: expect all these clients to exchange signals through a hub"),
         ("counted", [], 30, "counted = NAMES: expect all these clients to receive correct member counts"),
-        ("network", ["of", "lasts"], 30, "network = NETWORK, of = NAMES: expect these peers in that network; lasts = TIME requires them to stay"),
+        ("network", ["of", "lasts", "room"], 30,
+            "network = NETWORK, of = NAMES: expect these peers in that network; lasts = TIME requires them to stay"),
         ("say", ["from", "heard-by"], 10, "say = TEXT, from = NAMES, heard-by = NAMES: broadcast once from each sender, and expect delivery to every receiver"),
         ("talk", ["every"], 0, "talk = NAMES, every = 100 ms: broadcast at this interval until a hush step"),
         ("hush", ["heard-by", "reaches"], 10, "hush = NAMES, heard-by = NAMES: stop talk, and expect each message at every receiver, or with reaches = NAMES at any"),
@@ -72,7 +73,11 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         (string verb, string[] verbFields, int seconds, _) = Verbs.First(known => known.Verb == verbs[0]);
         fields.RejectUnknown([verb, .. verbFields, .. seconds > 0 ? ["within"] : Array.Empty<string>()]);
         string text = string.Join(", ", fields.Names.OrderBy(name => name == verb ? 0 : 1).Select(name => $"{name} {fields.Format(name)}"));
-        return Read(verb, text, fields) with { Within = Time(fields, "within", TimeSpan.FromSeconds(seconds)) };
+        return Read(verb, text, fields) with
+        {
+            Within = Time(fields, "within", TimeSpan.FromSeconds(seconds)),
+            Room = fields.OptionalText("room"),
+        };
     }
 
     private LabStep Read(string verb, string text, LabFileSection fields) => verb switch
@@ -94,18 +99,18 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         "renumber" => routers.Renumber(text, fields),
         "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),
         "clustered" => new LabStep.Clustered(text, names.Hubs(fields, verb)),
-        "linked" => new LabStep.Linked(text, names.Peers(fields, verb)),
+        "linked" => new LabStep.Linked(text, names.AnyPeers(fields, verb)),
         "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
         "path" => new LabStep.Path(
             text, fields.Choice(verb, [.. LinkPathCheck.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero))
         {
-            And = fields.Has("and") ? names.Peers(fields, "and") : [],
+            And = fields.Has("and") ? names.AnyPeers(fields, "and") : [],
         },
         "connected" => new LabStep.Connected(text, names.Clients(fields, verb)),
         "served" => new LabStep.Served(text, names.Clients(fields, verb)),
         "counted" => new LabStep.Counted(text, names.Clients(fields, verb)),
         "network" => new LabStep.Network(
-            text, fields.Network(verb, NetworkName.Global), names.Peers(fields, "of"), Time(fields, "lasts", TimeSpan.Zero)),
+            text, fields.Network(verb, NetworkName.Global), names.AnyPeers(fields, "of"), Time(fields, "lasts", TimeSpan.Zero)),
         "say" => new LabStep.Say(text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "heard-by")),
         "talk" => new LabStep.Talk(
             text, names.Peers(fields, verb), fields.Time("every", TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(5), MaxDuration)),
@@ -161,7 +166,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
 
     private ImmutableArray<string> LinkEnds(LabFileSection fields)
     {
-        ImmutableArray<string> peers = names.Peers(fields, "between");
+        ImmutableArray<string> peers = names.AnyPeers(fields, "between");
         return peers is [not LabPlan.AllPeers] && !fields.Has("and")
             ? throw fields.Fault("between", $"names only {peers[0]}, and a link needs two peers; write between = [A, B]")
             : peers;

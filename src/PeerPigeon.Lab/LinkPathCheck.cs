@@ -3,25 +3,22 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Checks the path of links, as peers report it in their reply to the <c>peers</c> command.</summary>
+/// <summary>Checks the path of links, as peers report it in their reply to the <c>peers</c> command, or in their status file.</summary>
 internal static class LinkPathCheck
 {
     /// <summary>The values of the <c>path</c> field.</summary>
     public static readonly ImmutableArray<string> Known = ["direct", "relay"];
 
-    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(5);
-
     /// <summary>Asks each peer for its links, including those opened on demand.</summary>
     /// <returns>Why not each of one group has an open link on this path to each of the other, at both ends; null if each has.</returns>
-    public static async Task<string?> CheckAsync(
-        IReadOnlyList<LabProcess> these, IReadOnlyList<LabProcess> those, string path, CancellationToken stop)
+    public static async Task<string?> CheckAsync(IReadOnlyList<ObservedPeer> these, IReadOnlyList<ObservedPeer> those, string path)
     {
         if (!these.Any(peer => those.Any(other => other != peer)))
             throw new LabException("a link needs two peers; start another one first");
         return StepRunner.JoinFailures(await Task.WhenAll(these.Union(those).Select(async peer =>
         {
-            (JToken? links, string? fault) = await peer.CommandAsync("peers", new() { ["all"] = true }, ReplyTimeout, stop);
-            IEnumerable<LabProcess> others = (these.Contains(peer) ? those : []).Union(those.Contains(peer) ? these : []);
+            (JToken? links, string? fault) = await peer.GetLinksAsync();
+            IEnumerable<ObservedPeer> others = (these.Contains(peer) ? those : []).Union(those.Contains(peer) ? these : []);
             return fault ?? StepRunner.JoinFailures(
                 others.Where(other => other != peer).Select(other => Check(peer.Snapshot, links!, other.Snapshot, path)));
         })));

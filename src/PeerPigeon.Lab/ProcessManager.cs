@@ -164,9 +164,11 @@ internal sealed class ProcessManager : IAsyncDisposable
         _ = _hubs.UrlsFor(peer);        // fails if no hub has been started
         string command = Environments.ProgramOf(peer).Command!;
         ProcessStartInfo start = Environments.Describe(command, peer);
+        ProgramStatus status = new(peer, _directory);
+        start.Environment[ProgramStatus.Variable] = status.Location;
         _eventLog.Add(peer.Name, LabEventKind.Starts, command == peer.Program.Command ? "" : Printable.Brief(command));
         ShellProcess shell = await ShellProcess.StartAsync(start, LogOf(peer.Name), keepsInputOpen: true);
-        ProgramProcess process = new(peer.Name, shell, _plan.AwaitsExit(peer.Name, step), _eventLog);
+        ProgramProcess process = new(peer.Name, shell, status, _plan.AwaitsExit(peer.Name, step), _eventLog);
         _running[peer.Name] = process;
         await process.SettleAsync(stop);
     }

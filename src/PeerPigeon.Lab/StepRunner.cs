@@ -21,6 +21,7 @@ internal sealed class StepRunner
     private readonly ProcessManager _processes;
     private readonly ConditionPoller _poller;
     private readonly MessageSteps _messageSteps;
+    private readonly MeshChecks _meshChecks;
     private readonly CommandRunner _commands;
     private readonly LabEventLog _eventLog;
     private readonly CancellationToken _stop;
@@ -31,6 +32,7 @@ internal sealed class StepRunner
         _processes = processes;
         _poller = new(processes, stop);
         _messageSteps = new(processes, tracker, _poller, stop);
+        _meshChecks = new(processes, stop);
         _commands = new(processes, stop);
         _stop = stop;
     }
@@ -122,14 +124,13 @@ internal sealed class StepRunner
             case LabStep.Clustered clustered:
                 return await _poller.UntilAsync(() => CheckCluster(_processes.Find(clustered.Hubs)), clustered.Within);
             case LabStep.Linked linked:
-                return await _poller.UntilAsync(
-                    () => ConnectivityCheck.Check([.. FindAtLeastOne(linked.Peers).Select(peer => peer.Snapshot)]), linked.Within);
+                return await _poller.UntilAsync(() => _meshChecks.Check(linked), linked.Within);
             case LabStep.Unbroken unbroken:
                 return JoinFailures(_processes.Find(unbroken.Peers).Select(
                     static peer => peer.LostLinks is > 0 and var lost ? $"{peer.Name} has lost {Counted.Of(lost, "link")}" : null));
             case LabStep.Path path:
-                return await _poller.UntilAsync(() => CheckPathAsync(path), path.Within)
-                    ?? await _poller.HoldsAsync(() => CheckPathAsync(path), path.Lasts);
+                return await _poller.UntilAsync(() => _meshChecks.CheckAsync(path), path.Within)
+                    ?? await _poller.HoldsAsync(() => _meshChecks.CheckAsync(path), path.Lasts);
             case LabStep.Connected connected:
                 return await _poller.UntilAsync(() => Check(connected.Names, report => report.CheckConnected(now)), connected.Within);
             case LabStep.Served served:
@@ -137,8 +138,8 @@ internal sealed class StepRunner
             case LabStep.Counted counted:
                 return await _poller.UntilAsync(() => Check(counted.Names, static report => report.CheckCounted()), counted.Within);
             case LabStep.Network network:
-                return await _poller.UntilAsync(() => CheckNetwork(network), network.Within)
-                    ?? await _poller.HoldsAsync(() => CheckNetwork(network), network.Lasts);
+                return await _poller.UntilAsync(() => _meshChecks.Check(network), network.Within)
+                    ?? await _poller.HoldsAsync(() => _meshChecks.Check(network), network.Lasts);
             case LabStep.Say say:
                 return await _messageSteps.RunAsync(say, number);
             case LabStep.Talk talk:
@@ -181,14 +182,6 @@ internal sealed class StepRunner
 
     private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
         process => process.Clients is { } report ? check(report) : $"{process.Name} has not reported yet"));
-
-    private Task<string?> CheckPathAsync(LabStep.Path step) =>
-        LinkPathCheck.CheckAsync(_processes.Find(step.Between), _processes.Find(step.And.IsEmpty ? step.Between : step.And), step.Name, _stop);
-
-    private string? CheckNetwork(LabStep.Network step) =>
-        _processes.Find(step.Of).Select(peer => peer.Snapshot).FirstOrDefault(peer => peer.Network != step.Name.Value) is { } other
-            ? $"{other.Name} is in {other.Network ?? "no network yet"}"
-            : null;
 
     private async Task<string?> PutAsync(LabProcess peer, (string Key, string Value) record, TimeSpan within) =>
         (await peer.CommandAsync("dhtPut", new() { ["key"] = record.Key, ["value"] = record.Value }, within, _stop)).Fault;

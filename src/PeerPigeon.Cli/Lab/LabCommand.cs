@@ -53,7 +53,8 @@ internal static class LabCommand
                 "{name}, {number}  the peer's name, and its position in its group",
                 "{port}            a TCP port for the peer, which ASPNETCORE_URLS also names",
                 "{data}, {shared}  a directory for the peer, and its parent, which all peers share; a failed lab keeps both",
-                "start does not wait for a command's output. Check such a peer with run; steps such as linked and say need pigeon.",
+                "start does not wait for a command's output. Check such a peer with run; steps that send, such as say, need pigeon.",
+                "linked, network and path work for any program that uses the library. With room = NAME they check that room of it.",
             ]),
             ("Router kinds",
             [

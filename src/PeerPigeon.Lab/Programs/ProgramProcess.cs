@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Lab.Programs;
 
-/// <summary>A running peer that has a <c>command</c>. The lab knows only its output and its exit code.</summary>
+/// <summary>A running peer that has a <c>command</c>. The lab knows its output, its exit code, and what the library reports.</summary>
 internal sealed class ProgramProcess : SupervisedProcess
 {
     // A shell needs a moment to find that a program is missing, and the start step should report that.
@@ -12,18 +12,24 @@ internal sealed class ProgramProcess : SupervisedProcess
     // A runtime takes longer to find that its program is broken. Stopping it earlier would hide that.
     private static readonly TimeSpan MinimumUptime = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly ShellProcess _shell;
     private readonly long _startedAt = Stopwatch.GetTimestamp();
 
     /// <param name="name">Its name in the lab.</param>
     /// <param name="mayExit">Whether an <c>ends</c> step will wait for it. A short program can exit before that step begins.</param>
     /// <param name="eventLog">Records its lifecycle events.</param>
-    public ProgramProcess(string name, ShellProcess shell, bool mayExit, LabEventLog eventLog) : base(name, eventLog)
+    public ProgramProcess(string name, ShellProcess shell, ProgramStatus status, bool mayExit, LabEventLog eventLog) : base(name, eventLog)
     {
         _shell = shell;
+        Status = status;
         eventLog.Add(name, LabEventKind.Ready);
-        End = AwaitExitAsync(mayExit);
+        End = AwaitExitAsync(mayExit, eventLog);
     }
+
+    /// <summary>The status of its meshes.</summary>
+    public ProgramStatus Status { get; }
 
     protected override Task<int> End { get; }
 
@@ -52,8 +58,23 @@ internal sealed class ProgramProcess : SupervisedProcess
 
     protected override ValueTask ReleaseAsync() => _shell.DisposeAsync();
 
-    private async Task<int> AwaitExitAsync(bool mayExit)
+    // For the timeline. It ends before the exit is recorded, so that no event follows that one.
+    private async Task RecordNetworksAsync(LabEventLog eventLog)
     {
+        string? recorded = null;
+        while (await Task.WhenAny(_shell.Exited, Task.Delay(StatusInterval, CancellationToken.None)) != _shell.Exited)
+        {
+            string? network = Status.Find(room: null).Mesh?.Network;
+            if (network is null || network == recorded)
+                continue;
+            recorded = network;
+            eventLog.Add(Name, LabEventKind.Network, network);
+        }
+    }
+
+    private async Task<int> AwaitExitAsync(bool mayExit, LabEventLog eventLog)
+    {
+        await RecordNetworksAsync(eventLog);
         int code = await _shell.Exited;
         if (mayExit && ExitKind == LabEventKind.Lost && !ShellProcess.IsStartFailure(code))
             ExitKind = LabEventKind.Ended;

@@ -47,7 +47,7 @@ internal sealed class LabTimeline(LabResult result)
         {
             SpanState.Cut => "cut",
             SpanState.Frozen or SpanState.ChangedLine => "frozen",
-            SpanState.Running when peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
+            SpanState.Running when span.Detail.Length == 0 && peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
             SpanState.Running when span.Detail.Length > 0 || peer is null => ColorClass(result.Plan, span.Detail),
             _ => "starting",
         };

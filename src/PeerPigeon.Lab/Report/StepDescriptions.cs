@@ -12,7 +12,30 @@ internal static class StepDescriptions
     // Shorter runs of names are listed one by one.
     private const int MinRangeLength = 3;
 
-    public static string Of(LabStep step) => step switch
+    public static string Of(LabStep step) => Sentence(step) + (step.Room is null ? "" : $" (room “{step.Room}”)");
+
+    /// <summary>Lists names, as in <c>hub, gamer-1 and gamer-2</c>. Consecutive members of a group become a range.</summary>
+    public static string Names(ImmutableArray<string> names, string before = "and")
+    {
+        List<string> parts = [];
+        for (var index = 0; index < names.Length;)
+        {
+            int length = Range(names, index);
+            if (length >= MinRangeLength)
+                parts.Add($"{names[index]} to {names[index + length - 1]}");
+            else
+                parts.AddRange(names.AsSpan(index, length));
+            index += length;
+        }
+
+        return parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts.SkipLast(1))} {before} {parts[^1]}";
+    }
+
+    public static string Time(TimeSpan time) => time < TimeSpan.FromSeconds(1)
+        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
+        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
+
+    private static string Sentence(LabStep step) => step switch
     {
         LabStep.Start start => $"Start {Names(start.Names)}{With(start.Build, start.Change)}",
         LabStep.Restart restart =>
@@ -58,27 +81,6 @@ internal static class StepDescriptions
         LabStep.Get get => $"Expect {Names(get.By)} to find {(get.Records[0].Value is null ? "none of " : "")}{get.Records.Length} records",
         _ => throw new UnreachableException(step.GetType().Name),
     };
-
-    /// <summary>Lists names, as in <c>hub, gamer-1 and gamer-2</c>. Consecutive members of a group become a range.</summary>
-    public static string Names(ImmutableArray<string> names, string before = "and")
-    {
-        List<string> parts = [];
-        for (var index = 0; index < names.Length;)
-        {
-            int length = Range(names, index);
-            if (length >= MinRangeLength)
-                parts.Add($"{names[index]} to {names[index + length - 1]}");
-            else
-                parts.AddRange(names.AsSpan(index, length));
-            index += length;
-        }
-
-        return parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts.SkipLast(1))} {before} {parts[^1]}";
-    }
-
-    public static string Time(TimeSpan time) => time < TimeSpan.FromSeconds(1)
-        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
-        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
 
     private static string Only(CutDirections directions) => directions switch
     {

@@ -141,7 +141,7 @@ public sealed class LabFileTests : IDisposable
     [InlineData("peers { p { command = a, state = off } }", "lab.peers.p.state cannot be off with a command")]
     [InlineData("peers { p { command = a, env { A-B = 1 } } }", "lab.peers.p.env.A-B is not the name of a variable")]
     [InlineData("peers { p { command = a, env { A.B = 1 } } }", "lab.peers.p.env.A must be a single value without NUL; write a nested key as A__KEY")]
-    [InlineData("peers { p { command = a } }, steps = [ { linked = p } ]", "and check p with { run = COMMAND, on = p }")]
+    [InlineData("peers { p { command = a } }, steps = [ { unbroken = p } ]", "and check p with { run = COMMAND, on = p }")]
     [InlineData("peers { p { command = a }, q {} }, steps = [ { say = x, from = q, heard-by = everybody } ]", "heard-by includes p, which runs a command")]
     [InlineData("peers { p { command = a } }, steps = [ { start = p, program = b } ]", "p runs a command; write command = TEXT")]
     [InlineData("peers { p { command = a }, q {} }, steps = [ { restart = everybody, command = b } ]", "replaces a peer's command, and q has none")]

@@ -223,6 +223,27 @@ public sealed class LabProgramTests : IDisposable
         Assert.All(Directory.GetFiles(Report), file => Assert.DoesNotContain("pigeon-invitation", File.ReadAllText(file), StringComparison.Ordinal));
     }
 
+    [UnixFact(Shell)]
+    public async Task Program_reports_its_links_its_path_and_its_fallback()
+    {
+        string pigeon = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
+        Write("shop.sh", $"""exec dotnet "{pigeon}" join "$PeerPigeon__SignalingUrl" --network "$PeerPigeon__NetworkName" --json""");
+        await using PigeonProcess lab = Start("""
+            peers { shop { network = chain, command = "sh shop.sh" }, office { network = chain, link = webrtc } }
+            steps = [
+              { start = [hub, everybody], within = 90 s }
+              { linked = everybody, within = 90 s }
+              { path = direct, between = [shop, office], room = chain, within = 60 s }
+              { stop = office, within = 60 s }
+              { network = global, of = shop, within = 120 s }
+              { linked = shop, room = other, within = 1 s }
+            ]
+            """);
+
+        await AssertExitAsync(lab, 3);
+        Assert.Equal("shop has no room 'other'; it has chain", (string?)lab.Events[^2]["detail"]);
+    }
+
     [Fact]
     public async Task Invalid_policy_is_reported_before_the_first_step()
     {

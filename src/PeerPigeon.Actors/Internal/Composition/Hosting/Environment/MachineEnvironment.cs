@@ -4,6 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Transport;
 
@@ -32,6 +33,8 @@ internal class MachineEnvironment : MeshEnvironment
     public override ProcessMemory? SharedMemory => ProcessMemory.Current;
 
     public sealed override bool ForwardsPorts => true;
+
+    public sealed override string? LabStatusDirectory => Environment.GetEnvironmentVariable(LabStatusFile.Variable);
 
     public sealed override IHandlers CreateHandlers() => new HandlerQueue();
 

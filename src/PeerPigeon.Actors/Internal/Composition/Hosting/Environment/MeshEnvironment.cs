@@ -35,6 +35,9 @@ internal abstract class MeshEnvironment
     /// <summary>Whether the mesh appears in the metrics of the process.</summary>
     public virtual bool ReportsMetrics => true;
 
+    /// <summary>The directory in which a lab expects the status of each mesh; null outside a lab.</summary>
+    public virtual string? LabStatusDirectory => null;
+
     /// <summary>The hub of a peer for which neither the options nor a managed network name one.</summary>
     public virtual Uri? DefaultHub => null;
 

@@ -134,6 +134,8 @@ internal sealed partial class MeshHost
             _actor = await StartActorAsync(supervisor, _context);
             if (_environment.ReportsMetrics)
                 ReportMetrics(system, settings);
+            if (_environment.LabStatusDirectory is { Length: > 0 } directory)
+                ReportToLab(directory);
             await AcceptCallsAsync(_actor, settings);
             _started.SetResult(true);
         }
@@ -252,6 +254,12 @@ internal sealed partial class MeshHost
         UndeliveredMessages.Watch(system);
         IDisposable metrics = MeshMeters.Add(_view, Counters, () => _view.StorageFault() is not null, settings.MaxMeteredRooms);
         _view.Ending.Ended.UnsafeRegister(_ => metrics.Dispose(), null);
+    }
+
+    private void ReportToLab(string directory)
+    {
+        LabStatusFile file = new(directory, _view, Timers);
+        _view.Ending.Ended.UnsafeRegister(_ => file.Dispose(), null);
     }
 
     private Task AcceptCallsAsync(IActorRef actor, MeshSettings settings)
