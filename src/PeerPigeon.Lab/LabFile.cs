@@ -6,6 +6,7 @@ using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Faults;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Managed;
 using PeerPigeon.Lab.Programs;
@@ -30,12 +31,13 @@ internal static class LabFile
     /// <summary>The maximum number of clients per process; each needs a file descriptor.</summary>
     public const int MaxClients = 10_000;
 
+    /// <param name="seed">Replaces the seed of every <c>faults</c> step; null to use those in the file.</param>
     /// <exception cref="CliException">The file cannot be read or is invalid.</exception>
-    public static LabPlan Read(FileInfo file)
+    public static LabPlan Read(FileInfo file, int? seed = null)
     {
         try
         {
-            return Read(file.Name, file.DirectoryName!, HoconValue.ParseFile(file.FullName));
+            return Read(file.Name, file.DirectoryName!, HoconValue.ParseFile(file.FullName), seed);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ConfigurationException)
         {
@@ -43,7 +45,7 @@ internal static class LabFile
         }
     }
 
-    private static LabPlan Read(string file, string directory, HoconValue text)
+    private static LabPlan Read(string file, string directory, HoconValue text, int? seed)
     {
         LabFileSection root = new(
             file, "lab", text.GetChildObject("lab") ?? throw LabFileSection.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
@@ -73,10 +75,12 @@ internal static class LabFile
         HubPlacement placement = new(hubs, machines);
         placement.Check(root);
 
-        LabStepReader reader = new(names, new(placement, machines, routers), new(machines));
+        LabStepReader reader = new(names, new(placement, machines, routers), new(machines), new FaultStepReader(new(hubs, peers, machines), seed));
         ImmutableArray<LabStep> steps = [.. root.List("steps").Take(MaxSteps + 1).Select(reader.Read)];
         if (steps.Length is 0 or > MaxSteps)
             throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");
+        if (seed is not null && !steps.OfType<LabStep.InjectFaults>().Any())
+            throw root.Fault("steps", $"has no faults step that could use --seed {seed}; add one, or omit --seed");
         return new(Path.GetFileNameWithoutExtension(file), root.OptionalText("description") ?? "", ReadSettings(root), peers, steps)
         {
             Hubs = hubs, Clients = clients, Machines = machines, Routers = routers, ManagedNetworks = networks, Directory = directory

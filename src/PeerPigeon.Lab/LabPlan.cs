@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Faults;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Managed;
 using PeerPigeon.Lab.Programs;
@@ -152,6 +153,13 @@ internal abstract record LabStep(string Text)
     public sealed record ChangeLine(string Text, ImmutableArray<(string Machine, NetworkImpairment Line)> Lines) : LabStep(Text)
     {
         public override IEnumerable<string> ChangedLines => Lines.Select(change => change.Machine);
+    }
+
+    /// <summary>Injects a schedule of faults, and undoes each of them.</summary>
+    public sealed record InjectFaults(string Text, int Seed, TimeSpan Duration, ImmutableArray<LabFault> Faults) : LabStep(Text)
+    {
+        public override IEnumerable<string> ChangedLines =>
+            Faults.Where(fault => LabFault.OfLines.HasFlag(fault.Kind)).SelectMany(fault => fault.Subjects);
     }
 
     /// <summary>A machine moves to the LAN of another router.</summary>

@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Lab.Faults;
 
 namespace PeerPigeon.Lab;
 
@@ -57,7 +58,21 @@ internal sealed record LabResult(
     [
         ("number", outcome.Number), ("step", outcome.Text), ("ok", outcome.Fault is null), ("detail", outcome.Fault),
         ("seconds", Math.Round(outcome.Took.TotalSeconds, 2)),
+        .. FaultFieldsOf(outcome),
     ];
+
+    private static (string Name, JToken? Value)[] FaultFieldsOf(StepOutcome outcome) =>
+        outcome.Seed is { } seed ? [("seed", seed), ("faults", new JArray(outcome.Injected.Select(JsonOf)))] : [];
+
+    private static JObject JsonOf(InjectedFault injected) => new()
+    {
+        ["number"] = injected.Fault.Number,
+        ["kind"] = $"{injected.Fault.Kind}",
+        ["subjects"] = new JArray(injected.Fault.Subjects.AsEnumerable()),
+        ["description"] = injected.Fault.Description,
+        ["at"] = Math.Round(injected.At.TotalSeconds, 2),
+        ["seconds"] = Math.Round(injected.Took.TotalSeconds, 2),
+    };
 }
 
 /// <summary>A condition that must hold during the whole lab.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Lab.Faults;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 using PeerPigeon.Lab.Routers;
@@ -10,7 +11,8 @@ namespace PeerPigeon.Lab;
 /// <param name="names">Resolves names to processes.</param>
 /// <param name="routers">Reads the steps that need routers.</param>
 /// <param name="lines">Reads the steps that change lines.</param>
-internal sealed class LabStepReader(NameResolver names, RouterStepReader routers, LineReader lines)
+/// <param name="faults">Reads the steps that inject faults.</param>
+internal sealed class LabStepReader(NameResolver names, RouterStepReader routers, LineReader lines, FaultStepReader faults)
 {
     /// <summary>The maximum number of messages or records in one step.</summary>
     public const int MaxCount = 10_000;
@@ -37,6 +39,8 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("heal", ["from", "direction"], 0, "heal = MACHINES, from = MACHINES: restore traffic between them; direction as in cut"),
         ("line", LineReader.Fields, 0,
             "line = MACHINES, bandwidth = 64 kbit/s|unlimited, delay = TIME, jitter = TIME, loss = 2 %: change these; omitted fields stay"),
+        ("faults", ["for", "seed", "count", "on"], 60,
+            "faults = KINDS|All, for = 60 s, seed = 1, count = 8, on = NAMES: inject a seeded schedule of faults; within limits each restart"),
         ("move", ["to"], 0, "move = MACHINE, to = ROUTER: the machine changes to that router's LAN and gets new addresses"),
         ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
@@ -95,6 +99,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         "cut" when Sides(fields, verb) is var (these, those) => new LabStep.Cut(text, these, those, Directions(fields)),
         "heal" when Sides(fields, verb) is var (these, those) => new LabStep.Heal(text, these, those, Directions(fields)),
         "line" => lines.Step(text, fields, names.Machines(fields, verb)),
+        "faults" => faults.Read(text, fields, fields.Has("on") ? names.AnyPeers(fields, "on") : [LabPlan.AllPeers]),
         "move" => routers.Move(text, fields),
         "renumber" => routers.Renumber(text, fields),
         "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),

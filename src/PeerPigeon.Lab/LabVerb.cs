@@ -10,7 +10,7 @@ internal static class LabVerb
 {
     public static async Task<int> RunAsync(LabArguments arguments, CliEnvironment env)
     {
-        LabPlan plan = LabFile.Read(arguments.File);
+        LabPlan plan = LabFile.Read(arguments.File, arguments.Seed);
         string? report = arguments.Report is { } path ? LabReport.Open(path) : null;
         using StopSignals signals = new(env.Time);
         return await signals.RunAsync(() => RunAsync(plan, report, env.Time, new(env, arguments.Json), signals.Stopping));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab.Faults;
 
 namespace PeerPigeon.Lab;
 
@@ -22,6 +23,10 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
         WriteText($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
+        if (outcome.Seed is { } seed)
+            WriteText($"               --seed {seed} repeats this schedule:");
+        foreach (InjectedFault injected in outcome.Injected)
+            WriteText($"               {injected}");
         foreach (string line in outcome.Fault?.Split('\n') ?? [])
             WriteText($"               {Printable.Of(line)}");
     }

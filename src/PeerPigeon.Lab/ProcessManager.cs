@@ -23,6 +23,7 @@ internal sealed class ProcessManager : IAsyncDisposable
     private readonly TimedLogs? _timedLogs;
     private readonly string _directory;
     private readonly ConcurrentDictionary<string, SupervisedProcess> _running = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PigeonBuild?> _builds = new(StringComparer.Ordinal);
     private readonly LabHubs _hubs;
 
     /// <param name="plan">Defines the processes.</param>
@@ -111,6 +112,7 @@ internal sealed class ProcessManager : IAsyncDisposable
 
         async Task<JObject> StartAsync(string name, PigeonBuild? build, IEnumerable<string> arguments, LabPeer? peer = null)
         {
+            _builds[name] = build;
             ProcessStartInfo start = OwnProgram.Supervised(build?.Path, arguments);
             Machines?.RunInMachine(name, start);
             if (peer is not null)
@@ -123,6 +125,10 @@ internal sealed class ProcessManager : IAsyncDisposable
             void OnError(string line) => _timedLogs?.AddOutput(name, ProgramOutput.Sanitize(line));
         }
     }
+
+    /// <summary>Starts a process with the build, command and variables that it last had.</summary>
+    public Task StartAgainAsync(string name, TimeSpan within, int number, CancellationToken stop) =>
+        StartAsync(new($"start {name}", [name], _builds.GetValueOrDefault(name)) { Within = within }, number, stop);
 
     /// <summary>Kills the processes at the same moment.</summary>
     public async Task KillAsync(IReadOnlyList<SupervisedProcess> processes)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Faults;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 
@@ -13,7 +14,14 @@ namespace PeerPigeon.Lab;
 /// <param name="Fault">The failure; null if the step passed. A command's output follows on further lines.</param>
 /// <param name="At">When it began, from the beginning of the lab.</param>
 /// <param name="Took">How long it took.</param>
-internal sealed record StepOutcome(int Number, string Text, string? Fault, TimeSpan At, TimeSpan Took);
+internal sealed record StepOutcome(int Number, string Text, string? Fault, TimeSpan At, TimeSpan Took)
+{
+    /// <summary>The seed of a <c>faults</c> step; null for other steps.</summary>
+    public int? Seed { get; init; }
+
+    /// <summary>The faults that it injected.</summary>
+    public IReadOnlyList<InjectedFault> Injected { get; init; } = [];
+}
 
 /// <summary>Executes the steps of a lab against its processes and machines.</summary>
 internal sealed class StepRunner
@@ -43,10 +51,13 @@ internal sealed class StepRunner
     {
         TimeSpan begins = _eventLog.Now;
         _processes.Mark($"step {number}: {step.Text}");
+        var faults = step as LabStep.InjectFaults;
+        FaultInjector? injector = faults is null ? null : new(faults, number, _processes, _eventLog);
         string? fault;
         try
         {
-            fault = await RunAsync(step, number) ?? await _processes.FindFailedStartAsync(isLast ? null : [], _stop);
+            fault = await (injector?.RunAsync(_poller, _stop) ?? RunAsync(step, number));
+            fault ??= await _processes.FindFailedStartAsync(isLast ? null : [], _stop);
         }
         catch (LabException known)
         {
@@ -56,7 +67,7 @@ internal sealed class StepRunner
         _stop.ThrowIfCancellationRequested();
         if (fault is not null)
             _processes.Mark($"step {number} failed: {fault.Split('\n')[0]}");
-        return new(number, step.Text, fault, begins, _eventLog.Now - begins);
+        return new(number, step.Text, fault, begins, _eventLog.Now - begins) { Seed = faults?.Seed, Injected = injector?.Injected ?? [] };
     }
 
     /// <summary>Joins the first few failures into one message; null if there are none.</summary>
@@ -111,7 +122,7 @@ internal sealed class StepRunner
                 return null;
             case LabStep.ChangeLine change:
                 foreach ((string machine, NetworkImpairment line) in change.Lines)
-                    _processes.Machines!.ChangeLine(machine, line);
+                    _processes.Machines!.Lines.Change(machine, line);
                 return null;
             case LabStep.Move move:
                 await _processes.Machines!.Routers!.MoveAsync(move.Machine, move.To);

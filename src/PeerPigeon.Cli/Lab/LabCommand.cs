@@ -11,11 +11,13 @@ internal static class LabCommand
     private static readonly Argument<FileInfo?> File = CliOptions.FileArgument("FILE", "Scenario file (HOCON); see hocon/lab");
     private static readonly Option<string?> Report = CliOptions.Directory(
         "--report", "New directory for report.html, junit.xml, report.md, result.json and the output of every process");
+    private static readonly Option<int?> Seed = CliOptions.Number(
+        "--seed", 0, int.MaxValue, unit: null, "Seed for every faults step [default: the seed in the file, or else 1]");
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines: a line per step, then a result" };
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("lab", "Run a scenario with hubs and peers as separate processes on this machine.") { File, Report, Json };
+        Verb verb = new("lab", "Run a scenario with hubs and peers as separate processes on this machine.") { File, Report, Seed, Json };
         verb.Sections =
         [
             ("Examples",
@@ -71,6 +73,12 @@ internal static class LabCommand
                 .. LabStepReader.Verbs.Select(known => $"{known.Meaning}{(known.Seconds > 0 ? $" ({known.Seconds} s)" : "")}"),
                 "Default timeouts are in parentheses; within = TIME overrides them.",
             ]),
+            ("Fault kinds",
+            [
+                "Crash, Deployment, Pause, HubOutage                             hit processes",
+                "Partition, OneWayPartition, LineOutage, SlowLine, PacketLoss    hit machines that run no hub",
+                "All is every kind that the lab's machines allow. The step ends when each fault is undone.",
+            ]),
             ("Invariants",
             [
                 "No peer receives a message twice or outside the network it was sent in.",
@@ -79,12 +87,13 @@ internal static class LabCommand
             ("With --json",
             [
                 "Standard output, one object per line:",
-                "step    number, step, ok, detail, seconds",
+                "step    number, step, ok, detail, seconds; for a faults step also seed and faults",
                 "result  lab, ok, steps, held, violations, said, heard, seconds, kept (the directory with a failed lab's data and state)",
             ]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction((parsed, _) => LabVerb.RunAsync(new(parsed.GetValue(File)!, parsed.GetValue(Report), parsed.GetValue(Json)), env));
+        verb.SetAction((parsed, _) =>
+            LabVerb.RunAsync(new(parsed.GetValue(File)!, parsed.GetValue(Report), parsed.GetValue(Json), parsed.GetValue(Seed)), env));
         return verb;
     }
 }

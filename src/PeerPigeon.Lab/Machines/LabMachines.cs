@@ -22,12 +22,14 @@ internal sealed class LabMachines : IAsyncDisposable
     private readonly ILabTopology _topology;
     private readonly MachineCuts _cuts;
     private readonly Dictionary<LabMachine, string> _shownCuts;
+    private readonly SemaphoreSlim _cutTurn = new(1);
 
     private LabMachines(LabPlan plan, LabEventLog eventLog)
     {
         _machines = plan.Machines;
         _eventLog = eventLog;
         _cables = new(plan.ChangingLines);
+        Lines = new(_machines, _cables.Change, eventLog);
         _cuts = new([.. _machines.Select(machine => machine.Name)]);
         _shownCuts = _machines.ToDictionary(machine => machine, _ => "");
         _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
@@ -35,6 +37,9 @@ internal sealed class LabMachines : IAsyncDisposable
 
     /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
     public string? ImpairmentMethod => _cables.ImpairmentMethod;
+
+    /// <summary>Changes the lines of the machines.</summary>
+    public MachineLines Lines { get; }
 
     /// <summary>The routers; null if the lab has none.</summary>
     public RoutedTopology? Routers => _topology as RoutedTopology;
@@ -82,26 +87,33 @@ internal sealed class LabMachines : IAsyncDisposable
 
     /// <summary>Cuts or restores the connection between two sets of machines. A cut drops packets silently.</summary>
     public Task ConnectAsync(
-        ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected, CutDirections directions = CutDirections.Both)
-    {
-        MachineCut cut = new(these, those, directions);
-        if (isConnected)
-            _cuts.Heal(cut);
-        else
-            _cuts.Add(cut);
-        return ApplyAsync(cut);
-    }
+        ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected, CutDirections directions = CutDirections.Both) =>
+        SetCutAsync(new(these, those, directions), isConnected);
 
-    /// <summary>Changes the line of a machine in <see cref="LabPlan.ChangingLines"/>.</summary>
-    public void ChangeLine(string machine, NetworkImpairment line)
+    /// <summary>Adds or heals a cut. Concurrent calls take turns.</summary>
+    public async Task SetCutAsync(MachineCut cut, bool isConnected)
     {
-        _cables.Change(machine, line);
-        bool isAsAtStart = line == _machines.First(other => other.Name == machine).Impairment;
-        _eventLog.Add(machine, isAsAtStart ? LabEventKind.LineRestored : LabEventKind.LineChanged, line.IsNone ? "no limits" : $"{line}");
+        await _cutTurn.WaitAsync();
+        try
+        {
+            if (isConnected)
+                _cuts.Heal(cut);
+            else
+                _cuts.Add(cut);
+            await ApplyAsync(cut);
+        }
+        finally
+        {
+            _cutTurn.Release();
+        }
     }
 
     /// <summary>Removes the namespaces. Their processes must have exited.</summary>
-    public async ValueTask DisposeAsync() => await LabNamespaces.RemoveAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await LabNamespaces.RemoveAsync();
+        _cutTurn.Dispose();
+    }
 
     private async Task ApplyAsync(MachineCut cut)
     {

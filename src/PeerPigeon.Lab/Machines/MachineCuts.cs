@@ -13,7 +13,11 @@ internal enum CutDirections
 /// <summary>A cut between two sets of machines.</summary>
 /// <param name="Machines">The machines that are cut off, and that the report paints.</param>
 /// <param name="From">The other side.</param>
-internal sealed record MachineCut(IReadOnlyList<string> Machines, IReadOnlyList<string> From, CutDirections Directions);
+internal sealed record MachineCut(IReadOnlyList<string> Machines, IReadOnlyList<string> From, CutDirections Directions)
+{
+    /// <summary>The number of the fault that it belongs to; 0 for a step's. Cuts with different numbers do not heal each other.</summary>
+    public int Fault { get; init; }
+}
 
 /// <summary>The table of the cuts that are in force.</summary>
 /// <param name="machines">The names of all machines, in the order of the lab file.</param>
@@ -27,7 +31,7 @@ internal sealed class MachineCuts(IReadOnlyList<string> machines)
     public void Heal(MachineCut cut)
     {
         HashSet<(string, string)> healed = [.. BlocksOf(cut).Select(block => (block.Sender, block.Receiver))];
-        _blocks.RemoveWhere(block => healed.Contains((block.Sender, block.Receiver)));
+        _blocks.RemoveWhere(block => block.Fault == cut.Fault && healed.Contains((block.Sender, block.Receiver)));
     }
 
     /// <summary>Whether the packets from one machine to another are dropped.</summary>
@@ -43,9 +47,9 @@ internal sealed class MachineCuts(IReadOnlyList<string> machines)
             foreach (string other in cut.From.Where(other => other != named))
             {
                 if (cut.Directions.HasFlag(CutDirections.Outgoing))
-                    yield return new(named, other, named);
+                    yield return new(named, other, named, cut.Fault);
                 if (cut.Directions.HasFlag(CutDirections.Incoming))
-                    yield return new(other, named, named);
+                    yield return new(other, named, named, cut.Fault);
             }
         }
     }
@@ -58,7 +62,8 @@ internal sealed class MachineCuts(IReadOnlyList<string> machines)
         _ => null,
     };
 
-    private bool Has(string sender, string receiver, string named) => _blocks.Contains(new(sender, receiver, named));
+    private bool Has(string sender, string receiver, string named) =>
+        _blocks.Any(block => block.Sender == sender && block.Receiver == receiver && block.Named == named);
 
-    private sealed record Block(string Sender, string Receiver, string Named);
+    private sealed record Block(string Sender, string Receiver, string Named, int Fault);
 }

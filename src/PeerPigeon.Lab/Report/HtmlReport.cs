@@ -23,6 +23,7 @@ internal static class HtmlReport
             Element("div", Class("wide"), new LabTimeline(result).Draw()),
             Legend(result.Plan, result.Events)),
         Element("section", Element("h2", "Steps"), Steps(result)),
+        result.Outcomes.Where(outcome => outcome.Seed is not null).Select(Faults),
         Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
         Evidence(result),
         Element("section", Element("h2", "Processes"), Processes(result.Plan)),
@@ -61,6 +62,19 @@ internal static class HtmlReport
                     { Fault: null } => Element("td", Class("good"), "✓ passed"),
                     { Fault: { } fault } => Failure(fault.Split('\n')),
                 })));
+
+    private static XElement Faults(StepOutcome step) => Element(
+        "section", Element("h2", $"Faults of step {step.Number}"),
+        Table(
+            ["", "kind", "fault", "start", "duration"],
+            step.Injected.Select(injected => Element(
+                "tr",
+                Element("td", Class("number"), $"{injected.Fault.Number}"),
+                Element("td", $"{injected.Fault.Kind}"),
+                Element("td", injected.Fault.Description),
+                Element("td", Class("number"), Seconds(injected.At)),
+                Element("td", Class("number"), Seconds(injected.Took))))),
+        Element("p", Class("legend"), $"--seed {step.Seed} repeats this schedule. The timing of the processes differs between runs."));
 
     private static XElement Failure(string[] lines) =>
         Element("td", Class("bad"), $"✕ {lines[0]}", lines.Length > 1 ? Element("pre", Lines(lines.Skip(1))) : null);

@@ -51,6 +51,12 @@ internal static class LabReport
         // Markdown interprets nothing in an indented block.
         if (result.Outcomes is [.., { Fault: { } last }] && last.Split('\n') is [_, _, ..] lines)
             page.Append('\n').AppendJoin("", lines.Skip(1).Select(line => $"    {Printable.Of(line)}\n"));
+        foreach (StepOutcome outcome in result.Outcomes.Where(outcome => outcome.Seed is not null))
+        {
+            page.Append(CultureInfo.InvariantCulture, $"\nFaults of step {outcome.Number}, with seed {outcome.Seed}:\n\n");
+            page.AppendJoin("", outcome.Injected.Select(injected => $"- Fault {injected}\n"));
+        }
+
         foreach (string violation in result.Violations)
             page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
         if (result.KeptDirectory is { } kept)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Programs;
 
@@ -51,6 +52,7 @@ internal static class StepDescriptions
         LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}{Only(cut.Directions)}",
         LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again{Only(heal.Directions)}",
         LabStep.ChangeLine change => $"Change the line of {string.Join("; of ", change.Lines.Select(one => Change(one.Machine, one.Line)))}",
+        LabStep.InjectFaults faults => $"Inject {Counted.Of(faults.Faults.Length, "fault")} in {Time(faults.Duration)}, with seed {faults.Seed}",
         LabStep.Move move => $"Move {move.Machine.Name} behind router {move.To.Name}",
         LabStep.Renumber renumber => $"Give router {renumber.Router.Name} another address",
         LabStep.Wait wait => $"Wait {Time(wait.Time)}",

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using PeerPigeon.Core;
 
 namespace PeerPigeon.TestKit;
 
@@ -10,15 +9,13 @@ internal sealed class FaultSchedule
     // A fault needs a network to disturb.
     private static readonly TimeSpan FirstFault = TimeSpan.FromSeconds(5);
 
-    private const int MaxDraws = 20;
-
     // About as many as a message needs from its handler, through an actor and a journal, to its confirmation.
     private const int MaxTurnsBeforeCrash = 12;
 
     private readonly TestScenario _scenario;
     private readonly TestWorld _world;
     private readonly FaultEffects _effects;
-    private readonly SeededRandom _random;
+    private readonly FaultDraws _draws;
     private readonly TestProcess[] _targets;
     private readonly TestProcess[] _restartable;
 
@@ -27,7 +24,7 @@ internal sealed class FaultSchedule
         _scenario = scenario;
         _world = run.World;
         _effects = new FaultEffects(run.World);
-        _random = new SeededRandom(run.World.Seed ^ 0xD1B5_4A32_D192_ED03);
+        _draws = new FaultDraws(run.World.Seed);
         _targets = [.. run.World.Processes.Except(run.Spared)];
         _restartable = [.. _targets.Where(process => process.HasStartCallback)];
     }
@@ -36,21 +33,10 @@ internal sealed class FaultSchedule
     /// <exception cref="InvalidOperationException">A kind of fault has nothing to act on.</exception>
     public ImmutableArray<Fault> Draw()
     {
-        FaultKinds[] kinds = [.. Enum.GetValues<FaultKinds>().Where(kind => int.IsPow2((int)kind) && _scenario.Faults.HasFlag(kind))];
-        if (kinds.Length == 0 || _scenario.FaultsPerSeed == 0)
+        if (FaultDraws.Split(_scenario.Faults).Length == 0 || _scenario.FaultsPerSeed == 0)
             return [];
         RequireTargets();
-
-        // Two faults of one kind on one subject would undo each other, so one that overlaps is drawn again.
-        List<Fault> faults = [];
-        for (int draws = 0; faults.Count < _scenario.FaultsPerSeed && draws < MaxDraws * _scenario.FaultsPerSeed; draws++)
-        {
-            Fault fault = Draw(Pick(kinds));
-            if (!faults.Exists(fault.Overlaps))
-                faults.Add(fault);
-        }
-
-        return [.. faults.OrderBy(fault => fault.Start).Select((fault, index) => fault with { Number = index + 1 })];
+        return _draws.Schedule(_scenario.Faults, _scenario.FaultsPerSeed, Draw);
     }
 
     private void RequireTargets()
@@ -69,8 +55,7 @@ internal sealed class FaultSchedule
 
     private Fault Draw(FaultKinds kind)
     {
-        TimeSpan start = Between(FirstFault, _scenario.Duration - TimeSpan.FromSeconds(1));
-        TimeSpan length = Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(40));
+        (TimeSpan start, TimeSpan length) = _draws.Period(FirstFault, _scenario.Duration);
         Fault fault = kind switch
         {
             FaultKinds.Crash => DrawCrash(length),
@@ -90,12 +75,12 @@ internal sealed class FaultSchedule
 
     private Fault DrawCrash(TimeSpan length)
     {
-        TestProcess process = Pick(_restartable);
-        bool isNoticed = _random.Next(3) > 0;
+        TestProcess process = _draws.Pick(_restartable);
+        bool isNoticed = _draws.Next(3) > 0;
         string verb = isNoticed ? "crashes" : "loses power";
-        if (_random.Next(3) == 0)
+        if (_draws.Next(3) == 0)
             return new Fault([process.Name], $"{process.Name} {verb}, and is down", () => FaultEffects.Crash(process, isNoticed));
-        int turns = _random.Next(MaxTurnsBeforeCrash);
+        int turns = _draws.Next(MaxTurnsBeforeCrash);
         return new Fault(
             [process.Name], $"{process.Name} {verb} at its next message, and is down",
             () => _effects.CrashWhileHandling(process, isNoticed, turns, atLatest: length / 2));
@@ -103,7 +88,7 @@ internal sealed class FaultSchedule
 
     private Fault DrawDeployment(out TimeSpan length)
     {
-        TestProcess[] replicas = NetworkOf(Pick(_restartable), _restartable);
+        TestProcess[] replicas = NetworkOf(_draws.Pick(_restartable), _restartable);
         string[] names = [.. replicas.Select(process => process.Name)];
         length = FaultEffects.DeploymentStep * replicas.Length;
         return new Fault(names, $"a deployment restarts {string.Join(", ", names)} in turn", () => _effects.Deploy(replicas));
@@ -111,42 +96,41 @@ internal sealed class FaultSchedule
 
     private Fault DrawSlowLine()
     {
-        int kilobits = 16 << _random.Next(4);
+        int kilobits = _draws.SlowLineKilobits();
         return OnOne(Invariant($"has a line of {kilobits} kbit/s"), process => _effects.SlowDown(process, kilobits * 1000 / 8));
     }
 
     private Fault DrawPacketLoss()
     {
-        int percent = _random.Next(2, 21);
+        int percent = _draws.LossPercent();
         return new Fault([Fault.AllLinks], Invariant($"all links lose {percent} % of their packets"), () => _effects.LosePackets(percent / 100.0));
     }
 
     private Fault DrawHubOutage()
     {
-        TestHub hub = Pick(_world.Hubs);
+        TestHub hub = _draws.Pick(_world.Hubs);
         return new Fault([hub.Name], $"{hub.Name} is down", () => FaultEffects.Crash(hub));
     }
 
     private Fault DrawClockJump()
     {
-        int seconds = _random.Next(1, 121);
-        bool isAhead = _random.Next(2) == 0;
+        int seconds = _draws.Next(1, 121);
+        bool isAhead = _draws.Next(2) == 0;
         TimeSpan jump = TimeSpan.FromSeconds(isAhead ? seconds : -seconds);
         return OnOne(Invariant($"has a clock that is {seconds} s {(isAhead ? "ahead" : "behind")}"), process => FaultEffects.SetClock(process, jump));
     }
 
     private Fault OnOne(string state, Func<TestProcess, IDisposable> inject)
     {
-        TestProcess process = Pick(_targets);
+        TestProcess process = _draws.Pick(_targets);
         return new Fault([process.Name], $"{process.Name} {state}", () => inject(process));
     }
 
     // Networks share no links, so a partition matters only if it splits one of them.
     private Fault OnIsland(string state, Func<TestProcess[], IDisposable> inject)
     {
-        TestProcess[] members = NetworkOf(Pick(_targets), _targets);
-        _random.Shuffle(members);
-        TestProcess[] island = members[.._random.Next(1, Math.Max(1, members.Length / 2) + 1)];
+        TestProcess[] members = NetworkOf(_draws.Pick(_targets), _targets);
+        TestProcess[] island = _draws.Island(members);
         string[] names = [.. island.Select(process => process.Name).Order(StringComparer.Ordinal)];
         return new Fault(names, $"{string.Join(", ", names)} {(names.Length == 1 ? "is" : "are")} {state}", () => inject(island));
     }
@@ -160,9 +144,4 @@ internal sealed class FaultSchedule
     }
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
-
-    private T Pick<T>(IReadOnlyList<T> among) => among[_random.Next(among.Count)];
-
-    private TimeSpan Between(TimeSpan least, TimeSpan most) =>
-        TimeSpan.FromMilliseconds(_random.NextInt64((long)least.TotalMilliseconds, (long)most.TotalMilliseconds + 1));
 }

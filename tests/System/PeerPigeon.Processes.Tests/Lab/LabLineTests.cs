@@ -74,12 +74,12 @@ public sealed class LabLineTests : IAsyncLifetime, IDisposable
         Assert.True(await TimeBurstAsync(shop, serverAddress, server) >= TimeSpan.FromSeconds(1));
         Assert.True(await TimeBurstAsync(server, shopAddress, shop) >= TimeSpan.FromSeconds(1));
 
-        _machines!.ChangeLine("server", NetworkImpairment.None with { BitsPerSecond = 32_000 });
+        _machines!.Lines.Change("server", NetworkImpairment.None with { BitsPerSecond = 32_000 });
         Assert.True(await TimeBurstAsync(shop, serverAddress, server) >= TimeSpan.FromSeconds(2));
 
-        _machines.ChangeLine("server", NetworkImpairment.None with { Loss = 1 });
+        _machines.Lines.Change("server", NetworkImpairment.None with { Loss = 1 });
         await DropAsync(shop, serverAddress, server);
-        _machines.ChangeLine("server", NetworkImpairment.None);
+        _machines.Lines.Change("server", NetworkImpairment.None);
         await DeliverAsync(shop, serverAddress, server);
     }
 

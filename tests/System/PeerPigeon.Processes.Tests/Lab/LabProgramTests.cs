@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Processes.Tests;
 
@@ -242,6 +243,55 @@ public sealed class LabProgramTests : IDisposable
 
         await AssertExitAsync(lab, 3);
         Assert.Equal("shop has no room 'other'; it has chain", (string?)lab.Events[^2]["detail"]);
+    }
+
+    [MachinesFact]
+    public async Task Faults_of_every_kind_are_injected_listed_and_undone()
+    {
+        await using PigeonProcess lab = Start("""
+            peers { gamer { count = 2, network = gaming, strict = on }, shop { count = 2, network = chain, command = "exec sleep 3600" } }
+            machines { server { runs = hub }, north { runs = [gamer-1, shop-1] }, south { runs = [gamer-2, shop-2] } }
+            steps = [
+              { start = [hub, everybody], within = 90 s }
+              { faults = Crash, for = 2 s, count = 1, on = gamer, within = 90 s }
+              { faults = Deployment, for = 2 s, count = 1, on = shop }
+              { faults = Pause, for = 2 s, count = 1 }
+              { faults = HubOutage, for = 2 s, count = 1, within = 90 s }
+              { faults = OneWayPartition, for = 2 s, count = 1 }
+              { faults = [Partition, LineOutage, SlowLine, PacketLoss], for = 5 s, count = 20, seed = 5 }
+              { linked = gamer, within = 120 s }
+              { say = hello, from = gamer, heard-by = gamer, within = 60 s }
+              { stop = everybody, within = 60 s }
+            ]
+            """);
+
+        await AssertExitAsync(lab, 0);
+        string[] kinds = [.. lab.Events.SelectMany(line => line["faults"] ?? Enumerable.Empty<JToken>()).Select(fault => (string)fault["kind"]!)];
+        Assert.Equal(9, kinds.Distinct(StringComparer.Ordinal).Count());
+        Assert.Equal(5, (int)lab.Events[6]["seed"]!);
+        Assert.Contains("--seed 5 repeats this schedule", string.Concat(Read("report/report.html")), StringComparison.Ordinal);
+        string[] merged = Read("report/lab.merged.log");
+        Assert.All(
+            ["* killed", "* restarted", "* suspended", "* resumed", "(outgoing)", "kbit/s", "% loss"],
+            mark => Assert.Contains(merged, line => line.Contains(mark, StringComparison.Ordinal)));
+        Assert.All(["north", "south"], machine => Assert.EndsWith("no longer cut off", Last(machine, "cut off"), StringComparison.Ordinal));
+        Assert.All(["north", "south"], machine => Assert.EndsWith("no limits", Last(machine, "line:"), StringComparison.Ordinal));
+
+        string Last(string source, string text) =>
+            merged.Last(line => line[10..].StartsWith(source, StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
+    }
+
+    [UnixFact(Shell)]
+    public async Task Program_that_does_not_survive_a_crash_fails_the_faults_step()
+    {
+        await using PigeonProcess lab = Start("""
+            peers.shop.command = "mkdir \"{data}/lock\" && touch up && sleep 3600"
+            steps = [ { start = [hub, shop], within = 90 s }, { run = "test -e up", within = 60 s }, { faults = Crash, for = 2 s, count = 1 } ]
+            """);
+
+        await AssertExitAsync(lab, 3);
+        Assert.StartsWith("shop exited unexpectedly with code 1", (string?)lab.Events[^2]["detail"], StringComparison.Ordinal);
+        Assert.Equal("Crash", (string?)Assert.Single(lab.Events[^2]["faults"]!)["kind"]);
     }
 
     [Fact]
