@@ -108,6 +108,7 @@ def full() -> list[Suite]:
         *(lab(file) for file in files("hocon/lab/*.conf")),
         Suite("lab-lobby", pigeon("lab", f"{lobby}/lab.conf"), BUILT, inputs=TOOL | built_from(lobby)),
         aspire(),
+        *(tenants_lab(seed) for seed in (1, 2)),
         soak_lab(),
         *(mutant(patch) for patch in files("tests/Release/mutants/*.patch")),
         platforms(),
@@ -304,6 +305,12 @@ def aspire() -> Suite:
     project = "tests/Release/aspire"
     command = ["dotnet", f"{project}/bin/Release/net10.0/ShopCheck.dll"]
     return Suite("aspire", command, frozenset({"tools", "aspire"}), inputs=built_from(project), runs_alone=True)
+
+
+def tenants_lab(seed: int) -> Suite:
+    sample = "docs/samples/Tenants"
+    command = pigeon("lab", f"{sample}/lab.conf", "--seed", str(seed))
+    return Suite(f"lab-tenants-{seed}", command, BUILT | {"all-tools"}, inputs=TOOL | built_from(sample), runs_alone=True)
 
 
 def soak_lab() -> Suite:
