@@ -11,7 +11,7 @@ internal enum LabEventKind
     /// <summary>The process is ready.</summary>
     Ready,
 
-    /// <summary>A peer entered the network that the detail names.</summary>
+    /// <summary>A peer entered the network that the detail names. The detail is empty if a program is now in several.</summary>
     Network,
 
     /// <summary>The process was suspended (SIGSTOP).</summary>

@@ -43,12 +43,6 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
     /// <summary>The lab file's directory, in which commands run.</summary>
     public string Directory { get; init; } = ".";
 
-    /// <summary>The peers' home networks, and "global" if any peer may fall back to it.</summary>
-    public ImmutableArray<string> Networks => [
-        .. Peers.Select(peer => peer.Network.Value)
-            .Concat(Peers.Any(peer => !peer.IsStrict) ? [NetworkName.Global.Value] : Array.Empty<string>())
-            .Distinct(StringComparer.Ordinal)];
-
     /// <summary>The machines whose lines change during the run.</summary>
     public ImmutableArray<string> ChangingLines => [.. Steps.SelectMany(step => step.ChangedLines).Distinct(StringComparer.Ordinal)];
 

@@ -27,6 +27,13 @@ internal sealed record LabResult(
     /// <summary>The directory in which a failed lab has left the data and state of its processes; null if it left none.</summary>
     public string? KeptDirectory { get; init; }
 
+    /// <summary>The networks that peers have been in.</summary>
+    public IList<string> Networks =>
+    [
+        .. Events.Where(entry => entry is { Kind: LabEventKind.Network, Detail.Length: > 0 })
+            .Select(entry => entry.Detail).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+    ];
+
     /// <summary>How long its steps took.</summary>
     public TimeSpan StepsDuration => Outcomes.Count > 0 ? Outcomes[^1].At + Outcomes[^1].Took : TimeSpan.Zero;
 

@@ -64,7 +64,7 @@ internal sealed class ProgramProcess : SupervisedProcess
         string? recorded = null;
         while (await Task.WhenAny(_shell.Exited, Task.Delay(StatusInterval, CancellationToken.None)) != _shell.Exited)
         {
-            string? network = Status.Find(room: null).Mesh?.Network;
+            string? network = Status.FindNetwork();
             if (network is null || network == recorded)
                 continue;
             recorded = network;

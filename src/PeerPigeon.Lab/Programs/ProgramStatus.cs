@@ -47,6 +47,9 @@ internal sealed class ProgramStatus
             : $"{_peer.Name} has no room '{room}'; it has {listed}");
     }
 
+    /// <summary>The network for the timeline: empty if the program has several meshes and none is its own, and null if it has none.</summary>
+    public string? FindNetwork() => Find(room: null).Mesh?.Network ?? (ReadAll().Length > 1 ? "" : null);
+
     private static ReportedMesh? Read(FileInfo file)
     {
         try

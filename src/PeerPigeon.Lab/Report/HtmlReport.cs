@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Xml.Linq;
 using PeerPigeon.Cli.Output;
+using PeerPigeon.TestKit;
 using static PeerPigeon.TestKit.Markup;
 
 namespace PeerPigeon.Lab.Report;
@@ -21,7 +22,7 @@ internal static class HtmlReport
         Element(
             "section", Element("h2", "Timeline"),
             Element("div", Class("wide"), new LabTimeline(result).Draw()),
-            Legend(result.Plan, result.Events)),
+            Legend(result.Plan, result.Events, result.Networks)),
         Element("section", Element("h2", "Steps"), Steps(result)),
         result.Outcomes.Where(outcome => outcome.Seed is not null).Select(Faults),
         Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
@@ -128,10 +129,11 @@ internal static class HtmlReport
 
     private static XElement Row(params IEnumerable<string> cells) => Element("tr", cells.Select(cell => Element("td", cell)));
 
-    private static XElement Legend(LabPlan plan, IEnumerable<LabEvent> events) => Element(
+    private static XElement Legend(LabPlan plan, IEnumerable<LabEvent> events, IList<string> networks) => Element(
         "p", Class("legend"),
-        plan.Networks.Select(network => Sample(LabTimeline.ColorClass(plan, network), network)),
-        Sample(LabTimeline.ColorClass(plan, ""), "hub"), Sample("starting", "starting"),
+        networks.Select(network => Sample(TimelineChart.ColorOf(network, networks), network)),
+        Sample(TimelineChart.ColorOf("", networks), plan.Peers.Any(peer => peer.Program.Command is not null) ? "not in a single network" : "hub"),
+        Sample("starting", "starting"),
         Sample("frozen", plan.ChangingLines.IsEmpty ? "suspended" : "suspended, or changed line"),
         plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
         Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "exited"),

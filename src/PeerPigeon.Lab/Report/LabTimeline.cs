@@ -7,9 +7,7 @@ namespace PeerPigeon.Lab.Report;
 internal sealed class LabTimeline(LabResult result)
 {
     private readonly ILookup<string, LabEvent> _events = result.Events.ToLookup(entry => entry.Name, StringComparer.Ordinal);
-
-    /// <inheritdoc cref="TimelineChart.ColorOf" />
-    public static string ColorClass(LabPlan plan, string network) => TimelineChart.ColorOf(network, plan.Networks);
+    private readonly IList<string> _networks = result.Networks;
 
     public XElement Draw()
     {
@@ -42,13 +40,12 @@ internal sealed class LabTimeline(LabResult result)
 
     private TimelineBar BarOf(string name, TimelineSpan span)
     {
-        LabPeer? peer = result.Plan.Peers.FirstOrDefault(peer => peer.Name == name);
+        bool isPigeonPeer = result.Plan.Peers.Any(peer => peer.Name == name && peer.Program.Command is null);
         string color = span.State switch
         {
             SpanState.Cut => "cut",
             SpanState.Frozen or SpanState.ChangedLine => "frozen",
-            SpanState.Running when span.Detail.Length == 0 && peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
-            SpanState.Running when span.Detail.Length > 0 || peer is null => ColorClass(result.Plan, span.Detail),
+            SpanState.Running when span.Detail.Length > 0 || !isPigeonPeer => TimelineChart.ColorOf(span.Detail, _networks),
             _ => "starting",
         };
         string label = span.State switch

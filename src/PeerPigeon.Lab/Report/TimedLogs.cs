@@ -59,7 +59,7 @@ internal sealed class TimedLogs : IDisposable
     private string? Describe(LabEvent entry) => entry.Kind switch
     {
         LabEventKind.Starts => (IsFirstStart(entry.Name) ? "started" : "restarted") + (entry.Detail.Length > 0 ? $" as {entry.Detail}" : ""),
-        LabEventKind.Network => $"in network {entry.Detail}",
+        LabEventKind.Network => entry.Detail.Length > 0 ? $"in network {entry.Detail}" : "in several networks",
         LabEventKind.Frozen => "suspended",
         LabEventKind.Thawed => "resumed",
         LabEventKind.Stopped => "stopped",

@@ -32,6 +32,7 @@ public sealed class ProgramStatusTests : IDisposable
         (ReportedMesh? found, string? fault) = status.Find(room);
 
         Assert.Equal(expected, found?.Home ?? fault);
+        Assert.Equal(meshes.Contains("south", StringComparison.Ordinal) ? "" : "global", status.FindNetwork());
     }
 
     [Fact]
