@@ -23,11 +23,34 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         await UntilAsync(() => services.Database.Booked.Length == 3);
         await first.Machine.StopAsync();
         await StartSiteAsync("second", database: shared);
-        await UntilAsync(() => services.Received.Count >= 6);
+        await UntilAsync(() => services.Received.Count >= 6 || shared.Outbox.All(IsNoted));
         Assert.Equal(3, shared.Outbox.Length);
         await SubscribeAsync(services, "shipping", offset: 200);
         await UntilAsync(() => shared.Outbox.Length == 0);
 
+        Assert.Equal([101, 102, 103, 201, 202, 203], services.Database.Booked.Order());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Backlog_of_an_absent_subscriber_is_not_sent_to_the_others_again_and_their_failures_are_reported(Provider provider)
+    {
+        Site first = await StartSiteAsync("first", provider);
+        Site services = await StartSiteAsync("services");
+        services.OnBooking = order => _ = order is { Subscriber: "billing", Value: 3 } ? throw new IOException("no such customer") : 0;
+        await SubscribeAsync(services, "billing", offset: 100);
+        await (await SubscribeAsync(services, "shipping", offset: 200)).DisposeAsync();
+        first.Send(To.Subscribers, [1, 2, 3], Paid, new CallOptions { MaxAttempts = 1, OrderingKey = "order" });
+        await UntilAsync(() => first.Database.Outbox[2].Error?.Contains("'billing'", StringComparison.Ordinal) == true);
+        first.Clock.Error = TimeSpan.FromMinutes(1);
+        await UntilAsync(() => first.Database.Outbox.Count(IsNoted) == 2);
+        await first.Machine.StopAsync();
+        services.OnBooking = null;
+
+        Site second = await StartSiteAsync("second", database: first.Database);
+        await SubscribeAsync(services, "shipping", offset: 200);
+        await UntilEmptyAsync(second);
+
+        Assert.Equal([1, 2, 3, 3], services.Received.Where(order => order.Subscriber == "billing").Select(order => order.Value));
         Assert.Equal([101, 102, 103, 201, 202, 203], services.Database.Booked.Order());
     }
 
@@ -96,7 +119,7 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         Backend before = await StartBackendAsync(acme);
         Site till = await StartTillAsync(acme);
         await SubscribeAsync(till, "shipping", offset: 1000);
-        await UntilAsync(() => StoredSubscribers(acme) is ["1 shipping order.paid"]);
+        await UntilAsync(() => StoredSubscribers(acme) is ["shipping order.paid"]);
         await till.Machine.StopAsync();
         await before.Machine.StopAsync();
 
@@ -129,14 +152,19 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         await UntilAsync(() => StoredSubscribers(acme).Length == 2);
 
         await till.Mesh.Queue.DeleteSubscriberAsync("shipping");
-        await UntilAsync(() => StoredSubscribers(acme) is ["1 billing order.paid"]);
+        await UntilAsync(() => StoredSubscribers(acme) is ["billing order.paid"]);
         await backend.Rooms.DeleteAsync("acme");
 
         Assert.Empty(StoredSubscribers(acme));
     }
 
-    private static string[] StoredSubscribers(Tenant tenant) =>
-        tenant.Database.Use(db => db.Set<LeaseRow>().Where(row => row.Network.StartsWith("sub:")).Select(row => row.Holder).ToArray());
+    private static bool IsNoted(OutboxMessage row) => StoredOptions.Parse(row.Options).HandledBy is ["billing"];
+
+    private static string[] StoredSubscribers(Tenant tenant)
+    {
+        LeaseRow[] rows = tenant.Database.Use(db => db.Set<LeaseRow>().Where(row => row.Network.StartsWith("sub:")).ToArray());
+        return Array.ConvertAll(rows, row => row.Holder.Split(' ', 2)[1]);
+    }
 
     /// <summary>Books each number with an offset, through the site's inbox.</summary>
     private static async Task<IAsyncDisposable> SubscribeAsync(Site site, string subscriber, int offset)
@@ -149,6 +177,7 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         async Task<bool> BookAsync(int number, TopicMessage<int> message, CancellationToken cancel)
         {
             site.Received.Enqueue(message);
+            site.OnBooking?.Invoke(message);
             await using Store db = site.Database.Open();
             return await inbox.HandleAsync(db, message, token => db.AddAsync(new Booking(offset + number), token).AsTask(), cancel);
         }

@@ -181,11 +181,19 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             [.. found.Where(one => one.Message is { State: QueueState.Handled, MayHaveMissedMember: false }).Select(one => one.Row)];
         await DeleteHandledAsync(table, handled, cancel);
         await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
+        await NoteHandlersAsync(table, found, cancel);
         await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
 
         bool isFull = rows.Count == OutboxTable.PageSize, continues = isFull && handled.Count > 0;
         (_checkedThrough, _checkedAt) = (isFull ? rows[^1].Sequence : long.MinValue, continues ? null : environment.Time.GetTimestamp());
         return continues;
+    }
+
+    private Task NoteHandlersAsync(OutboxTable table, (RowHead Row, QueuedMessage? Message)[] found, CancellationToken cancel)
+    {
+        DateTimeOffset now = environment.Time.GetUtcNow();
+        return table.NoteHandlersAsync(
+            found.Where(one => EventProgress.IsWorthNoting(one.Message, now)).ToDictionary(one => one.Row.Id, one => one.Message!.HandledBy), cancel);
     }
 
     private static RowChange? ChangeOf(RowHead row, QueuedMessage? message) => (row.State, message) switch
@@ -202,8 +210,12 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     };
 
     // Without an attempt limit such a message never fails, and a worker that handles other messages in between does not report it.
-    private static string? FailureOf(QueuedMessage waiting) =>
-        waiting is { Attempts: >= RetryPolicy.PersistentFailures, Reason: not Decline.Postponed and var reason } ? reason : null;
+    private static string? FailureOf(QueuedMessage waiting) => waiting switch
+    {
+        { PartialFailure: { } failure } => failure,
+        { Attempts: >= RetryPolicy.PersistentFailures, Reason: not Decline.Postponed and var reason } => reason,
+        _ => null,
+    };
 
     private static RowChange Fail(RowHead row, string code, QueuedMessage message) =>
         new(row, OutboxState.Failed, row.MessageId, $"{code}: {message.Reason ?? UnknownReason}");

@@ -97,6 +97,10 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
             await db.Database.CreateExecutionStrategy().ExecuteAsync(token => UpdateTogetherAsync(statements, token), cancel);
     }
 
+    /// <inheritdoc cref="EventProgress" />
+    public Task NoteHandlersAsync(Dictionary<Guid, IReadOnlyList<string>> handlers, CancellationToken cancel) =>
+        EventProgress.NoteAsync(db, handlers, cancel);
+
     /// <summary>Notifies the former senders of rows that are about to be retried or deleted.</summary>
     public Task RecordWithdrawalAsync(List<Guid> deleted, DateTimeOffset now, CancellationToken cancel) =>
         Withdrawals.RecordAsync(db, network, deleted, now, cancel);

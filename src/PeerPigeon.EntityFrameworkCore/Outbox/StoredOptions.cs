@@ -25,6 +25,9 @@ internal sealed partial record StoredOptions(
 
     public string? OrderingKey { get; init; }
 
+    /// <summary>The subscribers that have handled an event, so that the next sender of its row leaves them out.</summary>
+    public string[]? HandledBy { get; init; }
+
     /// <summary>Whether no earlier row of its addressee may be left out when it is enqueued.</summary>
     [JsonIgnore]
     public bool IsOrdered => StrictOrder || OrderingKey is not null;
@@ -74,6 +77,7 @@ internal sealed partial record StoredOptions(
         DeduplicationKey = $"{OutboxKey.Of(row.Id)}/{row.Retries.ToString(CultureInfo.InvariantCulture)}",
         ReceiverKey = OutboxKey.Of(row.Id),
         CreatedAt = row.CreatedAt,
+        HandledBy = [.. (HandledBy ?? []).Where(name => TopicInterest.ValidateSubscriber(name) is null).Distinct()],
         Network = network,
     };
 

@@ -171,6 +171,21 @@ public sealed class EventDeliveryTests() : EventSpec("peerpigeon.storage.queue-w
     }
 
     [Fact]
+    public void Event_with_a_key_is_still_found_after_it_has_left_the_history()
+    {
+        AddReplica("billing");
+        EnqueuedMessage first = Raise(0, options: new() { DeduplicationKey = "0" });
+        IEnumerable<MeshPubSub.Enqueue> later = Enumerable.Range(1, 1200).Select(value =>
+            new MeshPubSub.Enqueue(To.Subscribers, Paid, value, TimeSpan.FromDays(1), new CallOptions { DeduplicationKey = $"{value}" }));
+        foreach (MeshPubSub.Enqueue[] batch in later.Chunk(600))
+            AwaitReceipt(World.Run(() => Office.Mesh.EnqueueBatchAsync(batch))[^1]);
+
+        Assert.Empty(World.Run(() => Office.Mesh.Queue.ListAsync(new() { ParentId = first.MessageId })));
+        Assert.Equal(QueueState.Handled, Describe(first).State);
+        Assert.True(Raise(0, options: new() { DeduplicationKey = "0" }).IsDuplicate);
+    }
+
+    [Fact]
     public void One_process_runs_two_subscribers_of_one_topic_and_its_own_publisher()
     {
         TestPeer alone = World.AddPeer(mesh => (mesh.NetworkName, mesh.StatePath) = ("monolith", "state"));

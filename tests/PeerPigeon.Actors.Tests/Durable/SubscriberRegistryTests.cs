@@ -143,6 +143,34 @@ public sealed class SubscriberRegistryTests() : EventSpec("peerpigeon.storage { 
         AssertEachOnce("billing", 1);
     }
 
+    [Theory, InlineData(0, true), InlineData(-1000, false)]
+    public void Subscriber_that_returns_alone_after_its_deletion_misses_no_event(int clockErrorHours, bool stopsAgain)
+    {
+        TestPeer billing = AddReplica("billing");
+        TestPeer shipping = AddReplica("shipping");
+        Stop(shipping);
+        Delete("shipping");
+        Stop(billing, Office, Edge, Carrier);
+        shipping.ClockOffset = TimeSpan.FromHours(clockErrorHours);
+        shipping.Start();
+        AwaitSubscribed(shipping);
+        if (stopsAgain)
+        {
+            AddWithDisk("newcomer");
+            Pass(15);
+            Stop(shipping);
+        }
+
+        Office.Start();
+        Raise(1);
+        Pass(60);
+        if (stopsAgain)
+            shipping.Start();
+        Pass(60);
+
+        AssertEachOnce("shipping", 1);
+    }
+
     [Theory, InlineData(1, 25 * 3600), InlineData(600, 5)]
     public void Abandoned_subscriber_is_reported_by_age_or_size(int events, int seconds)
     {

@@ -217,6 +217,12 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 
     /// <inheritdoc cref="Internal.Features.Durable.FanOutSender.MayHaveMissedMember" />
     internal bool MayHaveMissedMember { get; init; }
+
+    /// <summary>For an event that is waiting or has failed, the subscribers that have handled it.</summary>
+    internal IReadOnlyList<string> HandledBy { get; init; } = [];
+
+    /// <summary>Why an event has failed for one subscriber, even if it still waits for another; otherwise null.</summary>
+    internal string? PartialFailure { get; init; }
 }
 
 /// <summary>The durable messages that a peer stores. Each list starts with the largest user.</summary>

@@ -134,6 +134,9 @@ public sealed record CallOptions
     /// <summary>The key that the receiver of such a message sees. It stays the same when a retry changes <see cref="DeduplicationKey"/>.</summary>
     internal string? ReceiverKey { get; init; }
 
+    /// <summary>If such a message is an event, the subscribers that have handled it when it was sent before.</summary>
+    internal IReadOnlyList<string> HandledBy { get; init; } = [];
+
     /// <summary>The network for which such a message was saved. Enqueueing fails in any other home network.</summary>
     internal NetworkName? Network { get; init; }
 }

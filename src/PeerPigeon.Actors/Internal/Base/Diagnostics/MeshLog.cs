@@ -540,6 +540,11 @@ public static class MeshLog
     public static readonly LogLine SubscriberDeleted = new(
         new EventId(1752, nameof(SubscriberDeleted)), LogLevel.InfoLevel, "{Member} has deleted the subscriber '{Subscriber}' for '{Topic}'");
 
+    /// <summary>This peer has discarded its waiting and failed events for a subscriber or a topic that was deleted.</summary>
+    /// <remarks>If the deletion was a mistake, start the subscriber, and publish those events again from your own data.</remarks>
+    public static readonly LogLine EventsDiscarded = new(
+        new EventId(1753, nameof(EventsDiscarded)), LogLevel.WarningLevel, "Discarded {Count} events of the deleted subscriber '{Subscriber}'");
+
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
     public static readonly LogLine RosterChanged = new(
@@ -616,7 +621,7 @@ public static class MeshLog
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
         AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted, OptionIgnored,
-        WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted,
+        WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted, EventsDiscarded,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
         ConnectionFailed, ExposedWithoutState,
     ];

@@ -279,10 +279,16 @@ internal sealed class DurableQueues
             MeshErrors.StoreFull, $"the change is not on the disk yet, and is lost if this peer stops first: {error}"));
     }
 
+    // The bodies of all events count together, so an error about the quota has to name the subscriber that keeps them stored.
+    private string DescribeSubscribers() =>
+        _events.Reports.Measure().MaxBy(subscriber => subscriber.Bytes) is { Bytes: > 0 } slowest
+            ? $"the subscribers, mainly '{slowest.Name}'"
+            : "the subscribers";
+
     private string Describe(To member)
     {
         if (member == To.Subscribers)
-            return "the subscribers";
+            return DescribeSubscribers();
         if (member.SubscriberName is { } subscriber)
             return $"the subscriber '{subscriber}'";
         if (member.MemberId is not { } id)

@@ -8,6 +8,7 @@ internal sealed class DurableEvents
 {
     private readonly QueueContext _context;
     private readonly OutgoingTable _table;
+    private readonly ArrivingSubscribers _arriving;
     private readonly EventSelection _selection;
     private volatile ImmutableList<Endpoint>? _handlers;
 
@@ -19,7 +20,8 @@ internal sealed class DurableEvents
         Registry = new(context, outbox.Table);
         Sync = new(context, Registry, rights);
         Own = new(context, Registry, Sync, rights);
-        _selection = new(context, outbox, Registry, Sync, Own);
+        _arriving = new(context, Registry, Review);
+        _selection = new(context, outbox, Registry, Sync, Own, _arriving);
         Planner = new(context, outbox, _selection, OnPublishing);
         Deletions = new(context, outbox, Registry, Sync, Own, rights) { BeginSync = BeginSync };
         Reports = new(context, outbox.Table, Registry, Sync, Own);
@@ -71,6 +73,7 @@ internal sealed class DurableEvents
             Sync.BeginPublishing();
         Sync.Review();
         Own.Review(mayWait: true);
+        _arriving.Review(Sync.Keepers);
         _selection.Review();
         if (Registry.Current.Digest != 0 || _table.OpenEvents > 0 || _handlers is { IsEmpty: false })
             Changed?.Invoke();

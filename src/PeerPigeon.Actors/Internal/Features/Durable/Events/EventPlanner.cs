@@ -32,7 +32,8 @@ internal sealed class EventPlanner(QueueContext context, DurableOutbox outbox, E
         whole.Size = planned.Body.Length + QueueQuota.Overhead;
 
         long orderingKey = planned.OrderingKey;
-        planned.Parts = selection.Begin(whole, subscriber => CreatePart(planned, subscriber, Scheduling.HashOfPart(subscriber, orderingKey)));
+        planned.Parts = selection.Begin(
+            whole, request.Options.HandledBy, subscriber => CreatePart(planned, subscriber, Scheduling.HashOfPart(subscriber, orderingKey)));
         planned.Growth = whole.Size + (planned.Parts.Length * QueueQuota.Overhead);
         planned.PinnedGrowth = planned.Growth;
         if (keyHash != 0)

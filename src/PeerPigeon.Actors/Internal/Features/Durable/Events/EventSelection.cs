@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// The known subscribers get their parts at once. If there may be others, the event also gets an <i>open part</i>, which keeps its content. Once this
 /// peer has caught up, that part is replaced by one for each further subscriber.
 /// </remarks>
-internal sealed class EventSelection(QueueContext context, DurableOutbox outbox, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
+internal sealed class EventSelection(
+    QueueContext context, DurableOutbox outbox, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own, ArrivingSubscribers arriving)
 {
     // Each change stays in memory until its commit.
     private const int EventsPerCommit = 1024;
@@ -19,15 +20,20 @@ internal sealed class EventSelection(QueueContext context, DurableOutbox outbox,
 
     /// <summary>Whether this peer knows all subscribers, as far as it can tell.</summary>
     /// <remarks>Without another member's registry, its own may be old or incomplete. A peer that is the only service has no other.</remarks>
-    public bool IsCaughtUp => sync.HasMerged && !context.Queue.AwaitsStoredRegistry && (sync.HasSources ? sync.HasReached : own.RunsAll);
+    public bool IsCaughtUp => sync.HasMerged && !AwaitsRegistrations && (sync.HasSources ? sync.HasReached : own.RunsAll);
+
+    private bool AwaitsRegistrations => context.Queue.AwaitsStoredRegistry || arriving.IsAnyAwaited;
 
     /// <summary>Makes the parts of a new event, and records them in it.</summary>
+    /// <param name="handledBy">See <see cref="CallOptions.HandledBy"/>.</param>
     /// <param name="createPart">Makes the part for one subscriber, or the open one.</param>
-    public OutgoingMessage[] Begin(FanOut whole, Func<To, OutgoingMessage> createPart)
+    public OutgoingMessage[] Begin(FanOut whole, IReadOnlyList<string> handledBy, Func<To, OutgoingMessage> createPart)
     {
-        whole.Subscribers = registry.Match(whole.Topic, includesLate: false);
-        whole.IsOpen = !IsCaughtUp || registry.HasLate || whole.Subscribers.IsEmpty;
-        IEnumerable<To> selections = whole.Subscribers.Select(To.ParseSubscriber);
+        ImmutableArray<string> selected = registry.Match(whole.Topic, includesLate: false).RemoveRange(handledBy);
+        whole.Subscribers = selected;
+        whole.AddHandled(handledBy);
+        whole.IsOpen = !IsCaughtUp || registry.HasLate || selected.IsEmpty;
+        IEnumerable<To> selections = selected.Select(To.ParseSubscriber);
         return [.. (whole.IsOpen ? selections.Append(To.Subscribers) : selections).Select(createPart)];
     }
 

@@ -16,7 +16,7 @@ internal readonly record struct SubscriberTopic(string Subscriber, string Patter
     public bool IsValid => TopicInterest.ValidateSubscriber(Subscriber) is null && Topics.Validate(Pattern, allowsWildcards: true) is null;
 }
 
-/// <summary>An entry of the registry. The higher version wins, so that the entries form a causal-length set, which needs no clocks.</summary>
+/// <summary>An entry of the registry. The higher version wins, and a deletion beats only the registration that it has seen.</summary>
 /// <param name="Version">Odd while the topic is registered, and even after a deletion.</param>
 /// <param name="Author">The member that has made this version.</param>
 /// <param name="Signature">The author's, of <see cref="SignedBytes"/>. Only a managed network checks it.</param>

@@ -41,6 +41,9 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
     // A leaf is spared the traffic until it has a use for the registry.
     private bool IsKeeper => !context.Members.IsLeaf || _publishes || !context.Endpoints.Current.Replicas.IsEmpty || registry.Current.Digest != 0;
 
+    /// <summary>The present members that keep the registry.</summary>
+    public IReadOnlyList<MemberFact> Keepers => _keepers;
+
     /// <summary>Makes this peer keep the registry, and check with a member that it is up to date.</summary>
     /// <returns>False if it does so already.</returns>
     public bool BeginPublishing()

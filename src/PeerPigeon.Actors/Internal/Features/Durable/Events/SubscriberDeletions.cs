@@ -41,13 +41,13 @@ internal sealed class SubscriberDeletions(
     {
         IEnumerable<Registration> deletions = registry.Current.Entries.Values.Where(entry => entry.IsDeleted);
         foreach (string subscriber in deletions.Select(entry => entry.Topic.Subscriber).Distinct())
-            DiscardSoon(To.ParseSubscriber(subscriber), after: null);
+            DiscardSoon(To.ParseSubscriber(subscriber), after: null, discarded: 0);
     }
 
     public void OnDeleted(Registration deletion)
     {
         MeshLog.SubscriberDeleted.To(context.Log, context.View.LabelOf(deletion.Author), deletion.Topic.Subscriber, deletion.Topic.Pattern);
-        DiscardSoon(To.ParseSubscriber(deletion.Topic.Subscriber), after: null);
+        DiscardSoon(To.ParseSubscriber(deletion.Topic.Subscriber), after: null, discarded: 0);
     }
 
     private static bool IsSelected(SubscriberTopic topic, DeleteSubscriber command) =>
@@ -96,13 +96,13 @@ internal sealed class SubscriberDeletions(
     }
 
     // Parts that share the commit of the deletion are listed only after it.
-    private void DiscardSoon(To subscriber, DurableId? after)
+    private void DiscardSoon(To subscriber, DurableId? after, int discarded)
     {
-        if (outbox.Table.Addressees.GetValueOrDefault(subscriber) is { IsIdle: false })
-            context.Journal.AfterCommit(() => context.Clock.Next(() => Discard(subscriber, after)));
+        if (discarded > 0 || outbox.Table.Addressees.GetValueOrDefault(subscriber) is { IsIdle: false })
+            context.Journal.AfterCommit(() => context.Clock.Next(() => Discard(subscriber, after, discarded)));
     }
 
-    private void Discard(To subscriber, DurableId? after)
+    private void Discard(To subscriber, DurableId? after, int discarded)
     {
         IEnumerable<OutgoingMessage> inMemory = outbox.Table.After(after).Where(message => message.To == subscriber && message.HasBody);
         IEnumerable<OutgoingMessage> indexed = outbox.Table.Reader.After(after, summary => summary.To == subscriber);
@@ -115,12 +115,16 @@ internal sealed class SubscriberDeletions(
         // One cancellation can move another part into the window, so each is looked up again.
         foreach (DurableId id in ids)
         {
-            if (outbox.FindListed(id) is { } part && IsDeleted(subscriber.SubscriberName!, part.Topic))
-                outbox.Finish(part, new Outcome(QueueState.Cancelled, Reason: "its subscriber has been deleted"));
+            if (outbox.FindListed(id) is not { } part || !IsDeleted(subscriber.SubscriberName!, part.Topic))
+                continue;
+            outbox.Finish(part, new Outcome(QueueState.Cancelled, Reason: "its subscriber has been deleted"));
+            discarded++;
         }
 
         if (ids.Length == MessagesPerCommit)
-            DiscardSoon(subscriber, ids[^1]);
+            DiscardSoon(subscriber, ids[^1], discarded);
+        else if (discarded > 0)
+            MeshLog.EventsDiscarded.To(context.Log, discarded, subscriber.SubscriberName);
     }
 
     // A missing entry proves nothing, because its row may have been damaged.

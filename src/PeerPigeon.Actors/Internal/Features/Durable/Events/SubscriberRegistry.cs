@@ -63,7 +63,11 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
     {
         Registration? last = Current.Find(topic);
         long step = (last?.IsDeleted ?? true) == isDeleted ? 2 : 1;
-        return TryWrite(topic, (last?.Version ?? 0) + step);
+        long next = (last?.Version ?? 0) + step;
+
+        // A replica that is alone does not know of earlier deletions. The time lets its registration win over them.
+        long now = (2 * (context.Now / 1000)) + 1;
+        return TryWrite(topic, isDeleted ? next : Math.Max(next, now));
     }
 
     /// <summary>Signs and stores a version of a topic, unless a later one is known.</summary>

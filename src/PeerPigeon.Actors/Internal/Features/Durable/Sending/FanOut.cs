@@ -117,6 +117,25 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public void Count(QueueState part, int sign) => _listed[(int)part] += sign;
 
+    /// <summary>Counts the subscribers that have handled an earlier copy of an event, and get no part.</summary>
+    public void AddHandled(IReadOnlyList<string> subscribers)
+    {
+        Subscribers = Subscribers.AddRange(subscribers);
+        _forgotten[(int)QueueState.Handled] += subscribers.Count;
+    }
+
+    /// <summary>The subscribers that are known to have handled an event.</summary>
+    /// <param name="parts">Its listed parts.</param>
+    public string[] FindHandlers(OutgoingMessage[] parts)
+    {
+        // Only the outcomes of forgotten parts are kept, and not their subscribers.
+        bool wereAllHandled = MissingParts == 0 && _forgotten.Sum() == _forgotten[(int)QueueState.Handled];
+        return wereAllHandled ? [.. Subscribers.Except(NamesOf(isHandled: false))] : [.. NamesOf(isHandled: true)];
+
+        IEnumerable<string> NamesOf(bool isHandled) => parts
+            .Where(part => !part.IsOpenPart && (part.State == QueueState.Handled) == isHandled).Select(part => part.To.SubscriberName!);
+    }
+
     public void CountUser(bool isEvictable, int sign) => Users = (Users.All + sign, Users.Pinned + (isEvictable ? 0 : sign));
 
     /// <summary>Keeps only the outcome of a part that is no longer listed.</summary>

@@ -134,7 +134,7 @@ internal sealed class KeyArchive(QueueContext context)
     private static DurableId IdOf(ArchivedRow row)
     {
         var fields = new BinaryFieldReader(row.Head);
-        fields.ReadCount();
+        RowKinds.Read(ref fields);
         return DurableId.Read(ref fields);
     }
 

@@ -203,6 +203,10 @@ internal sealed class OutboxReports
         Parts = Enum.GetValues<QueueState>().ToDictionary(state => state, fanOut.CountOf),
         Attempts = parts.Select(part => part.Outcome.Attempts).DefaultIfEmpty().Max(),
         Reason = parts.FirstOrDefault(part => part.State == fanOut.State && part.Outcome.Reason.Length > 0)?.Outcome.Reason,
+        HandledBy = fanOut is { IsEvent: true, Users.All: > 0 } ? fanOut.FindHandlers(parts) : [],
+        PartialFailure = fanOut.IsEvent && Array.Find(parts, part => part.IsFailed) is { } failed
+            ? $"it has failed for the subscriber '{failed.To.SubscriberName}': {failed.Outcome.Reason}"
+            : null,
         Bytes = fanOut.Size,
         HasContent = fanOut.Users.All > 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
