@@ -16,6 +16,8 @@ MASKS = [
     (r"(?<=:)\d{5}\b", "PORT"),
     (r"\b\d[\d.,]* ?(ms|s|min|h|d|B|bytes|[kKMG]i?B)\b", "AMOUNT"),
     (r"\s+", " "),
+    # Which end of a link dials depends on the random ids.
+    (r"(?<=AMOUNT )(incoming|outgoing)(?= AMOUNT)", "DIRECTION"),
 ]
 
 LOG_ENTRY = re.compile(r"^(info|warn|dbug): .*\n( {6}.*\n)*|^\[(INFO|WARNING|DEBUG)\].*\n", re.MULTILINE)
