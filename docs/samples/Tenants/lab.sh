@@ -13,10 +13,10 @@ case ${1-} in
   add) # On a replica: adds a tenant, and saves its key for its till.
     api -X PUT -o "$LAB_SHARED/$2.key" "$Urls/tenants/$2"
     ;;
-  till) # Orders until closing time. Each run of the sample's till sends one order, and waits for its receipt.
+  till) # Orders until closing time. Each run of the sample's till sends 60 orders, and waits for their receipts.
     until [ -e "$LAB_SHARED/closing" ]; do
-      echo "ordering" | tee -a "$LAB_DATA/orders"
-      dotnet bin/Release/net10.0/Tenants.dll till "$PeerPigeon__SignalingUrl" "$2" "$LAB_SHARED/$2.key" "$PeerPigeon__StatePath" |
+      seq 60 >>"$LAB_DATA/orders"
+      dotnet bin/Release/net10.0/Tenants.dll till "$PeerPigeon__SignalingUrl" "$2" "$LAB_SHARED/$2.key" "$PeerPigeon__StatePath" 60 |
         tee -a "$LAB_DATA/receipts"
     done
     ;;
