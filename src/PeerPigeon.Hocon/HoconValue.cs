@@ -17,7 +17,12 @@ public sealed class HoconValue
 
     /// <summary>Parses a file with LF, CRLF or CR line endings.</summary>
     /// <exception cref="HoconParserException">The file is not HOCON, or not in UTF-8; the message names line and column.</exception>
-    internal static HoconValue ParseFile(string path) => Parse(TextFile.BareCarriageReturn().Replace(TextFile.Read(path), "\n"));
+    internal static HoconValue ParseFile(string path)
+    {
+        // A multi-line string, such as a shell command, must not depend on the line ends with which the file was saved.
+        string text = TextFile.Read(path).Replace("\r\n", "\n", StringComparison.Ordinal);
+        return Parse(text.Replace('\r', '\n'));
+    }
 
     internal static HoconValue Null { get; } = new(null, depth: 0, length: 1);
 

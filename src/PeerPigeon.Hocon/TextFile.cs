@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace PeerPigeon.Hocon;
 
@@ -8,7 +7,7 @@ namespace PeerPigeon.Hocon;
 /// Reads a text file as UTF-8, or in the encoding of its byte-order mark. Other encodings are rejected, because decoding them would silently change
 /// names and secrets.
 /// </summary>
-internal static partial class TextFile
+internal static class TextFile
 {
     /// <summary>The maximum file size: enough for the longest text that the parser accepts.</summary>
     public const int MaxBytes = HoconLimits.MaxTextLength * 4;
@@ -38,10 +37,6 @@ internal static partial class TextFile
 
         return Decode(bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
     }
-
-    /// <summary>Matches a carriage return that no line feed follows (a classic Mac OS line ending).</summary>
-    [GeneratedRegex(@"\r(?!\n)", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
-    public static partial Regex BareCarriageReturn();
 
     /// <summary>The encoding whose byte-order mark begins the bytes, or null. It throws on invalid input.</summary>
     public static Encoding? EncodingOfMark(ReadOnlySpan<byte> bytes)

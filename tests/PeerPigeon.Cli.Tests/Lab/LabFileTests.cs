@@ -161,6 +161,16 @@ public sealed class LabFileTests : IDisposable
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("\r\n")]
+    [InlineData("\r")]
+    public void Command_of_several_lines_does_not_depend_on_the_line_ends(string lineEnd)
+    {
+        LabPlan plan = Read($"peers.p {{}}, steps = [ {{ run = \"\"\"if grep -q ERROR log{lineEnd}then exit 1; fi\"\"\" }} ]");
+
+        Assert.Equal("if grep -q ERROR log\nthen exit 1; fi", Assert.IsType<LabStep.Run>(Assert.Single(plan.Steps)).Command);
+    }
+
     private LabPlan Read(string text)
     {
         File.WriteAllText(_file, $"lab {{ {text} }}");
