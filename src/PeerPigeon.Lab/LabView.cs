@@ -23,7 +23,7 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
         WriteText($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
-        if (outcome.Seed is { } seed)
+        if (outcome is { Seed: { } seed, Injected.Count: > 0 })
             WriteText($"               --seed {seed} repeats this schedule:");
         foreach (InjectedFault injected in outcome.Injected)
             WriteText($"               {injected}");

@@ -41,9 +41,13 @@ internal sealed class MeshChecks(ProcessManager processes, CancellationToken sto
     // A pigeon has one mesh, whatever the room.
     private (List<ObservedPeer> Peers, string? Fault) Observe(IEnumerable<string> names, string? room)
     {
+        IReadOnlyList<SupervisedProcess> named = processes.FindAny(names);
+        if (room is not null && !named.OfType<ProgramProcess>().Any())
+            throw new LabException($"room = {room} applies only to peers with a command, and none of these has one; remove it, or check the names");
+
         List<ObservedPeer> peers = [];
         List<string?> faults = [];
-        foreach (SupervisedProcess process in processes.FindAny(names))
+        foreach (SupervisedProcess process in named)
         {
             if (process is LabProcess pigeon)
             {
@@ -51,7 +55,7 @@ internal sealed class MeshChecks(ProcessManager processes, CancellationToken sto
                 continue;
             }
 
-            (ReportedMesh? mesh, string? fault) = ((ProgramProcess)process).Status.Find(room);
+            (ReportedMesh? mesh, string? fault) = ((ProgramProcess)process).FindMesh(room);
             faults.Add(fault);
             if (mesh is not null)
                 peers.Add(new(mesh.ToSnapshot(process.Name), () => Task.FromResult<(JToken?, string?)>((mesh.Links, null))));

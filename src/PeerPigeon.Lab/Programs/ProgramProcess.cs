@@ -15,6 +15,7 @@ internal sealed class ProgramProcess : SupervisedProcess
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ShellProcess _shell;
+    private readonly ProgramStatus _status;
     private readonly long _startedAt = Stopwatch.GetTimestamp();
 
     /// <param name="name">Its name in the lab.</param>
@@ -23,17 +24,17 @@ internal sealed class ProgramProcess : SupervisedProcess
     public ProgramProcess(string name, ShellProcess shell, ProgramStatus status, bool mayExit, LabEventLog eventLog) : base(name, eventLog)
     {
         _shell = shell;
-        Status = status;
+        _status = status;
         eventLog.Add(name, LabEventKind.Ready);
         End = AwaitExitAsync(mayExit, eventLog);
     }
 
-    /// <summary>The status of its meshes.</summary>
-    public ProgramStatus Status { get; }
-
     protected override Task<int> End { get; }
 
     protected override IEnumerable<int> SignalTargets => _shell.Groups.Select(group => -group);
+
+    /// <inheritdoc cref="ProgramStatus.Find"/>
+    public (ReportedMesh? Mesh, string? Fault) FindMesh(string? room) => IsSuspended ? (null, $"{Name} is frozen; thaw it first") : _status.Find(room);
 
     /// <summary>Waits briefly for a failure to start, which <see cref="SupervisedProcess.DescribeUnexpectedExit"/> then reports.</summary>
     public Task SettleAsync(CancellationToken stop) => WaitAsync(StartFailureTimeout, stop);
@@ -64,7 +65,7 @@ internal sealed class ProgramProcess : SupervisedProcess
         string? recorded = null;
         while (await Task.WhenAny(_shell.Exited, Task.Delay(StatusInterval, CancellationToken.None)) != _shell.Exited)
         {
-            string? network = Status.FindNetwork();
+            string? network = _status.FindNetwork();
             if (network is null || network == recorded)
                 continue;
             recorded = network;

@@ -8,7 +8,7 @@ internal sealed class ProgramStatus
 
     private const int MaxListed = 10;
 
-    // The library writes every two seconds. An older file is that of a suspended process, or of one that a wrapper script has replaced.
+    // The library writes every two seconds. An older file is that of a suspended process.
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(15);
 
     private readonly LabPeer _peer;
@@ -64,6 +64,20 @@ internal sealed class ProgramStatus
         }
     }
 
+    // A wrapper script can outlive its program, which then leaves its files behind, but not its lock.
+    private static bool IsAbandoned(FileInfo file)
+    {
+        try
+        {
+            File.Open($"{file.FullName}.lock", FileMode.Open, FileAccess.Read, FileShare.Read).Dispose();
+            return true;
+        }
+        catch (Exception held) when (held is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     // The newest first, and only that one of each room.
     private ReportedMesh[] ReadAll()
     {
@@ -71,7 +85,7 @@ internal sealed class ProgramStatus
         return
         [
             .. ListFiles()
-                .Where(file => file.LastWriteTimeUtc >= oldest)
+                .Where(file => file.LastWriteTimeUtc >= oldest && !IsAbandoned(file))
                 .OrderByDescending(file => file.LastWriteTimeUtc)
                 .Select(Read)
                 .OfType<ReportedMesh>()

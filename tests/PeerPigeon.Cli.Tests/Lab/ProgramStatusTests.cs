@@ -46,6 +46,16 @@ public sealed class ProgramStatusTests : IDisposable
         Assert.StartsWith("shop reports no mesh; ", status.Find(room: null).Fault, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void File_of_a_program_that_has_lost_its_lock_is_ignored_at_once()
+    {
+        ProgramStatus status = new(Shop, _directory);
+        using (File.Open($"{Write(status, "a", "chain")}.lock", FileMode.Create, FileAccess.Write, FileShare.None))
+            Assert.NotNull(status.Find(room: null).Mesh);
+
+        Assert.StartsWith("shop reports no mesh; ", status.Find(room: null).Fault, StringComparison.Ordinal);
+    }
+
     private static string Write(ProgramStatus status, string room, string home)
     {
         string file = Path.Combine(status.Location, $"{room}.json");

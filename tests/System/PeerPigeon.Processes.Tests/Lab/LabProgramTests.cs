@@ -294,6 +294,30 @@ public sealed class LabProgramTests : IDisposable
         Assert.Equal("Crash", (string?)Assert.Single(lab.Events[^2]["faults"]!)["kind"]);
     }
 
+    [UnixTheory(Shell)]
+    [InlineData("""{ run = "kill -9 $(cat pid); while kill -0 $(cat pid); do sleep 0.1; done" }, { network = chain, of = shop""", "shop reports no mesh")]
+    [InlineData("{ freeze = shop }, { network = chain, of = shop", "shop is frozen")]
+    [InlineData("{ start = office, within = 90 s }, { linked = office, room = chain", "room = chain applies only to peers with a command")]
+    public async Task Check_does_not_pass_without_a_running_mesh(string steps, string failure)
+    {
+        string pigeon = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
+        Write("shop.sh", $"""
+            exec 3<&0
+            dotnet "{pigeon}" join "$PeerPigeon__SignalingUrl" --network chain --no-fallback --json <&3 &
+            echo $! >pid
+            wait
+            sleep 600
+            """);
+        await using PigeonProcess lab = Start($$"""
+            peers { shop { network = chain, command = "sh shop.sh" }, office { network = chain } }
+            steps = [ { start = [hub, shop], within = 90 s }, { network = chain, of = shop, within = 90 s }, {{steps}}, within = 1 s } ]
+            """);
+
+        await AssertExitAsync(lab, 3);
+        Assert.Equal(4, (int?)lab.Events[^2]["number"]);
+        Assert.StartsWith(failure, (string?)lab.Events[^2]["detail"], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Invalid_policy_is_reported_before_the_first_step()
     {

@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 /// <summary>Tells <c>pigeon lab</c> the network and the links of one mesh, through a file in the directory that the lab names.</summary>
 /// <remarks>
 /// The file has only ids and names. Labs of other versions read it, so fields may be added but not changed. It is replaced atomically, at each change
-/// and at least every two seconds, so that the lab can recognize the file of a killed process by its age.
+/// and at least every two seconds, so that the lab can recognize the file of a suspended process by its age. A lock on a second file ends with the
+/// process, which tells the lab of a kill at once.
 /// </remarks>
 internal sealed class LabStatusFile : IDisposable
 {
@@ -21,6 +22,7 @@ internal sealed class LabStatusFile : IDisposable
     private readonly MeshView _view;
     private readonly string _path;
     private readonly ITimer _timer;
+    private FileStream? _heldLock;
     private byte[] _written = [];
     private int _ticksSinceWrite;
     private bool _isDisposed;
@@ -41,6 +43,7 @@ internal sealed class LabStatusFile : IDisposable
         {
             _isDisposed = true;
             IgnoreFileErrors(() => File.Delete(_path));
+            _heldLock?.Dispose();
         }
     }
 
@@ -73,6 +76,7 @@ internal sealed class LabStatusFile : IDisposable
 
     private void Write(byte[] status)
     {
+        _heldLock ??= new($"{_path}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
         string temporary = $"{_path}.tmp";
         File.WriteAllBytes(temporary, status);
         File.Move(temporary, _path, overwrite: true);
