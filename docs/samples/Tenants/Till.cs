@@ -1,3 +1,4 @@
+using System.Globalization;
 using PeerPigeon.Actors;
 
 namespace Tenants;
@@ -47,6 +48,6 @@ internal static class Till
     private static bool TryReadCount(string[] arguments, out int count)
     {
         count = 1;
-        return arguments is [] || (arguments is [var text] && int.TryParse(text, out count));
+        return arguments is [] || (arguments is [var text] && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count));
     }
 }
