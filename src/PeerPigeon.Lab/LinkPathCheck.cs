@@ -18,7 +18,9 @@ internal static class LinkPathCheck
         return StepRunner.JoinFailures(await Task.WhenAll(these.Union(those).Select(async peer =>
         {
             (JToken? links, string? fault) = await peer.GetLinksAsync();
-            IEnumerable<ObservedPeer> others = (these.Contains(peer) ? those : []).Union(those.Contains(peer) ? these : []);
+            IEnumerable<ObservedPeer> others = these.Contains(peer) ? those : [];
+            if (those.Contains(peer))
+                others = others.Union(these);
             return fault ?? StepRunner.JoinFailures(
                 others.Where(other => other != peer).Select(other => Check(peer.Snapshot, links!, other.Snapshot, path)));
         })));

@@ -55,7 +55,7 @@ internal sealed class ImpairmentRelay(NetworkImpairment impairment)
     {
         foreach ((TimeSpan due, byte[] frame) in queue.GetConsumingEnumerable())
         {
-            while (due - Now is var left && left > TimeSpan.Zero)
+            for (TimeSpan left = due - Now; left > TimeSpan.Zero; left = due - Now)
                 Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
             Tap.Write(to, frame);
         }

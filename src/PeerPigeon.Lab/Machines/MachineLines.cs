@@ -36,7 +36,8 @@ internal sealed class MachineLines(ImmutableArray<LabMachine> machines, Action<s
             foreach ((_, LineLimit limit) in _limits.Where(entry => entry.Machine == machine))
                 line = limit.Apply(line);
             apply(machine, line);
-            eventLog.Add(machine, line == atStart ? LabEventKind.LineRestored : LabEventKind.LineChanged, line.IsNone ? "no limits" : $"{line}");
+            LabEventKind kind = line == atStart ? LabEventKind.LineRestored : LabEventKind.LineChanged;
+            eventLog.Add(machine, kind, line.IsNone ? "no limits" : $"{line}");
         }
     }
 }

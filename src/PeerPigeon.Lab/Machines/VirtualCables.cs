@@ -38,7 +38,8 @@ internal sealed class VirtualCables(params IReadOnlyCollection<string> changing)
         if (_hasNetem)
             await Task.WhenAll(impaired.Select(machine => ShapeBothEndsAsync(machine, bridgeOf(machine))));
         string relay = needsRelay ? "a userspace relay" : "a userspace relay, because this kernel has no netem";
-        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : relay;
+        string method = _hasNetem ? "netem" : relay;
+        ImpairmentMethod = impaired.Length == 0 ? null : method;
     }
 
     /// <summary>Changes the line of a machine that was declared as changing.</summary>

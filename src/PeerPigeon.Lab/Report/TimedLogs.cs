@@ -56,9 +56,15 @@ internal sealed class TimedLogs : IDisposable
             Mark(entry.Name, text, _programs.GetValueOrDefault(entry.Name));
     }
 
+    private string DescribeStart(LabEvent entry)
+    {
+        string verb = IsFirstStart(entry.Name) ? "started" : "restarted";
+        return entry.Detail.Length > 0 ? $"{verb} as {entry.Detail}" : verb;
+    }
+
     private string? Describe(LabEvent entry) => entry.Kind switch
     {
-        LabEventKind.Starts => (IsFirstStart(entry.Name) ? "started" : "restarted") + (entry.Detail.Length > 0 ? $" as {entry.Detail}" : ""),
+        LabEventKind.Starts => DescribeStart(entry),
         LabEventKind.Network => entry.Detail.Length > 0 ? $"in network {entry.Detail}" : "in several networks",
         LabEventKind.Frozen => "suspended",
         LabEventKind.Thawed => "resumed",

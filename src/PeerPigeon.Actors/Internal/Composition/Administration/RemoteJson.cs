@@ -69,7 +69,13 @@ internal sealed partial class RemoteJson : JsonSerializerContext
             _ => throw new JsonException("a selection of members is malformed"),
         };
 
-        public override void Write(Utf8JsonWriter writer, To value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(value.IsForSubscribers ? $"@{value.SubscriberName}" : (value.IsSingle ? "1" : "*") + value.Label);
+        public override void Write(Utf8JsonWriter writer, To value, JsonSerializerOptions options) => writer.WriteStringValue(Format(value));
+
+        private static string Format(To value) => value switch
+        {
+            { IsForSubscribers: true } => $"@{value.SubscriberName}",
+            { IsSingle: true } => $"1{value.Label}",
+            _ => $"*{value.Label}",
+        };
     }
 }
