@@ -71,6 +71,8 @@ public sealed class SharedStatePathTests : IDisposable
         using (PeerState.Lock(Folder.PathOf(1)))
         {
             starting = OnOwnThread(Folder.TakeFirstFree);
+
+            // Gives a start that ignores the lock time to end. A slow machine can only hide that fault, and cannot fail the test.
             await Task.WhenAny(starting, Task.Delay(200));
         }
 
