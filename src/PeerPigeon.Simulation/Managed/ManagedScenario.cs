@@ -149,9 +149,11 @@ internal sealed class ManagedScenario
         }
     }
 
-    // From its backup, the thief signs removals that seem to be concurrent with its own. They may include its remover's.
-    private void Retaliate(ManagedMember thief, ManagedMember victim)
+    // From its backup, the thief signs removals that seem to be concurrent with its own. Half of them hit its remover, because only then
+    // must the others listen to a removed peer that brings the recovery key's statement.
+    private void Retaliate(ManagedMember thief, ManagedMember bystander)
     {
+        ManagedMember victim = Random.Next(2) == 0 ? Office : bystander;
         _fleet.Restore(thief);
         thief.Log($"removes {victim}");
         if (!victim.IsRogue && thief.Network.Admission.Error is null && thief.Network.Roster.IsMember(victim.Peer.Id))
