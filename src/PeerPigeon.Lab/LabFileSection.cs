@@ -94,9 +94,16 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
         : int.TryParse(Format(name), NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number >= least && number <= most ? number
         : throw Fault(name, $"'{Printable.Input(Format(name))}' must be a whole number from {least} to {most}");
 
-    public TimeSpan Time(string name, TimeSpan whenAbsent, TimeSpan least, TimeSpan most) =>
-        Read(fields => fields.GetTimeSpan(name, whenAbsent, allowInfinite: false)) is var time && time >= least && time <= most ? time
-        : throw Fault(name, $"'{Printable.Input(Format(name))}' must be from {Format(least)} to {Format(most)}");
+    public TimeSpan Time(string name, TimeSpan whenAbsent, TimeSpan least, TimeSpan most)
+    {
+        TimeSpan time = Read(fields => fields.GetTimeSpan(name, whenAbsent, allowInfinite: false));
+        if (time >= least && time <= most)
+            return time;
+
+        string text = Format(name);
+        string remedy = text is [.., >= '0' and <= '9'] ? "; add a unit, because a number without one means milliseconds" : "";
+        throw Fault(name, $"'{Printable.Input(text)}' must be from {Format(least)} to {Format(most)}{remedy}");
+    }
 
     /// <summary>A share, 0 to 1, written as <c>1 %</c>.</summary>
     public double Percent(string name)
