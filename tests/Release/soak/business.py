@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from programs import OLD, Program, Refused
-from verdict import fail, fail_unless_expected, note, until
+from verdict import expected, fail, fail_unless_expected, note, until
 
 DAY, SHORT_LIFETIME = 86_400, 15
 PADDING = "." * 200
@@ -87,6 +87,9 @@ class Business:
         reply = await message.sender("enqueue", topic="sales" if message.sender in self.shops else "commands", content=[number, PADDING],
                                      expiresInSeconds=message.lifetime, **({"to": message.to.name} if message.to else {"tag": "role=office"}))
         message.id = reply["messageId"]
+        if message.lifetime == SHORT_LIFETIME:
+            # A custodian reports the expiry in place of a sender that a fault has taken offline.
+            expected.add(rf"logs warning \w+: Durable message {message.id} failed: its copy here has expired")
         return message
 
     async def rush(self, office: Program, shop: Program, sales: int) -> int:
