@@ -9,8 +9,8 @@ internal static class FleetBenchmark
     private const int Leaves = 500, Members = 100;
     private const string Column = "PeerPigeon";
 
-    // Comparisons and beacons die down after the start. The window is a multiple of the keepalive interval of 25 s.
-    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(90), Window = TimeSpan.FromSeconds(75);
+    // Comparisons and beacons die down after the start. The window is a multiple of the keepalive intervals: 25 s for a link, 50 s for the hub.
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(90), Window = TimeSpan.FromSeconds(100);
 
     public static Section Section { get; } = new(
         "fleet",
