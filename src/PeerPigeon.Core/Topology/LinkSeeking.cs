@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
+using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.ImmutableArray<PeerPigeon.Core.TopologyEffect> Effects);
 
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// Decides whether this peer needs more links, and offers them: to fill free slots, replace idle links, keep two <see cref="FullNeighbours"/>, and
-/// complete handovers.
+/// Decides whether this peer needs more links, and offers them: to fill free slots, replace idle links, keep two <see cref="FullNeighbours"/>,
+/// complete handovers, and catch up on broadcasts.
 /// </summary>
 /// <remarks>A third of the links go to the nearest peers by XOR distance, and the rest to random peers.</remarks>
 internal static class LinkSeeking
@@ -42,6 +43,24 @@ internal static class LinkSeeking
         }
 
         return state;
+    }
+
+    /// <summary>Offers a link to the origin of missing broadcasts, using a reserve link if needed.</summary>
+    /// <remarks>A peer without a free slot asks its oldest neighbour to do so, which was on the same side of the split.</remarks>
+    public static Step CatchUpWith(TopologyState state, PeerId origin, TopologyRules rules, DateTimeOffset now)
+    {
+        if (!rules.AutoDiscovery || KnownPeers.IsBanned(state, origin, now))
+            return (state, []);
+        if (state.UsedSlots >= rules.MaxLinksWithReserve)
+        {
+            IEnumerable<PeerId> oldest = state.Links.Where(link => link.Value.IsOurs).OrderBy(link => link.Value.OpenedAt).Select(link => link.Key);
+            return (state, [.. oldest.Take(1).Select(neighbour => new TopologyEffect.HandOver(neighbour, [origin]))]);
+        }
+
+        ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
+        state = KnownPeers.Discovered(state, origin, PeerTraits.Ours, rules, now, isIntroduced: false);
+        state = Handshakes.Offer(state, origin, LinkNeed.Handover, isRandom: true, now, effects);
+        return (state, effects.DrainToImmutable());
     }
 
     /// <summary>Makes an offer for every free link slot.</summary>

@@ -9,7 +9,7 @@ namespace PeerPigeon.Protocol;
 //   dont-want {"ids":[…]}                      declines large frames that the sender already has
 //   prune  {"origin":…}                        requests only ids for this origin, whose frames arrive by another path
 //   graft  {"origin":…}                        requests full frames for this origin
-//   sync   {"here":…}                          reports the time in this network, and requests the frames missed in it
+//   sync   {"here":…,"earlier":[…]}            reports the time in this network, and requests the frames missed in it
 public abstract partial record LinkControl
 {
     /// <summary>Frames that the sender has.</summary>
@@ -76,11 +76,32 @@ public abstract partial record LinkControl
     /// <param name="Here">Milliseconds.</param>
     public sealed record Sync(long Here) : LinkControl
     {
+        internal const int MaxEarlier = 16;
+
+        /// <summary>Broadcasts that this link will not carry, because one of its ends joined later. At most <see cref="MaxEarlier"/>.</summary>
+        internal ImmutableArray<EarlierBroadcast> Earlier { get; init; } = [];
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "sync");
             output.Integer("here"u8, Here);
+            output.Texts("earlier"u8, [.. Earlier.Select(broadcast => broadcast.ToString())]);
         }
+    }
+
+    private static Sync ReadSync(ref JsonFieldReader fields)
+    {
+        long here = fields.Integer("here", 0);
+        ImmutableArray<EarlierBroadcast>.Builder earlier = ImmutableArray.CreateBuilder<EarlierBroadcast>();
+        foreach (string text in fields.Texts("earlier", Sync.MaxEarlier, ProtocolLimits.MaxNameLength))
+        {
+            if (EarlierBroadcast.Parse(text) is { } broadcast)
+                earlier.Add(broadcast);
+            else
+                fields.Refuse(RejectReason.BadValue, "earlier must contain only 'ORIGIN SEQ AGE'");
+        }
+
+        return new(here) { Earlier = earlier.DrainToImmutable() };
     }
 
     private static Have ReadHave(ref JsonFieldReader fields)

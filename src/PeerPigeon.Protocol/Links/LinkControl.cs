@@ -9,7 +9,7 @@ public abstract partial record LinkControl
     private static readonly JsonFieldNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",
             "known", "gone", "announcements", "content", "ranges", "stream", "offset", "size", "sha256", "name", "mimeType", "restartable", "continues",
-            "checksum", "more", "directory", "all", "complete", "reply", "members", "version", "selectors", "rings");
+            "checksum", "more", "directory", "all", "complete", "reply", "members", "version", "selectors", "rings", "earlier");
 
     private LinkControl()
     {
@@ -197,7 +197,7 @@ public abstract partial record LinkControl
             "dont-want" => new DontWant(fields.FrameIds("ids", ProtocolLimits.MaxFrameIds)),
             "prune" => new Prune(fields.Peer("origin")),
             "graft" => new Graft(fields.Peer("origin")),
-            "sync" => new Sync(fields.Integer("here", 0)),
+            "sync" => ReadSync(ref fields),
             "taken" => new Taken(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "no-way" => new NoWay(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "zone" => ReadZone(ref fields),

@@ -14,6 +14,10 @@ public sealed class GossipControlTests
         { new LinkControl.Prune(Golden.PeerA), $$"""{"type":"pigeon","kind":"prune","origin":"{{Golden.A}}"}""" },
         { new LinkControl.Graft(Golden.PeerB), $$"""{"type":"pigeon","kind":"graft","origin":"{{Golden.B}}"}""" },
         { new LinkControl.Sync(61_000), """{"type":"pigeon","kind":"sync","here":61000}""" },
+        {
+            new LinkControl.Sync(900) { Earlier = [new(Golden.PeerA, 4_294_967_301, 2500)] },
+            $$"""{"type":"pigeon","kind":"sync","here":900,"earlier":["{{Golden.A}} 4294967301 2500"]}"""
+        },
     };
 
     public static TheoryData<string, RejectReason> Malformed => new()
@@ -32,6 +36,10 @@ public sealed class GossipControlTests
         { """{"type":"pigeon","kind":"graft","origin":"me"}""", RejectReason.BadPeerId },
         { """{"type":"pigeon","kind":"sync"}""", RejectReason.MissingMember },
         { """{"type":"pigeon","kind":"sync","here":-1}""", RejectReason.BadNumber },
+        { """{"type":"pigeon","kind":"sync","here":1,"earlier":["me 1 1"]}""", RejectReason.BadValue },
+        { $$"""{"type":"pigeon","kind":"sync","here":1,"earlier":["{{Golden.A}} 1"]}""", RejectReason.BadValue },
+        { $$"""{"type":"pigeon","kind":"sync","here":1,"earlier":["{{Golden.A}} 9007199254740992 1"]}""", RejectReason.BadValue },
+        { $$"""{"type":"pigeon","kind":"sync","here":1,"earlier":["{{Golden.A}} 1 -1"]}""", RejectReason.BadValue },
         { """{"type":"pigeon","kind":"taken"}""", RejectReason.MissingMember },
         { """{"type":"pigeon","kind":"no-way","frame":7}""", RejectReason.WrongType },
     };

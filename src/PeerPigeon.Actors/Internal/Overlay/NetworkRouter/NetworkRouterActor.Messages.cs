@@ -194,4 +194,7 @@ public static partial class NetworkRouterProtocol
 
     /// <summary>To the network's actor: the key behind a neighbour's id is known, and its link may not have proved it.</summary>
     internal sealed record NeighbourKeyLearned : IDeadLetterSuppression;
+
+    /// <summary>To the network's actor: this peer lacks broadcasts of an origin, which reach it through a member that joined later.</summary>
+    internal sealed record CatchUpWanted(PeerId Origin) : IDeadLetterSuppression;
 }

@@ -60,6 +60,7 @@ internal sealed class NetworkLinks
             case NetworkRouterProtocol.BeaconSent m: Topology.SentBeacon(m.Id); break;
             case NetworkRouterProtocol.WakeReceived: OnWake(); break;
             case NetworkRouterProtocol.NeighbourKeyLearned: CloseImpostors(); break;
+            case NetworkRouterProtocol.CatchUpWanted m: OnCatchUpWanted(m.Origin); break;
             case ScoringProtocol.Misbehaved m: OnMisbehaved(m); break;
             case ScoringProtocol.DeservedWell m: Graylist.Credit(m); break;
             case ScoringProtocol.Yield m: Topology.OnGossip(m); break;
@@ -102,6 +103,14 @@ internal sealed class NetworkLinks
         bool hasNewLeader = Topology.OnBeacon(received);
         if (hasNewLeader)
             _context.Members.Tell(new MembersProtocol.MayHaveMerged { Leader = Topology.State.Component.Leader });
+    }
+
+    private void OnCatchUpWanted(PeerId origin)
+    {
+        ImmutableArray<TopologyEffect> effects = Topology.CatchUpWith(origin);
+        Peers.IntroduceNamed([origin], Topology.IsKnown);
+        Decisions.Perform(effects);
+        Decisions.Arm();
     }
 
     private void OnWake()

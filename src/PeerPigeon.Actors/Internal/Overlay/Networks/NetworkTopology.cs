@@ -246,6 +246,13 @@ internal sealed class NetworkTopology
     /// <summary>Offers a link to a peer that may belong to another component.</summary>
     public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, CoreNow)) : [];
 
+    /// <summary>Seeks a link to a member whose broadcasts the neighbours lack too.</summary>
+    public ImmutableArray<TopologyEffect> CatchUpWith(PeerId origin)
+    {
+        bool mayBeMember = _members.Contains(origin) || State.IsViewPartial;
+        return mayBeMember && !HasLinkOrHandshake(origin) ? Apply(LinkSeeking.CatchUpWith(State, origin, Rules, CoreNow)) : [];
+    }
+
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
     {
         bool isNative = capabilities.Contains(Capabilities.Topology);

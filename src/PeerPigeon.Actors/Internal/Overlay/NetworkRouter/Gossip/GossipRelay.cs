@@ -41,6 +41,7 @@ internal sealed class GossipRelay
     private readonly LeafGossip _leaves;
     private readonly Backlog _backlog;
     private readonly MissedBroadcasts _missed;
+    private readonly SplitRepair _splits;
     private readonly IActorRef _network;
     private readonly Random _random;
 
@@ -67,9 +68,10 @@ internal sealed class GossipRelay
         _counts = _mesh.Counters.Gossip;
         _advertisesAll = _mesh.Settings.Topology.RequiresRelaying;
         _missed = new(_mesh, context.Network, _neighbours, context.MeshActor, _clock);
+        _splits = new(_rules, _neighbours, _missed, _network, _clock);
         _trees = new(_rules.Origins);
         _kept = new(_mesh.Settings, _neighbours, _counts, _mesh.Ports.Memory);
-        _ids = new(_rules, _advertisesAll, _neighbours, _kept, _counts, _clock);
+        _ids = new(_rules, _advertisesAll, _neighbours, _kept, _splits, _counts, _clock);
         _leaves = new(_rules, _kept, _seen, _ids);
         _pulls = new(_rules, _neighbours, _mesh.Sending.Queues, _counts, _clock, _network, _ids.Resync);
     }
@@ -144,7 +146,9 @@ internal sealed class GossipRelay
         int slot = from?.Slot ?? LinkSet.None;
         int hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.OnReceived(frame, now);
-        _missed.Add(frame, MonotonicTime.FromCore(awaited.AcceptedAt));
+        NumberedBroadcast? beforeGap = _missed.Add(frame, MonotonicTime.FromCore(awaited.AcceptedAt));
+        if (beforeGap is { } last && from is not null)
+            _splits.OnGap(from, last.Origin, last.Number + 1, last.SentAt);
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
             _counts.CountRepair();
@@ -234,6 +238,8 @@ internal sealed class GossipRelay
             case LinkControl.Sync sync when link.MaySync(_clock.Now):
                 _ids.OnSync(link, sync);
                 _missed.SendLatest(link);
+                if (_splits.OnEarlier(link, sync.Earlier))
+                    _ids.SyncOthersSoon(link);
                 break;
             case LinkControl.Behind:
                 link.BehindAt = _clock.Now;

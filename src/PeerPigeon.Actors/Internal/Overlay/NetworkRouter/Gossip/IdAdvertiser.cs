@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
@@ -13,7 +14,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// Neighbours compare their member lists, so the ids of member announcements can wait for the next round.
 /// </remarks>
 internal sealed class IdAdvertiser(
-    GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
+    GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, SplitRepair splits, GossipCounters counts, IActorClock clock)
 {
     // A sync request can be lost, so it is repeated.
     private const int SyncTimes = 3;
@@ -43,7 +44,7 @@ internal sealed class IdAdvertiser(
     public void Begin(Neighbour link)
     {
         link.RemainingSyncs = SyncTimes;
-        Sync(link);
+        Sync(link, earlier: []);      // the neighbour has not yet said when it joined
         StartHeartbeat();
     }
 
@@ -55,8 +56,20 @@ internal sealed class IdAdvertiser(
             if (link.Slot == LinkSet.None)
                 continue;
             link.RemainingSyncs++;
-            Sync(link);
+            Sync(link, earlier: []);
         }
+    }
+
+    /// <summary>Sends the other neighbours a sync request at the next heartbeat, for the earlier broadcasts that it names.</summary>
+    public void SyncOthersSoon(Neighbour source)
+    {
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link != source && link.Role == LinkRole.Peer && link.Slot != LinkSet.None)
+                link.RemainingSyncs = Math.Max(link.RemainingSyncs, 1);
+        }
+
+        StartHeartbeat();
     }
 
     /// <summary>Starts the timer that repeats a stored frame's id to neighbours not known to have it.</summary>
@@ -102,10 +115,10 @@ internal sealed class IdAdvertiser(
             counts.CountIds(link.Flush(advertisesAll, now));
     }
 
-    private void Sync(Neighbour link)
+    private void Sync(Neighbour link, ImmutableArray<EarlierBroadcast> earlier)
     {
         link.RemainingSyncs--;
-        link.SendControl(new LinkControl.Sync((long)(clock.Now - MemberSince).TotalMilliseconds));
+        link.SendControl(new LinkControl.Sync((long)(clock.Now - MemberSince).TotalMilliseconds) { Earlier = earlier });
     }
 
     private void FlushUrgent()
@@ -155,7 +168,7 @@ internal sealed class IdAdvertiser(
         foreach (Neighbour link in neighbours.All)
         {
             if (link.RemainingSyncs > 0)
-                Sync(link);
+                Sync(link, splits.EarlierFor(link));
             keepRunning |= link.RemainingSyncs > 0;
         }
 

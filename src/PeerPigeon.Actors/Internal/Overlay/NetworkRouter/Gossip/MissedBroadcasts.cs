@@ -15,11 +15,11 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// <param name="application">Gets the reports.</param>
 internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Neighbours neighbours, IActorRef application, IActorClock clock)
 {
+    /// <summary>The uncertainty of a neighbour's join time.</summary>
+    public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
+
     // Longer than the repair of a gossip tree takes.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
-    // The uncertainty of a neighbour's join time.
-    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
     // A new neighbour repeats its sync request in case it was lost. Repeats within this time are ignored.
     private static readonly TimeSpan RepeatedWithin = TimeSpan.FromSeconds(3);
@@ -28,13 +28,31 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     private MonotonicTime _memberSince = clock.Now;
     private bool _isWatching;
 
+    /// <summary>The first and the latest broadcast that arrived from each origin.</summary>
+    public IEnumerable<NumberedBroadcast> FirstAndLatest
+    {
+        get
+        {
+            foreach (Source source in _sources.Values)
+            {
+                if (source.First is not { } first)
+                    continue;
+                yield return new(source.Origin, first.Number, first.At);
+                yield return new(source.Origin, source.Latest, source.LatestAt);
+            }
+        }
+    }
+
     /// <summary>A broadcast arrived for the first time, or was sent by this peer.</summary>
     /// <param name="acceptedAt">When it was sent, as far as is known.</param>
-    public void Add(GossipFrame frame, MonotonicTime acceptedAt)
+    /// <returns>If it leaves a gap, the last broadcast that arrived before the gap.</returns>
+    public NumberedBroadcast? Add(GossipFrame frame, MonotonicTime acceptedAt)
     {
         if (frame.Sequence is not { } number)
-            return;
+            return null;
         Source source = GetOrAdd(frame.From, number);
+        bool leavesGap = source.First is not null && number > source.Latest + 1;
+        NumberedBroadcast? beforeGap = leavesGap ? new(source.Origin, source.Latest, source.LatestAt) : null;
         source.Gaps.Add(number, clock.Now);
         if (number == source.Gaps.Highest)
         {
@@ -44,7 +62,22 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         }
 
         Watch(source);
+        return beforeGap;
     }
+
+    /// <summary>Records that a broadcast exists, so that it is reported if it does not arrive.</summary>
+    /// <returns>False if it may have been sent before this peer joined.</returns>
+    public bool TryExpect(NumberedBroadcast broadcast)
+    {
+        if (broadcast.SentAt < _memberSince + Margin)
+            return false;
+        OnSkipped(new([new(broadcast.Origin, Count: 1, broadcast.Number)]));
+        return true;
+    }
+
+    /// <summary>Whether a broadcast is known to exist, and has neither arrived nor been reported.</summary>
+    public bool Lacks(PeerId origin, long number) =>
+        _sources.TryGetValue((origin, number >> SequenceGaps.CounterBits), out Source? source) && source.Gaps.Contains(number);
 
     /// <summary>Records the broadcasts that a neighbour reports it will not push.</summary>
     public void OnSkipped(LinkControl.Skipped skipped)

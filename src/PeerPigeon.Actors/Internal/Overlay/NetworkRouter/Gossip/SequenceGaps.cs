@@ -22,6 +22,8 @@ internal sealed class SequenceGaps
 
     public bool IsComplete => _gaps.Count == 0 && _givenUp == 0;
 
+    public bool Contains(long number) => _gaps.Exists(gap => gap.First <= number && number <= gap.Last);
+
     /// <summary>A broadcast arrived for the first time.</summary>
     public void Add(long number, MonotonicTime now)
     {
