@@ -55,6 +55,20 @@ public sealed class EarlierBroadcastTests : IDisposable
         Assert.Equal(0, Missed);
     }
 
+    [Theory]
+    [InlineData(6, 0)]
+    [InlineData(7, 0)]
+    [InlineData(8, 1)]
+    public void Broadcast_from_before_this_peer_joined_is_not_missed_if_another_member_got_it_late(long number, long missed)
+    {
+        _bench.Notice(_old, new LinkControl.Sync(630_000) { Earlier = [new(_origin, 7, MemberFor + 5000)] });
+
+        Join(Naming(number, age: 3000));
+        _bench.Advance(20);
+
+        Assert.Equal(missed, Missed);
+    }
+
     [Fact]
     public void Named_broadcast_that_this_peer_lacks_causes_attempts_to_link_until_it_is_reported()
     {

@@ -48,9 +48,13 @@ internal sealed class SplitRepair(GossipRules rules, Neighbours neighbours, Miss
         foreach (EarlierBroadcast named in earlier)
         {
             NumberedBroadcast broadcast = new(named.Origin, named.Number, clock.Now - TimeSpan.FromMilliseconds(named.Age));
+
+            // A member that got it late gives too low an age, so the finding that it preceded this peer stands.
+            if (Array.Exists(_passedOn, broadcast.IsUpTo))
+                continue;
             if (missed.TryExpect(broadcast))
                 OnGap(link, broadcast.Origin, broadcast.Number, broadcast.SentAt);
-            else if (!Array.Exists(_passedOn, known => known.Origin == named.Origin && known.Number == named.Number))
+            else
                 added.Add(broadcast);
         }
 
