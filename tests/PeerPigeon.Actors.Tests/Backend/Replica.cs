@@ -98,10 +98,12 @@ internal sealed class Replica
         await stream.WriteAsync(BitConverter.GetBytes(number), cancel);
     }
 
+    // A file that a stop interrupts is sent again, so it counts only once it has been read to its end.
     private async Task ReceiveAsync(MeshStream file)
     {
-        await foreach (ReadOnlyMemory<byte> chunk in file.ReadAllAsync())
-            Record(BitConverter.ToInt32(chunk.Span));
+        using MemoryStream content = new();
+        await file.CopyToAsync(content);
+        Record(BitConverter.ToInt32(content.ToArray()));
     }
 
     private void Read(string topic, ReceiveOptions options) => _ = Peer.Begin(async () =>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Actors.Internal.Overlay.OnDemand;
@@ -96,6 +97,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case JoinNetwork: break;
             case RestNetwork: Suspend(); break;
             case LeaveNetwork m: Leave(m); break;
+            case TransferProtocol.IncomingFinished: OnTransfersFinished(); break;
             case MembersProtocol.Departed: OnLeaveNoticeSent(); break;
             case NetworkRouterProtocol.Rested: OnRouterFlushed(); break;
             case LeaveOverdue when _context.Phase == NetworkPhase.Leaving: Stop(); break;
@@ -206,7 +208,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     }
 
     // Suspending and leaving take the same three steps, so that no message is lost: the members actor floods a leave notice, the router flushes
-    // its broadcasts, and each link closes after it has sent its queue.
+    // its broadcasts, and each link closes after it has sent its queue. Leaving first confirms the files that have arrived, because it forgets them.
     private void Suspend()
     {
         Enter(NetworkPhase.Suspended);
@@ -226,9 +228,14 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         }
         else
         {
-            StartLeaveTimer();
-            _members.Tell(new MembersProtocol.Depart());
+            _streams.Tell(new TransferProtocol.FinishIncoming());
         }
+    }
+
+    private void OnTransfersFinished()
+    {
+        StartLeaveTimer();
+        _members.Tell(new MembersProtocol.Depart());
     }
 
     private void OnLeaveNoticeSent()

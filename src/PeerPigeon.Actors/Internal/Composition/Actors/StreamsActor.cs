@@ -52,6 +52,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             case TransferProtocol.FrameReceived m when link?.Use == LinkUse.Sessions: Drop(m.Bytes); break;
             case TransferProtocol.FrameReceived m: link?.ReceivedAt = _links.Now; _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
+            case TransferProtocol.FinishIncoming: _incoming.Finish(Sender); break;
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
             case OnDemandProtocol.OpenToMember m: OnOpen(m, Sender); break;
             case OnDemandProtocol.Signal m: _awaited.Run(m.Peer, isRunning => OnSignal(m, isRunning)); break;

@@ -36,6 +36,9 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     public bool IsArriving => !IsComplete && Result is null;
 
+    /// <summary>Whether the sender's call is waiting for the <see cref="Result"/>.</summary>
+    public bool NeedsConfirmation => reader.HasChecksum && Result is null;
+
     /// <summary>Binds the transfer to a link and sends its current state to the sender.</summary>
     public void Attach(IActorRef link)
     {

@@ -21,6 +21,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
     private readonly StreamSettings _settings = mesh.Settings.Stream;
     private readonly Dictionary<(PeerIdentity From, string Id), IncomingTransfer> _transfers = [];
     private long _bufferedBytes;
+    private bool _isLeaving;
+    private IActorRef? _awaitsFinish;
 
     /// <summary>Whether a transfer still needs this link.</summary>
     public bool Uses(IActorRef link) => _transfers.Values.Any(transfer => transfer.Result is null && link.Equals(transfer.Link));
@@ -48,6 +50,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
             case LinkControl.TransferData data:
                 Add(transfer, data.Offset, received.Bytes!);
                 break;
+            case LinkControl.TransferEnd when _isLeaving && transfer.NeedsConfirmation:
+                break;      // the stream fails with the network, because its confirmation could no longer be sent
             case LinkControl.TransferEnd end when end.Size < transfer.Stream.TotalSize:
                 Refuse(transfer, $"it ended after {end.Size} of {transfer.Stream.TotalSize} bytes");
                 break;
@@ -63,8 +67,20 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         }
     }
 
-    public void OnReader(TransferProtocol.FromReader message) =>
+    public void OnReader(TransferProtocol.FromReader message)
+    {
         _transfers.GetValueOrDefault((message.Peer, message.Frame.Id))?.OnReader(message.Frame, clock.Now);
+        ReportIfFinished();
+    }
+
+    /// <summary>Gives the readers of complete transfers a moment to confirm them. Otherwise the sender would repeat them after a restart.</summary>
+    public void Finish(IActorRef replyTo)
+    {
+        _isLeaving = true;
+        _awaitsFinish = replyTo;
+        clock.Once("finish", mesh.Settings.Link.LeaveTimeout / 2, ReportFinished);
+        ReportIfFinished();
+    }
 
     public void OnLinkEnded(IActorRef link, LinkEnding ending)
     {
@@ -87,6 +103,20 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
     }
 
     void IFrameOwner.OnReleased(InboundFrame frame) => Interlocked.Add(ref _bufferedBytes, -LinkCost.Of(frame.Payload.Length));
+
+    private void ReportIfFinished()
+    {
+        if (_awaitsFinish is not null && !_transfers.Values.Any(AwaitsReader))
+            ReportFinished();
+
+        static bool AwaitsReader(IncomingTransfer transfer) => transfer is { IsComplete: true, NeedsConfirmation: true, Link: not null };
+    }
+
+    private void ReportFinished()
+    {
+        _awaitsFinish?.Tell(new TransferProtocol.IncomingFinished());
+        _awaitsFinish = null;
+    }
 
     private void Begin(TransferProtocol.FrameReceived received, LinkControl.TransferOpen open, IActorRef link)
     {
@@ -165,6 +195,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
 
     private static bool IsFinished(IncomingTransfer transfer) =>
         !transfer.IsArriving && (transfer.Result is not null || transfer.Stream.BytesRead == transfer.Stream.BytesReceived);
+
     private void Tick()
     {
         MonotonicTime now = clock.Now;

@@ -30,6 +30,11 @@ internal static class TransferProtocol
     /// <summary>From the reader of an incoming transfer.</summary>
     /// <param name="Frame">The frame to send to the sender.</param>
     public sealed record FromReader(PeerId Peer, LinkControl.Transfer Frame) : IDeadLetterSuppression;
+
+    /// <summary>The network is being left. Answered with <see cref="IncomingFinished"/> when the last confirmations are queued.</summary>
+    public sealed record FinishIncoming : IDeadLetterSuppression;
+
+    public sealed record IncomingFinished : IDeadLetterSuppression;
 }
 
 /// <summary>The cumulative status of an outgoing transfer on one link.</summary>
