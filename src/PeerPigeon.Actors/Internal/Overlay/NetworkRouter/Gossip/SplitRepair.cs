@@ -19,8 +19,8 @@ internal sealed class SplitRepair(GossipRules rules, Neighbours neighbours, Miss
     // A link to any member of the other part fills all gaps. The others are kept in case their origin has left.
     private const int MaxGaps = 16;
 
-    // Ordinary repair comes first. The rest of the time until a gap is reported allows for a few attempts.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    // Long enough for an ordinary pull to fill the gap, and short enough for several attempts before the gap is reported.
+    private static readonly TimeSpan RepairDelay = TimeSpan.FromSeconds(2);
 
     private readonly Queue<Gap> _gaps = [];
     private NumberedBroadcast[] _passedOn = [];
@@ -49,7 +49,7 @@ internal sealed class SplitRepair(GossipRules rules, Neighbours neighbours, Miss
         {
             NumberedBroadcast broadcast = new(named.Origin, named.Number, clock.Now - TimeSpan.FromMilliseconds(named.Age));
 
-            // A member that got it late gives too low an age, so the finding that it preceded this peer stands.
+            // A member that received the broadcast late reports too low an age. Keep the earlier result that it predates this peer.
             if (Array.Exists(_passedOn, broadcast.IsUpTo))
                 continue;
             if (missed.TryExpect(broadcast))
@@ -66,12 +66,12 @@ internal sealed class SplitRepair(GossipRules rules, Neighbours neighbours, Miss
     /// <param name="sentAfter">The earliest time at which the gap can have begun.</param>
     public void OnGap(Neighbour via, PeerId origin, long number, MonotonicTime sentAfter)
     {
-        Gap gap = new(via, origin, number, sentAfter, DueAt: clock.Now + Patience);
+        Gap gap = new(via, origin, number, sentAfter, DueAt: clock.Now + RepairDelay);
         if (_gaps.Count >= MaxGaps || !NeedsLink(gap) || _gaps.Any(other => other.Origin == origin && other.Number == number))
             return;
         _gaps.Enqueue(gap);
         if (!clock.IsRunning("split"))
-            clock.Once("split", Patience, RepairNext);
+            clock.Once("split", RepairDelay, RepairNext);
     }
 
     private NumberedBroadcast[] SelectLatest(IEnumerable<NumberedBroadcast> broadcasts) =>
@@ -101,12 +101,12 @@ internal sealed class SplitRepair(GossipRules rules, Neighbours neighbours, Miss
             network.Tell(new NetworkRouterProtocol.CatchUpWanted(gap.Origin));
 
             // The origin may have no free slot now. The attempts end when the gap is reported.
-            _gaps.Enqueue(gap with { DueAt = clock.Now + Patience });
+            _gaps.Enqueue(gap with { DueAt = clock.Now + RepairDelay });
             break;
         }
 
         if (_gaps.Count > 0)
-            clock.Once("split", Patience, RepairNext);
+            clock.Once("split", RepairDelay, RepairNext);
     }
 
     private sealed record Gap(Neighbour Via, PeerId Origin, long Number, MonotonicTime SentAfter, MonotonicTime DueAt);
