@@ -208,7 +208,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     }
 
     // Suspending and leaving take the same three steps, so that no message is lost: the members actor floods a leave notice, the router flushes
-    // its broadcasts, and each link closes after it has sent its queue. Leaving first confirms the files that have arrived, because it forgets them.
+    // its broadcasts, and each link closes after it has sent its queue. Leaving discards the incoming transfers, so it first waits for their readers.
     private void Suspend()
     {
         Enter(NetworkPhase.Suspended);

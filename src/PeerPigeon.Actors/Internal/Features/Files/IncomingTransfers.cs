@@ -73,7 +73,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         ReportIfFinished();
     }
 
-    /// <summary>Gives the readers of complete transfers a moment to confirm them. Otherwise the sender would repeat them after a restart.</summary>
+    /// <summary>Waits briefly for readers to confirm complete transfers, which the sender would otherwise repeat after a restart.</summary>
     public void Finish(IActorRef replyTo)
     {
         _isLeaving = true;
