@@ -93,6 +93,8 @@ public sealed class StoppingReceiverTests : IDisposable
         file.ConfirmsManually = true;
         await file.CopyToAsync(Stream.Null);
         _stored++;
+
+        // Stands for the write to disk between reading and confirming.
         await Task.Delay(duration, _world.Time);      // virtual time
         file.Confirm();
     }
