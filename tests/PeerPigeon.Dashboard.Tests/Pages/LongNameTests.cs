@@ -48,6 +48,9 @@ public sealed class LongNameTests(Chromium chromium)
                 await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), document);
             }
 
+            if (address.EndsWith("dashboard", StringComparison.Ordinal))
+                await BrowserPage.ContainsTextAsync(look.Page.Locator(".scroll[aria-labelledby=networks]"), Long);
+
             wide.AddRange(await TooWideAsync(address, look.Page));
         }
 
