@@ -62,6 +62,14 @@ public sealed class GossipTrees
         tree.Established = tree.Established.With(slot);
     }
 
+    /// <summary>Resumes full frames from <paramref name="origin"/> on all open links. The duplicates then prune them to a new tree.</summary>
+    internal void GraftAll(PeerId origin, LinkSet open)
+    {
+        Tree tree = FindOrAdd(origin);
+        tree.Lazy = default;
+        tree.Established = open;
+    }
+
     /// <summary>Records the first arrival of a frame.</summary>
     /// <param name="origin">The frame's origin.</param>
     /// <param name="slot">The link on which it arrived.</param>

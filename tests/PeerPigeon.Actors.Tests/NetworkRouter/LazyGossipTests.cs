@@ -401,6 +401,24 @@ public sealed class LazyGossipTests : IDisposable
         Assert.Equal(Frame(1), Assert.Single(Assert.Single(_bench.ControlSentTo(_two).OfType<LinkControl.Have>()).Ids));
     }
 
+    [Theory]
+    [InlineData(32, """{"kind":"alive","incarnation":2,"sequence":1,"lease":60000,"capabilities":[]}""", true)]
+    [InlineData(32, """{"kind":"gone","incarnation":1,"sequence":2}""", true)]
+    [InlineData(32, """{"kind":"alive","incarnation":1,"sequence":2,"lease":60000,"capabilities":[]}""", false)]
+    [InlineData(33, """{"kind":"alive","incarnation":2,"sequence":1,"lease":60000,"capabilities":[]}""", false)]
+    public void Small_network_pushes_a_join_or_leave_on_pruned_and_new_links(int members, string notice, bool isPushed)
+    {
+        _bench.Actors.Tell(_bench.Router, new MembersProtocol.MembersChanged([], members));
+        Announce(1);
+        _bench.Notice(_two, new LinkControl.Prune(_origin));
+        _bench.LinkGossip(Peer(7));
+
+        _bench.Arrive(Frames.Json(_origin, notice, Subtypes.Member, Text(2)), _one);
+
+        Assert.Equal(isPushed, _bench.SentTo(_two).Any(frame => frame.Id == Frame(2)));
+        Assert.Equal(isPushed, _bench.SentTo(Peer(7)).Any(frame => frame.Id == Frame(2)));
+    }
+
     private void Announce(int frame) =>
         _bench.Arrive(
             Frames.Json(_origin, """{"kind":"alive","incarnation":1,"sequence":1,"lease":60000,"capabilities":[]}""", Subtypes.Member, Text(frame)),

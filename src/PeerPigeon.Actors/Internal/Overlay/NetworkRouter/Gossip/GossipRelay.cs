@@ -17,7 +17,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// </para>
 /// <para>
 /// Member announcements use less traffic: new links get only their ids, a neighbour known to have one is not informed, and a newcomer's first
-/// announcement follows the path of the beacons.
+/// announcement follows the path of the beacons. Only small networks flood the notices of members that join or leave.
 /// </para>
 /// </remarks>
 internal sealed class GossipRelay
@@ -107,6 +107,7 @@ internal sealed class GossipRelay
         var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now.ToCore(), now.ToCore());
         _missed.Add(frame, now);
         BypassSilentMember(frame, now);
+        FloodJoinOrLeave(frame);
         Keep(kept);
         Forward(kept, via: null, now);
     }
@@ -172,6 +173,7 @@ internal sealed class GossipRelay
         if (!late && awaited.Nearest != LinkSet.None)
             SwitchToShorterPath(kept, awaited.Nearest, awaited.NearestHops);
         BypassSilentMember(frame, now);
+        FloodJoinOrLeave(frame);
         if (isForwarded)
             Forward(kept, via, now);
     }
@@ -348,6 +350,15 @@ internal sealed class GossipRelay
             return;
         _pushesNoticesUntil = now + _mesh.Settings.Topology.BeaconPeriod;
         _ids.FlushAll();
+    }
+
+    // A deployment replaces the links of the trees, and repairing one hop after another can take longer than a replica needs to start or stop.
+    private void FloodJoinOrLeave(GossipFrame frame)
+    {
+        if (frame.Subtype != Subtypes.Member || !_ids.IsSmallNetwork || !MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _))
+            return;
+        if (notice is MemberNotice.Alive { Sequence: 1 } or MemberNotice.Gone)
+            _trees.GraftAll(frame.From, _neighbours.Slots);
     }
 
     private void Keep(KeptFrame kept)

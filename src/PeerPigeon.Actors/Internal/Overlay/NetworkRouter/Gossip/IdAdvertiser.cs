@@ -31,6 +31,9 @@ internal sealed class IdAdvertiser(
     /// <summary>The estimated number of members.</summary>
     public int Members { private get; set; } = int.MaxValue;
 
+    /// <summary>Whether the network is small enough to spend traffic on spreading member notices quickly.</summary>
+    public bool IsSmallNetwork => Members <= SmallNetwork;
+
     /// <summary>Since when this peer has been in the network without interruption. Older frames are not requested.</summary>
     public MonotonicTime MemberSince { get; private set; } = clock.Now;
 
@@ -132,7 +135,7 @@ internal sealed class IdAdvertiser(
     private void ScheduleDeferred(Neighbour link)
     {
         StartRound();
-        if (link.Role == LinkRole.Peer && Members <= SmallNetwork && !clock.IsRunning(nameof(FlushAll)))
+        if (link.Role == LinkRole.Peer && IsSmallNetwork && !clock.IsRunning(nameof(FlushAll)))
             clock.Once(nameof(FlushAll), rules.Round / BatchesPerRound, FlushAll);
     }
 
