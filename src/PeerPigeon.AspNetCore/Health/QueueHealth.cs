@@ -11,11 +11,11 @@ internal sealed record QueueHealth(string? Warning, IReadOnlyList<(string Name, 
     /// <summary>Reads the latest snapshot, so a busy storage actor does not delay a health check.</summary>
     public static QueueHealth Of(IPeerPigeonMesh mesh)
     {
-        QueueView? view = MeshProbe.QueueOf(mesh);
-        QueueUsage? loaded = view?.Usage?.Invoke();
+        QueueSnapshot? snapshot = MeshProbe.QueueOf(mesh)?.Snapshot;
+        QueueUsage? loaded = snapshot?.Usage?.Invoke();
         QueueUsage usage = loaded ?? new([], [], [], 0);
         return new(
-            view is not null && loaded is null ? "the durable messages are not loaded, so their numbers are unknown" : view?.Warning,
+            snapshot is not null && loaded is null ? "the durable messages are not loaded, so their numbers are unknown" : snapshot?.Warning,
             [
                 ("waiting", usage.Outgoing.Sum(depth => depth.Waiting)),
                 ("oldestAgeMs", (long?)usage.Outgoing.Max(depth => depth.OldestAge)?.TotalMilliseconds),

@@ -66,7 +66,7 @@ public sealed class DurableFailureTests : DurableSpec
         Pass(120);
         Restart(Office);
         Assert.Equal([2, 2], World.Run(() => Office.Mesh.Queue.ListAsync(new() { State = QueueState.Dead })).Select(one => one.Attempts));
-        Assert.Contains("2 durable messages are dead letters", MeshProbe.QueueOf(Office.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.Contains("2 durable messages are dead letters", MeshProbe.QueueOf(Office.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
         isBroken = false;
         World.Run(() => Office.Mesh.Queue.RetryAsync(first.MessageId));
         AwaitReceipt(first);

@@ -132,7 +132,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         World.Run(() => Office.Mesh.Storage.StoreAsync("large", Large + Large));
         Assert.Single(received);
         Pass(2);
-        Assert.Contains("close to their quota", MeshProbe.QueueOf(Office.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.Contains("close to their quota", MeshProbe.QueueOf(Office.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -31,13 +31,13 @@ public sealed class DurableLifecycleTests : DurableSpec
         Assert.Single(_started);
         Assert.Equal((1, RetryPolicy.LongRunReason), (Describe(slow).Attempts, Describe(slow).Reason));
         Assert.Equal(("work", BlockedReason.LongRunning, 2), UsageOf(Edge).Blocked.Select(one => (one.Topic, one.Reason, one.Waiting)).Single());
-        Assert.Contains("'work' are blocked", MeshProbe.QueueOf(Edge.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.Contains("'work' are blocked", MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
 
         Pass(890);
         AwaitReceipt(slow);
         Pass(5);
         Assert.Equal((0, 2, 1), (_cancelled, _started.Count, Describe(slow).Attempts));
-        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning);
     }
 
     [Fact]
@@ -86,14 +86,14 @@ public sealed class DurableLifecycleTests : DurableSpec
         ServeIgnoringToken(Edge, seconds: 100, options: new() { MaxConcurrency = 1 });
         Enqueue(1, to: ToOf(isWork), options: new() { WorkTimeout = TimeSpan.FromSeconds(20) });
         Pass(24);
-        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning);
 
         Pass(6);
         Assert.Equal(BlockedReason.LongRunning, UsageOf(Edge).Blocked.Single().Reason);
-        Assert.EndsWith("keeps a slot; restart this peer", MeshProbe.QueueOf(Edge.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.EndsWith("keeps a slot; restart this peer", MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
 
         Pass(80);
-        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning);
     }
 
     [Fact]
@@ -373,9 +373,9 @@ public sealed class DurableLifecycleTests : DurableSpec
         });
         Array.ForEach(["later", "nobody", "nobody"], topic => Enqueue(1, topic));
         Pass(30);
-        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning);
         Pass(60);
-        Assert.Contains("2 durable messages on 'nobody'", MeshProbe.QueueOf(Edge.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.Contains("2 durable messages on 'nobody'", MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
 
         Edge.Mesh.Handle<int, int>("broken", (_, _) => throw new IOException("down"));
         Enqueue(1, "broken");

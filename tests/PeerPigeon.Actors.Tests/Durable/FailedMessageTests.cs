@@ -25,13 +25,13 @@ public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue
         QueuedContent content = World.Run(() => Queue.GetContentAsync(first.MessageId));
         Assert.Equal((0, "sale-7", "3"), (content.ValueAs<int>(), content.DeduplicationKey, Assert.Single(content.Headers).Value));
         Assert.Equal((QueueState.Rejected, true, 600), (Describe(first).State, Describe(first).HasContent, UsageOf(Office).Outgoing[0].Failed));
-        Assert.Contains("600 durable messages", MeshProbe.QueueOf(Office.Mesh)!.Warning, StringComparison.Ordinal);
+        Assert.Contains("600 durable messages", MeshProbe.QueueOf(Office.Mesh)!.Snapshot.Warning, StringComparison.Ordinal);
         Assert.Equal(0, World.Run(() => Queue.RetryAllAsync(new() { Topic = "other.>" })));
         Assert.Equal(600, World.Run(() => Queue.RetryAllAsync()));
         Pass(120);
 
         Assert.Equal(Enumerable.Range(0, 600), booked);
-        Assert.Equal((0, null), (World.Peers.Sum(Bodies), MeshProbe.QueueOf(Office.Mesh)!.Warning));
+        Assert.Equal((0, null), (World.Peers.Sum(Bodies), MeshProbe.QueueOf(Office.Mesh)!.Snapshot.Warning));
         Fails(MeshErrors.NotFound, () => World.Run(() => Queue.GetContentAsync(first.MessageId)));
     }
 

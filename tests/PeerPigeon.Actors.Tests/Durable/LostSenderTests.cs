@@ -107,7 +107,7 @@ public sealed class LostSenderTests : DurableSpec
         List<int> handled = Serve(Edge);
         Pass(120);
 
-        Assert.Contains("--incoming", ((PeerPigeonMesh)Edge.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        Assert.Contains("--incoming", ((PeerPigeonMesh)Edge.Mesh).View.Queue.Snapshot.Warning, StringComparison.Ordinal);
         IMeshQueue queue = Edge.Mesh.Queue;
         Assert.Equal(
             sent.Select(message => (message.MessageId, state, Office.Id)),
@@ -119,7 +119,7 @@ public sealed class LostSenderTests : DurableSpec
         Pass(120);
 
         Assert.Equal([0, 2], handled);
-        Assert.Equal((0, null), (Bodies(Edge), ((PeerPigeonMesh)Edge.Mesh).View.Queue.Warning));
+        Assert.Equal((0, null), (Bodies(Edge), ((PeerPigeonMesh)Edge.Mesh).View.Queue.Snapshot.Warning));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class LostSenderTests : DurableSpec
         Enqueue(2);
         List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
         Pass(300);
-        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Snapshot.Warning, StringComparison.Ordinal);
         Enqueue(3, options: new() { AcceptChangedId = true });
         Pass(5);
         Assert.Equal([3], handled);
@@ -139,7 +139,7 @@ public sealed class LostSenderTests : DurableSpec
         Pass(5);
 
         Assert.Equal([1, 2, 3], handled.Order());
-        Assert.Null(((PeerPigeonMesh)Office.Mesh).View.Queue.Warning);
+        Assert.Null(((PeerPigeonMesh)Office.Mesh).View.Queue.Snapshot.Warning);
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class LostSenderTests : DurableSpec
         EnqueuedMessage sent = Enqueue(1, seconds: lifetime, to: To.All);
         List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
         Pass(300);
-        Assert.NotNull(((PeerPigeonMesh)Office.Mesh).View.Queue.Warning);
+        Assert.NotNull(((PeerPigeonMesh)Office.Mesh).View.Queue.Snapshot.Warning);
         Enqueue(2, options: new() { AcceptChangedId = true });
 
         Assert.Equal(1, World.Run(() => Office.Mesh.Queue.RetryAllAsync(new() { To = To.Name("edge") })));
@@ -186,7 +186,7 @@ public sealed class LostSenderTests : DurableSpec
         Enqueue(2);
         List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
         Pass(300);
-        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Snapshot.Warning, StringComparison.Ordinal);
         Enqueue(3, options: new() { AcceptChangedId = true });
 
         World.Run(() => Office.Mesh.Queue.RetryAllAsync(new() { To = To.Name("edge") }));

@@ -7,7 +7,7 @@ public abstract class ReplacementSpec() : ManagedSpec("peerpigeon.storage.queue-
 {
     protected static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    protected static string? WarningAt(TestPeer peer) => ViewOf(peer).Queue.Warning;
+    protected static string? WarningAt(TestPeer peer) => ViewOf(peer).Queue.Snapshot.Warning;
 
     protected string Replace(string name, TestPeer? admin = null) =>
         World.Run(() => (admin ?? Office).Mesh.Roster.InviteAsync(name, [], replace: true));

@@ -178,7 +178,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
         MeshProtocol.Refused refused = new(MeshErrors.StoreFull, fault);
         _phase = Phase.Unusable;
         Unload(refused);
-        _view.Queue.Warnings = _context.Mesh.Ports.Key is null ? [] : [fault];
+        _view.Queue.Snapshot = _view.Queue.Snapshot with { Warnings = _context.Mesh.Ports.Key is null ? [] : [fault] };
         RefuseStashed(refused);
         if (_loggedFault != fault)
             MeshLog.DocumentsUnusable.To(_context.Log, fault);

@@ -58,12 +58,6 @@ internal sealed class QueueMonitor
         QueueUsage usage = Measure();
         ScopedClock clock = _context.Clock;
         MonotonicTime at = clock.Now;
-        _context.Queue.Usage = () => usage with
-        {
-            Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
-            Subscribers = [.. usage.Subscribers.Select(subscriber => subscriber with { OldestAge = subscriber.OldestAge + (clock.Now - at) })],
-            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Now - at) })],
-        };
         string? held = _incoming.WarningOf(usage.Held);
         string? stall = _stalls.Review();
         string?[] warnings =
@@ -71,7 +65,7 @@ internal sealed class QueueMonitor
             OutgoingWarning(), StrandedWarning(), _former.DescribeAbandoned(_outbox.Table), RoleWarning(), held,
             BlockedTopics.WarningOf(usage.Blocked), _work.Warning ?? stall, _subscribers.Review(usage.Subscribers),
         ];
-        _context.Queue.Warnings = [.. warnings.OfType<string>()];
+        _context.Queue.Snapshot = new(UsageNow, [.. warnings.OfType<string>()]);
         if (held is not null && !_wasHolding)
             MeshLog.MessagesHeld.To(_context.Log, held);
         _wasHolding = held is not null;
@@ -81,6 +75,13 @@ internal sealed class QueueMonitor
             clock.Once(_stalls, delay, Publish);
         if (_subscribers.NextReview is { } wait)
             clock.Once(_subscribers, wait, Publish);
+
+        QueueUsage UsageNow() => usage with
+        {
+            Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
+            Subscribers = [.. usage.Subscribers.Select(subscriber => subscriber with { OldestAge = subscriber.OldestAge + (clock.Now - at) })],
+            Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Now - at) })],
+        };
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
             [.. depths.Select(depth => depth with { OldestAge = depth.OldestAge + (clock.Now - at) })];
@@ -106,11 +107,7 @@ internal sealed class QueueMonitor
         MeshLog.DocumentsUnusable.To(_context.Log, error);
     }
 
-    public void End()
-    {
-        _context.Queue.Usage = null;
-        _context.Queue.Warnings = [];
-    }
+    public void End() => _context.Queue.Snapshot = QueueSnapshot.NotLoaded;
 
     private string? OutgoingWarning()
     {

@@ -7,11 +7,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>The state of durable messaging that any thread may read. The durable actor updates it within a second of a change.</summary>
 internal sealed class QueueView
 {
-    /// <summary>Computes the usage from the latest snapshot, with ages as of now. Null until the messages have been loaded.</summary>
-    internal volatile Func<QueueUsage>? Usage;
-
-    /// <summary>Why an operator should look at the queues, such as a quota that is nearly reached, or messages that have failed.</summary>
-    internal volatile string[] Warnings = [];
+    /// <summary>A reader that reports both the usage and the warnings must read this once, so that they agree.</summary>
+    internal volatile QueueSnapshot Snapshot = QueueSnapshot.NotLoaded;
 
     /// <summary>The problems of messages in the state directories of replicas that no longer run.</summary>
     internal volatile string[] UnusedDirectories = [];
@@ -48,8 +45,11 @@ internal sealed class QueueView
     /// <summary>If every process has lost its state, only the outbox's database still has the subscribers that are off.</summary>
     public bool AwaitsStoredRegistry => HasOutbox && !HasRestoredRegistry;
 
-    /// <summary>All <see cref="Warnings"/>; null if there is none.</summary>
-    public string? Warning => Warnings is [_, ..] all ? string.Join(". ", all) : null;
+    /// <inheritdoc cref="QueueSnapshot.Usage" />
+    public Func<QueueUsage>? Usage => Snapshot.Usage;
+
+    /// <inheritdoc cref="QueueSnapshot.Warnings" />
+    public string[] Warnings => Snapshot.Warnings;
 
     public void SetRegistry(RegistrationSet registry)
     {
