@@ -13,7 +13,7 @@ import tempfile
 from statistics import median
 
 from business import Business
-from programs import HOOK, Program
+from programs import HOOK, NEW, Program
 from verdict import fail, note
 
 HEAP, ROWS = "bytes of live heap", "stored rows"
@@ -38,16 +38,17 @@ async def measure_heap(program: Program, leak: int = 0) -> int:
         return int.from_bytes(await reader.readexactly(8), "little")
 
 
-def count_rows(program: Program) -> int:
+async def count_rows(program: Program) -> int:
     """Counts the rows of all tables. A peer locks its databases, so they are copied while it is suspended."""
     with tempfile.TemporaryDirectory() as copy:
         program.process.send_signal(signal.SIGSTOP)
         try:
             os.waitid(os.P_PID, program.process.pid, os.WSTOPPED)
-            for path in glob.glob(f"{program.name}/*.db") + glob.glob(f"{program.name}/*.db-wal"):
-                shutil.copy(path, copy)
+            shutil.copytree(program.name, copy, dirs_exist_ok=True)
         finally:
             program.process.send_signal(signal.SIGCONT)
+        # The messages of one commit share a row, so the number of rows depends on timing. A downgrade gives each message its own.
+        await asyncio.to_thread(subprocess.run, ["dotnet", f"{NEW}/pigeon.dll", "downgrade", "--state", copy], capture_output=True, check=True)
         rows = 0
         for path in glob.glob(f"{copy}/*.db"):
             with contextlib.closing(sqlite3.connect(path)) as database:
@@ -78,7 +79,7 @@ async def check(business: Business, hub: Program, office: Program, shop: Program
             for program in hub, office, shop:
                 samples.setdefault((program.name, HEAP), []).append((total, await measure_heap(program, leaks[HEAP])))
             for program in office, shop:
-                samples.setdefault((program.name, ROWS), []).append((total, count_rows(program)))
+                samples.setdefault((program.name, ROWS), []).append((total, await count_rows(program)))
         for (name, what), points in samples.items():
             report = note if (slope(points) > LIMITS[what]) == is_planted else fail
             report(f"{name} gains {slope(points):.3f} {what} per operation, and "
