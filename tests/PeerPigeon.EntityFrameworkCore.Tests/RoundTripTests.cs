@@ -4,6 +4,7 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -43,6 +44,10 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
         shop.RetryDelay = TimeSpan.FromDays(1);
         await shop.StartAsync();
         await UntilAsync(() => shop.Mesh.FindMembers(office.Address).Count > 0);
+
+        // The relay looks for withdrawals when it first sees a waiting message. Without this one, that could be any of those below.
+        await shop.Mesh.EnqueueAsync(To.Tag("role", "absent"), "sales.a", 0, TimeSpan.FromDays(1));
+        await UntilAsync(() => SenderOf(shop).Sweep.HasCandidates);
 
         // The first messages also take the lease, and check the outcomes.
         List<int> costs = [];
@@ -215,6 +220,12 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
         }
 
         static string Describe(OutboxMessage row) => JsonSerializer.Serialize(row) + row.Options;
+    }
+
+    private static OutboxSender SenderOf(Site site)
+    {
+        IServiceProvider services = site.Machine.Services;
+        return site.Database.Use(db => services.GetRequiredService<OutboxService<Store>>().SenderOf(services, db).Sender);
     }
 
     private async Task<(Database, CommandCounter)> NewCountedDatabaseAsync(Provider provider)
