@@ -20,15 +20,15 @@ HEAP, ROWS = "bytes of live heap", "stored rows"
 # The most that each may grow for one operation. The self-test leaks three times as much.
 LIMITS = {HEAP: 16, ROWS: 0.002}
 # A sender lists its last 1,000 handled messages and caches 4,096 rows, which the warm-up must fill.
-# The heap varies by about 100 kB between samples, which shorter rounds could not tell from a leak.
+# A member's heap varies by about 100 kB between samples, which shorter rounds could not tell from a leak.
 SALES_PER_ROUND, WARM_UP_ROUNDS, ROUNDS = 750, 3, 4
 
 
 def build_hook() -> None:
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
     references = glob.glob(max(glob.glob(f"{root}/packs/Microsoft.NETCore.App.Ref/10.*")) + "/ref/net10.0/*.dll")
-    subprocess.run(["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-warnaserror", "-target:library", f"-out:{HOOK}",
-                    f"{os.path.dirname(__file__)}/StartupHook.cs", *(f"-r:{reference}" for reference in references)], check=True)
+    subprocess.run(["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-warnaserror", "-nullable", "-target:library",
+                    f"-out:{HOOK}", f"{os.path.dirname(__file__)}/StartupHook.cs", *(f"-r:{reference}" for reference in references)], check=True)
 
 
 async def measure_heap(program: Program, leak: int = 0) -> int:
