@@ -37,13 +37,20 @@ internal static class StartupHook
         }
     }
 
-    // The shared pool keeps a buffer of each size for each thread, and drops them by age. That is bounded, but varies by more than the leaks to find.
-    // The runtime has no public way to empty the pool. Rented buffers are not in it, so one that is never released still counts.
+    // The size of the shared pool varies by more than the leaks that the lab looks for, and the runtime has no public way to empty it.
+    // A rented buffer is not in the pool, so a leak of such buffers is still measured.
     private static void EmptyArrayPool()
     {
-        Array.Clear((Array)PoolField("_buckets"));
-        foreach (object thread in (IEnumerable)PoolField("_allTlsBuckets"))
-            Array.Clear((Array)thread.GetType().GetProperty("Key")!.GetValue(thread)!);
+        var perCoreBuffers = (Array)PoolField("_buckets");
+        Array.Clear(perCoreBuffers);
+
+        // The keys of this table are the threads' caches. Their element type is internal to the runtime.
+        foreach (object entry in (IEnumerable)PoolField("_allTlsBuckets"))
+        {
+            PropertyInfo key = entry.GetType().GetProperty("Key")!;
+            var perThreadBuffers = (Array)key.GetValue(entry)!;
+            Array.Clear(perThreadBuffers);
+        }
     }
 
     private static object PoolField(string name)
