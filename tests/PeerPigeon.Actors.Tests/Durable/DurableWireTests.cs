@@ -67,6 +67,41 @@ public sealed class DurableWireTests : DurableSpec
     }
 
     [Fact]
+    public void Addressee_is_appended_to_a_query_and_its_answer()
+    {
+        QueuePacket.Query query = new([Id]);
+        QueuePacket.Finished answer = new([Id]);
+        byte[] addressee = Convert.FromHexString(Edge.Id.ToString());
+        byte[] fromCustodian = (query with { Addressee = Edge.Id }).Encode().ToArray();
+        byte[] toCustodian = (answer with { Addressee = Edge.Id }).Encode().ToArray();
+
+        Assert.Equal([.. query.Encode().Span, .. addressee], fromCustodian);
+        Assert.Equal([.. answer.Encode().Span, .. addressee], toCustodian);
+        Assert.Equal(Edge.Id, Assert.IsType<QueuePacket.Query>(QueuePacket.Read(fromCustodian)).Addressee);
+        Assert.Equal(Edge.Id, Assert.IsType<QueuePacket.Finished>(QueuePacket.Read(toCustodian)).Addressee);
+        Assert.Null(QueuePacket.Read(toCustodian.AsMemory(..^1)));
+    }
+
+    [Fact]
+    public void Only_the_answer_of_its_sender_with_its_addressee_drops_a_copy()
+    {
+        TestPeer other = AddWithDisk("other");
+        Edge.Crash();
+        Pass(15);
+        QueuePacket.Finished answer = new([DurableId.Parse(Enqueue(1).MessageId)!]);
+        AwaitCopies(2);
+
+        Send(other, Carrier, answer with { Addressee = Edge.Id });
+        Send(Office, Carrier, answer);
+        Pass(5);
+        Assert.Equal(1, Bodies(Carrier));
+
+        Send(Office, Carrier, answer with { Addressee = Edge.Id });
+        Pass(5);
+        Assert.Equal(0, Bodies(Carrier));
+    }
+
+    [Fact]
     public void Registry_page_skips_malformed_entries_and_has_a_limit()
     {
         Registration[] malformed =

@@ -43,7 +43,7 @@ internal sealed class DurableQueues
         _addresses = new(context, _notes, new TemporaryAddressees(context));
         _former = new(context, _addresses);
         _receivers = new(context);
-        _forwarder = new(context, _addresses.IsV030);
+        _forwarder = new(context, _addresses.IsV030, IsInboxUnconfirmed);
         _held = new(context, _forwarder, Describe);
         _inbox = new(context, _held, _receivers, Describe);
         _outbox = new(context, _addresses, _forwarder, _held, Describe);
@@ -261,7 +261,9 @@ internal sealed class DurableQueues
             case QueuePacket.Release m: _held.OnRelease(member, m.Key); break;
             case QueuePacket.Resend: _forwarder.OnResend(member); break;
             case QueuePacket.Progress m: _outbox.OnProgress(member, m); break;
+            case QueuePacket.Query { Addressee: not null } m: _outbox.OnCustodianQuery(member, m, channel); break;
             case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
+            case QueuePacket.Finished { Addressee: { } addressee } m: _held.OnFinished(member, addressee, m.Ids); break;
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;
             case QueuePacket.Assign m when !_context.IsBlocked(member): _runner.OnAssign(member, m, age, channel); break;
             case QueuePacket.WorkReport m: _dispatcher.Assignments.OnReport(member, m); break;
@@ -269,6 +271,8 @@ internal sealed class DurableQueues
             case QueuePacket.RegistryPage m: _events.Sync.OnPage(member, m); break;
         }
     }
+
+    private bool IsInboxUnconfirmed(PeerId sender) => _inbox.Senders.GetValueOrDefault(sender) is { IsUnconfirmed: true };
 
     private void OnCommitFailed(string error)
     {

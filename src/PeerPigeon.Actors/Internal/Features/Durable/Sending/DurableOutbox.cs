@@ -276,6 +276,15 @@ internal sealed class DurableOutbox
     /// <summary>Whether the message that travels under this id is known to have finished.</summary>
     public bool HasFinished(DurableId id) => _context.Ledger.Get(OutcomeLedger.Own, id) != QueueState.Waiting;
 
+    /// <summary>Tells a custodian which of its copies are no longer needed, once their outcomes are on the disk.</summary>
+    public void OnCustodianQuery(PeerId custodian, QueuePacket.Query query, QueueSessions.Channel? channel)
+    {
+        if (_context.Journal.Fault is not null)
+            return;
+        QueuePacket.Finished answer = new([.. query.Ids.Where(IsReleased)]) { Addressee = query.Addressee };
+        _context.Journal.AfterCommit(() => _context.Send(custodian, answer, channel));
+    }
+
     public void Finish(OutgoingMessage? message, Outcome outcome)
     {
         if (message is null)
@@ -416,6 +425,14 @@ internal sealed class DurableOutbox
         if (to.MemberId is { } id && _context.Managed?.Access.DenyAddressee(id, topic) is { } denied)
             throw denied;
     }
+
+    // This clock alone must not expire a copy, and a successor may still need the copy of a removed addressee's dead letter.
+    private bool IsReleased(DurableId id) => _context.Ledger.Get(OutcomeLedger.Own, id) switch
+    {
+        QueueState.Waiting or QueueState.Expired => false,
+        QueueState.Dead => FindListed(id) is not ({ State: QueueState.Waiting } or { Outcome.Reason: AddresseeRemoved }),
+        _ => true,
+    };
 
     // No member keeps a copy for longer than the longest lifetime, unless this peer offers it again.
     private long CopiesEndAt(OutgoingMessage message) =>

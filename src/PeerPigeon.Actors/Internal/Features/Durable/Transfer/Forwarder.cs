@@ -13,10 +13,11 @@ internal sealed class Forwarder
     private long _lastRound;
     private bool _hadLinks = true;
 
-    public Forwarder(QueueContext context, Func<PeerId, bool> isV030)
+    public Forwarder(QueueContext context, Func<PeerId, bool> isV030, Func<PeerId, bool> isInboxUnconfirmed)
     {
         _context = context;
         IsV030 = isV030;
+        IsInboxUnconfirmed = isInboxUnconfirmed;
         context.Members.Changed += OnMembersChanged;
         context.Members.PresenceChanged += member =>
         {
@@ -42,6 +43,9 @@ internal sealed class Forwarder
 
     /// <summary>Whether a member was last seen with an older version.</summary>
     public Func<PeerId, bool> IsV030 { get; }
+
+    /// <summary>Whether the inbox still has to ask a sender about the messages that it has loaded.</summary>
+    public Func<PeerId, bool> IsInboxUnconfirmed { get; }
 
     public IEnumerable<ItemFlow> OwnMessages => _flows.Values.Where(flow => !flow.Key.IsNotices && flow.Key.From == _context.Self);
 

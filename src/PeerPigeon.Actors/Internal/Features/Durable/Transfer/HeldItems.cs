@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Runtime;
@@ -110,6 +111,14 @@ internal sealed class HeldItems
         Remove(Find(key));
         foreach (PeerId predecessor in _context.PredecessorsOf(key.To))
             Remove(Find(key with { To = predecessor }));
+    }
+
+    /// <summary>A sender has answered one of the <see cref="OutcomeQueries"/>.</summary>
+    public void OnFinished(PeerId sender, PeerId addressee, ImmutableArray<DurableId> ids)
+    {
+        foreach (DurableId id in ids)
+            Remove(Find(new ItemKey(sender, addressee, id)));
+        _forwarder.FindFlow(new FlowKey(sender, addressee, IsNotices: false))?.OnQueryAnswered(hasFreed: ids.Length > 0);
     }
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);

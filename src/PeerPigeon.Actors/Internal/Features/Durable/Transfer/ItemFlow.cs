@@ -30,6 +30,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private readonly object _replaceTimer = new();
     private PeerId[]? _chosen;      // at a custodian, null if the others are unknown
     private Transfer? _direct;
+    private OutcomeQueries? _queries;      // only for the messages of others
     private bool _isDepositDue, _isReplaceDue, _isReplicating, _isAwaited, _wasAwaited;
 
     // Whether the custodians are given the tail of an own flow. They have been given its whole window then.
@@ -167,6 +168,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         }
 
         _direct?.Stop();
+        _queries?.Stop();
         _custodians.ForEach(custodian => custodian.Stop());
         context.Clock.Cancel(this);
         context.Clock.Cancel(_replaceTimer);
@@ -239,8 +241,21 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             _direct.Start(_items, IsOwn || key.IsNotices || !context.Members.IsPresent(key.From) ? TimeSpan.Zero : HandOverDelay);
         }
 
+        if (!IsOwn && !key.IsNotices)
+            _queries ??= new(context, forwarder, this);
+        _queries?.Review();
         ReviewCustodians(isUrgent: false);
         ScheduleDeposit();
+    }
+
+    /// <inheritdoc cref="OutcomeQueries.OnAnswered" />
+    public void OnQueryAnswered(bool hasFreed) => _queries?.OnAnswered(hasFreed);
+
+    /// <summary>The later items in order, also the spilled ones.</summary>
+    public IEnumerable<QueueItem> After(RowPosition position)
+    {
+        IEnumerable<QueueItem> inWindow = _items.Where(item => item.Position > position);
+        return Tail is { } tail ? inWindow.Concat(tail.Rows.After(position).Select(tail.Read)) : inWindow;
     }
 
     public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();

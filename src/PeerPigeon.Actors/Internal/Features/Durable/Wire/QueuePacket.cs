@@ -90,8 +90,8 @@ internal abstract record QueuePacket
                 fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Deferred), ReadState(ref fields)),
             3 => new Release(ItemKey.Read(ref fields)),
             4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
-            5 => new Query(ReadIds(ref fields)),
-            6 => new Finished(ReadIds(ref fields)),
+            5 => new Query(ReadIds(ref fields)) { Addressee = ReadAddressee(ref fields) },
+            6 => new Finished(ReadIds(ref fields)) { Addressee = ReadAddressee(ref fields) },
             7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock())
             {
                 Subscriber = fields.Remaining.IsEmpty ? null : fields.ReadText(Registration.MaxNameBytes),
@@ -136,6 +136,8 @@ internal abstract record QueuePacket
         return [.. ids];
     }
 
+    private static PeerId? ReadAddressee(ref BinaryFieldReader fields) => fields.Remaining.IsEmpty ? null : fields.ReadPeer();
+
     private static ImmutableArray<Registration> ReadRegistrations(ref BinaryFieldReader fields)
     {
         ImmutableArray<Registration>.Builder entries = ImmutableArray.CreateBuilder<Registration>();
@@ -148,12 +150,14 @@ internal abstract record QueuePacket
         return entries.DrainToImmutable();
     }
 
-    private static void WriteIds(ArrayBufferWriter<byte> output, int type, ImmutableArray<DurableId> ids)
+    private static void WriteIds(ArrayBufferWriter<byte> output, int type, ImmutableArray<DurableId> ids, PeerId? addressee)
     {
         output.WriteNumber(type);
         output.WriteNumber(ids.Length);
         foreach (DurableId id in ids)
             id.Write(output);
+        if (addressee is { } member)
+            output.WritePeer(member);
     }
 
     /// <summary>Offers an item, with or without its body. The offers of a round are numbered from 0, and are accepted only without gaps.</summary>
@@ -244,13 +248,19 @@ internal abstract record QueuePacket
     /// <summary>Asks a sender which of its messages have finished. Without ids, it checks that a worker is alive.</summary>
     public sealed record Query(ImmutableArray<DurableId> Ids) : QueuePacket
     {
-        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 5, Ids);
+        /// <summary>From a custodian: the addressee of its copies. Senders up to version 0.7.0 ignore it.</summary>
+        public PeerId? Addressee { get; init; }
+
+        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 5, Ids, Addressee);
     }
 
     /// <summary>Answers a <see cref="Query"/>.</summary>
     public sealed record Finished(ImmutableArray<DurableId> Ids) : QueuePacket
     {
-        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
+        /// <summary>That of the query. With it, the ids are only those whose copies a custodian may drop.</summary>
+        public PeerId? Addressee { get; init; }
+
+        public override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids, Addressee);
     }
 
     /// <summary>To a holder: the addressee has lost a message that it had stored, or wants those that it has deferred.</summary>
