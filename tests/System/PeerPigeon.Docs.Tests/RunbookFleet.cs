@@ -40,14 +40,14 @@ internal sealed class RunbookFleet
     /// <summary>Runs <c>pigeon</c> in an operator's shell, which has the machine's latest URL also while the service is stopped.</summary>
     /// <param name="machine">The machine.</param>
     /// <param name="arguments">The arguments.</param>
-    /// <param name="typed">The input at a terminal; null in a script.</param>
+    /// <param name="typed">What the operator types; null in a script, which shares the terminal.</param>
     public async Task<(int Code, string Output, string Error)> RunAsync(string machine, string[] arguments, string? typed = null)
     {
         using Screen output = new(), error = new();
         using MemoryStream input = new(Encoding.UTF8.GetBytes(typed ?? ""));
         int code = await PigeonProgram.RunAsync(arguments, new CliEnvironment
         {
-            In = input, Out = output, Error = error, InIsTerminal = typed is not null, ErrorIsTerminal = typed is not null,
+            In = input, Out = output, Error = error, InIsTerminal = true, ErrorIsTerminal = true, IsScripted = typed is null,
             Variable = name => name switch { "PIGEON_NODE" => _urls[machine], "PIGEON_TOKEN" => Token, _ => null },
         });
         return (code, string.Join('\n', output.Lines), string.Join('\n', error.Lines));

@@ -35,7 +35,6 @@ public sealed class PublishedStateTests(Feed feed)
     }
 
     [Theory]
-    [InlineData("test-fixture", "<IsTestProject>true</IsTestProject>", true)]
     [InlineData("kept-fixture", "<PeerPigeonExcludeState>false</PeerPigeonExcludeState>", true)]
     [InlineData("dropped-fixture", "", false)]
     public async Task Requested_state_directory_is_copied_or_reported(string name, string property, bool isCopied)
@@ -44,13 +43,35 @@ public sealed class PublishedStateTests(Feed feed)
             <PropertyGroup>{property}</PropertyGroup>
             <ItemGroup><None Update="till/**" CopyToOutputDirectory="PreserveNewest" /></ItemGroup>
             """;
-        (string, string)[] files = [("Program.cs", "return 0;"), ("till/peer.json", "{}"), ("till/preferences.json", "{}"), ("till/records.db", "")];
+        (string, string)[] files = [("Program.cs", "return 0;"), .. StateIn("till")];
         string project = feed.WriteProject(name, "Microsoft.NET.Sdk", items, files, ("PeerPigeon.Actors", null));
 
         string output = await Feed.DotnetAsync(project, "build", "-c", "Release");
 
         Assert.Equal(isCopied, FilesIn(project, "bin").Contains("peer.json", StringComparer.Ordinal));
         Assert.Equal(!isCopied, output.Contains(FixtureWarning, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Trait("Tier", "Commit")]
+    public async Task Test_project_copies_and_embeds_its_state_fixture()
+    {
+        const string Items = """
+            <PropertyGroup><IsTestProject>true</IsTestProject></PropertyGroup>
+            <ItemGroup>
+              <None Update="copied/**" CopyToOutputDirectory="PreserveNewest" />
+              <EmbeddedResource Include="embedded/**" LogicalName="%(Filename)%(Extension)" />
+            </ItemGroup>
+            """;
+        const string ListResources = """System.Console.Write(string.Join(' ', typeof(Program).Assembly.GetManifestResourceNames()));""";
+        (string, string)[] files = [("Program.cs", ListResources), .. StateIn("copied"), .. StateIn("embedded")];
+        string project = feed.WriteProject("test-fixture", "Microsoft.NET.Sdk", Items, files, ("PeerPigeon.Actors", null));
+
+        string output = await Feed.DotnetAsync(project, "run", "-c", "Release");
+
+        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net10.0/copied"), StringComparer.Ordinal);
+        Assert.Contains("peer.json", output, StringComparison.Ordinal);
+        Assert.DoesNotContain(FixtureWarning, output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,6 +123,9 @@ public sealed class PublishedStateTests(Feed feed)
         Assert.DoesNotContain("cleaned.dll", FilesIn(project, "bin"), StringComparer.Ordinal);
         Assert.Equal(await File.ReadAllTextAsync($"{project}/state/peer.json"), await File.ReadAllTextAsync($"{project}/bin/Release/net10.0/state/peer.json"));
     }
+
+    private static (string, string)[] StateIn(string folder) =>
+        [($"{folder}/peer.json", "{}"), ($"{folder}/preferences.json", "{}"), ($"{folder}/records.db", "")];
 
     private static Task<string> PublishAsync(string project) =>
         Feed.DotnetAsync(project, "publish", "--no-restore", "-c", "Release", "-o", "bin/published");
