@@ -43,9 +43,7 @@ jobs:
         if: failure()
         with:
           name: results-linux
-          path: |
-            artifacts/ci/logs
-            artifacts/ci/trx
+          path: artifacts/ci/logs
 
   test:
     name: ${{ matrix.name }}

@@ -17,7 +17,7 @@ public sealed class LabFileTests : IDisposable
     [Fact]
     public void Shipped_lab_files_are_valid_and_mention_their_own_name()
     {
-        Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
+        Environment.SetEnvironmentVariable("PIGEON_PREVIOUS", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
         string[] files = ShippedLabs;
         Assert.NotEmpty(files);
         Assert.All(files, file => Assert.Equal(Path.GetFileNameWithoutExtension(file), LabFile.Read(new(file)).Name));
@@ -29,7 +29,7 @@ public sealed class LabFileTests : IDisposable
     [Fact]
     public void Shipped_labs_allow_a_slow_machine_a_minute_for_each_step()
     {
-        Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
+        Environment.SetEnvironmentVariable("PIGEON_PREVIOUS", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
         IEnumerable<LabStep> steps = ShippedLabs.SelectMany(file => LabFile.Read(new(file)).Steps);
         Assert.DoesNotContain(steps, step => step.Within > TimeSpan.Zero && step.Within < TimeSpan.FromMinutes(1));
     }

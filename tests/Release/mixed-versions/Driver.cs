@@ -1,5 +1,4 @@
-// A peer that reads one JSON command a line and answers each. It is built against two versions, so it uses only the API of 0.2.0,
-// or with RECORDS_ONLY that of 0.1.0.
+// A peer that reads one JSON command a line and answers each. It is built against both versions.
 using Akka.Hosting;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
@@ -45,9 +44,6 @@ async Task<JObject> RunAsync(string verb, string name, JToken value)
         case "lookup": return new() { ["value"] = (await peer.Dht.GetAsync(name))?.Value };
     }
 
-#if RECORDS_ONLY
-    return new() { ["refused"] = "this version has no documents" };
-#else
     IMeshStorage storage = peer.Storage;
     StoreOptions shared = new() { Space = DocumentSpace.Shared };
     await (verb switch
@@ -76,5 +72,4 @@ async Task<JObject> RunAsync(string verb, string name, JToken value)
     all["set"] = new JArray(await storage.Set("set").GetAsync());
     all["counter"] = await storage.Counter("counter").GetAsync();
     return all;
-#endif
 }

@@ -1,4 +1,4 @@
-// A peer that reads one JSON command a line and answers each. It is built against two versions, with NEW defined for the later one.
+// A peer that reads one JSON command a line and answers each. It is built against both versions.
 using System.Collections.Concurrent;
 using Akka.Hosting;
 using Newtonsoft.Json;
@@ -17,13 +17,8 @@ await host.StartAsync();
 IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
 ConcurrentQueue<string> received = new();
 await using IAsyncDisposable handler = peer.Handle<string, string>("echo", (request, _) => Task.FromResult($"{name}:{request}"));
-#if NEW
 CallOptions options = new() { Headers = new System.Collections.Generic.Dictionary<string, string> { ["from"] = name } };
 ReceiveOptions subscription = new() { Group = name.StartsWith("worker") ? "workers" : null };
-#else
-CallOptions options = new();
-ReceiveOptions subscription = new();
-#endif
 _ = Task.Run(async () =>
 {
     await foreach (TopicMessage<int> message in peer.SubscribeAsync<int>("numbers", subscription))

@@ -1,5 +1,5 @@
 // A replica of a shop with an outbox, or the office with an inbox. It reads one JSON command a line and answers each.
-// NEW is defined unless it is built against 0.6.0.
+// It is built against both versions.
 using System.Threading;
 using Microsoft.EntityFrameworkCore;
 using Newtonsoft.Json;
@@ -52,8 +52,6 @@ static async Task<JToken> RunAsync(IServiceProvider services, string verb, strin
         return new JArray(await db.Set<OutboxMessage>().OrderBy(row => row.Sequence).Select(row => (int)row.State).ToArrayAsync());
 
     MeshOutbox<Store> outbox = services.GetRequiredService<MeshOutbox<Store>>();
-    if (verb == "retry")
-        return await outbox.RetryAllAsync(db);
     outbox.Add(db, To.Any, "sales", number, OptionsOf(verb, text));
     return await db.SaveChangesAsync();
 }
@@ -61,11 +59,9 @@ static async Task<JToken> RunAsync(IServiceProvider services, string verb, strin
 static CallOptions? OptionsOf(string verb, string text) => verb switch
 {
     "plain" => null,
-#if NEW
     "keyed" => new CallOptions { OrderingKey = text },
     "scheduled" => new CallOptions { NotBefore = DateTimeOffset.FromUnixTimeSeconds(long.Parse(text)) },
-#endif
-    _ => throw new ArgumentOutOfRangeException(nameof(verb), verb, "not a command of this version"),
+    _ => throw new ArgumentOutOfRangeException(nameof(verb), verb, "not a command"),
 };
 
 record Booking(int Sale, int Id = 0);

@@ -1,4 +1,4 @@
-// A peer with a state directory that reads one JSON command a line and answers each. NEW is defined unless it is built against 0.3.0.
+// A peer with a state directory that reads one JSON command a line and answers each. It is built against both versions.
 // It appends the messages that it handles to STATE.handled, and the numbers that its stream has enqueued to STATE.accepted.
 using System.IO;
 using Akka.Hosting;
@@ -47,17 +47,14 @@ async Task<JToken> RunAsync(string verb, string text, int number)
         case "enqueue": return (await peer.EnqueueAsync(To.Name(text), "orders", number, lifetime)).MessageId;
         case "copies": await peer.Storage.WaitForCopiesAsync(1, timeout); return true;
         case "receipt": await peer.WaitForReceiptAsync(text); return true;
-#if NEW
         case "stream": _ = StreamAsync(To.Name(text), number); return true;
         case "waiting":
             QueueUsage usage = await peer.Queue.GetUsageAsync();
             return usage.Outgoing.Concat(usage.Incoming).Concat(usage.Custody).Sum(depth => depth.Waiting);
-#endif
         default: return await peer.AskAsync<int>(To.Name(text), "echo", number) == number;
     }
 }
 
-#if NEW
 // Enqueues consecutive numbers below a limit. After a crash it repeats the call that was interrupted.
 async Task StreamAsync(To to, int limit)
 {
@@ -68,4 +65,3 @@ async Task StreamAsync(To to, int limit)
         File.AppendAllText(accepted, $"{number}\n");
     }
 }
-#endif

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The longest list of capabilities at a hub and a server of 0.4.0 or later, as real processes on loopback (docs/internals/test-suites.md).
+"""The longest list of capabilities at a hub and a server of the previous release, as real processes (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/capabilities.py OLD NEW
 

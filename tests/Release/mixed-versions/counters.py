@@ -100,7 +100,7 @@ def play(old: str, new: str, root: str) -> None:
 
     for member in (laptop, heir):
         with member:
-            assert "can count twice" in member.store("import", old_backup), "an old file imports without a warning"
+            assert not member.store("import", old_backup), "the import warns"
     with office, laptop, heir:
         expect(100, "two lone peers have imported an old file", office, laptop, heir)
         office.store("import", backup)

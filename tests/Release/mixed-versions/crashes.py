@@ -76,7 +76,7 @@ if len(sys.argv) < 2:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     try:
-        play(build(sys.argv[1], f"{directory}/bin", "QueueDriver.cs", "NEW"), start_hub(sys.argv[1]), directory,
+        play(build(sys.argv[1], f"{directory}/bin", "QueueDriver.cs"), start_hub(sys.argv[1]), directory,
              int((sys.argv[2:] or [200])[0]), random.Random(int((sys.argv[3:] or [1])[0])))
     finally:
         stop_all()

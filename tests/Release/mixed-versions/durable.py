@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages between this version and 0.3.0 or later, as real processes on loopback (docs/internals/test-suites.md).
+"""Durable messages between this version and the previous release, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/durable.py OLD NEW [CASE...]
 
@@ -54,8 +54,7 @@ class Network:
 
     def end(self) -> None:
         for member in self.members:
-            if member.driver == built["new"]:
-                until(lambda: member("waiting") == 0, lambda: f"{member.state} still holds {member('waiting')} messages")
+            until(lambda: member("waiting") == 0, lambda: f"{member.state} still holds {member('waiting')} messages")
         for member in self.members:
             member.kill()
 
@@ -86,7 +85,7 @@ if len(sys.argv) < 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     try:
-        built = {name: build(binaries, f"{directory}/{name}", "QueueDriver.cs", name.upper()) for name, binaries in zip(("old", "new"), sys.argv[1:])}
+        built = {name: build(binaries, f"{directory}/{name}", "QueueDriver.cs") for name, binaries in zip(("old", "new"), sys.argv[1:])}
         hub = start_hub(sys.argv[2])
         mixed = ["-".join(versions) for versions in itertools.product(built, repeat=3) if len(set(versions)) > 1]
         for one in sys.argv[3:] or [*mixed, "upgrade-old", "upgrade-new"]:

@@ -1,17 +1,16 @@
 #!/usr/bin/env python3
-"""Events beside an older member, and through a rollback of their publisher (docs/internals/test-suites.md).
+"""Events between this version and the previous release, and through an upgrade of their publisher (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/events.py OLD NEW
 
-OLD and NEW are directories with a built pigeon.dll. Exit 0: the older version gets and sends no event, and none is lost.
+OLD and NEW are directories with a built pigeon.dll. Exit 0: the subscribers of both versions handle every event, in the order of its key.
 """
 import glob
 import json
-import subprocess
 import sys
 import tempfile
 
-from peers import JsonPeer, expect, start_hub, stop_all, until
+from peers import JsonPeer, expect, expect_no_downgrade, start_hub, stop_all, until
 
 PAID = "order.paid"
 
@@ -22,68 +21,47 @@ def start(binaries: str, name: str, *known: str) -> JsonPeer:
     return peer
 
 
-def start_billing(new: str) -> JsonPeer:
-    billing = start(new, "billing", "older")
-    billing("serve", topic=PAID, subscriber="billing")
-    billing("waitUntilSubscribed")
-    return billing
+def subscribe(binaries: str, name: str) -> JsonPeer:
+    subscriber = start(binaries, name)
+    subscriber("serve", topic=PAID, subscriber=name)
+    subscriber("waitUntilSubscribed")
+    return subscriber
 
 
-def handle(peer: JsonPeer, content: object) -> dict:
-    request = peer.wait_for("request", topic=PAID, content=content)
-    peer("answer", requestId=request["requestId"], content=None)
-    return request
+def publish(publisher: JsonPeer, numbers: range) -> dict[int, str]:
+    return {number: publisher.enqueue(PAID, number, subscribers=True, orderingKey="order-1") for number in numbers}
 
 
-def downgrade(new: str) -> subprocess.CompletedProcess[str]:
-    command = ["dotnet", f"{new}/pigeon.dll", "downgrade", "--state", f"{root}/ordering"]
-    return subprocess.run(command, capture_output=True, text=True, check=False)
+def expect_handled(publisher: JsonPeer, subscribers: dict[str, JsonPeer], events: dict[int, str]) -> None:
+    for name, subscriber in subscribers.items():
+        for number, event in events.items():
+            request = subscriber.wait_for("request", topic=PAID, content=number)
+            expect("the event and its subscriber", (request["messageId"], request["subscriber"]), (event, name))
+            subscriber("answer", requestId=request["requestId"], content=None)
+        expect(f"the events at {name}", [request["content"] for request in subscriber.received(PAID, "request")], list(events))
+    for event in events.values():
+        publisher.expect_state(event, "handled")
 
 
 def play(old: str, new: str) -> None:
-    older = start(old, "older")
-    older("serve", topic=PAID)
-    older("subscribe", topic=PAID, group="billing")
-    billing, ordering = start_billing(new), start(new, "ordering", "older", "billing")
-    first = ordering.enqueue(PAID, 0, subscribers=True)
-    expect("the subscriber of the event", handle(billing, 0)["subscriber"], "billing")
-    ordering.expect_state(first, "handled")
-    until(lambda: '"billing"' in json.dumps(older("members")), "the older member does not list the replica")
-    asked = older.send("ask", to="billing", topic=PAID, content="request")
-    expect("the subscriber of a request", handle(billing, "request")["subscriber"], None)
-    older.result(asked)
-    print("ok   the earlier version shares the network, and uses the subscriber's handler", flush=True)
+    versions = {"billing": old, "shipping": new}
+    subscribers = {name: subscribe(binaries, name) for name, binaries in versions.items()}
+    ordering = start(old, "ordering", *versions)
+    expect_handled(ordering, subscribers, publish(ordering, range(3)))
+    print("ok   the events of the previous release reach both versions", flush=True)
 
-    billing("quit")
-    waiting = [ordering.enqueue(PAID, number, subscribers=True, orderingKey="order-1") for number in (1, 2)]
-    waiting.append(ordering.enqueue(PAID, 3, subscribers=True))
-    named = ordering.enqueue(PAID, "named", to="older")
-    handle(older, "named")
-    ordering.expect_state(named, "handled")
+    for subscriber in subscribers.values():
+        subscriber("quit")
+        subscriber.process.wait()
+    waiting = publish(ordering, range(3, 6))
     ordering.kill()
-    refused = downgrade(new)
-    expect(f"the downgrade names the events in {refused.stderr!r}", "with subscribers" in refused.stderr and PAID in refused.stderr, True)
-    expect("its exit code", refused.returncode, 1)
-
-    billing, ordering = start_billing(new), start(old, "ordering", "older", "billing")
-    during = ordering.enqueue(PAID, "during the rollback", to="older")
-    handle(older, "during the rollback")
-    ordering.expect_state(during, "handled")
-    ordering.kill()
-    expect("events that the earlier version has sent", billing.received(PAID, "request"), [])
-    print("ok   the earlier version sends no event", flush=True)
-
+    expect_no_downgrade(new, f"{root}/ordering", "with subscribers")
     ordering = start(new, "ordering")
-    for number, event in enumerate(waiting, 1):
-        expect("the id of the event", handle(billing, number)["messageId"], event)
-        ordering.expect_state(event, "handled")
-    received = older.received(PAID, "request") + older.received(PAID)
-    expect("what the older member has received", [one["content"] for one in received], ["named", "during the rollback"])
-    expect("errors of the older member", [event for event in older.events if event["event"] == "error"], [])
+    waiting |= publish(ordering, range(6, 9))
+    subscribers = {name: subscribe(binaries, name) for name, binaries in versions.items()}
+    expect_handled(ordering, subscribers, waiting)
     expect("reported damage", glob.glob(f"{root}/*/*.losses") + glob.glob(f"{root}/*/*.damaged-*"), [])
-    ordering.kill()
-    expect("the exit code of the next downgrade", downgrade(new).returncode, 0)
-    print("ok   the next upgrade delivers them, and the older member has had none", flush=True)
+    print("ok   the upgraded publisher delivers the waiting events before its own", flush=True)
 
 
 if len(sys.argv) != 3:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service in fallback, of this version and of 0.4.0, as real processes on loopback (docs/internals/test-suites.md).
+"""A service in fallback, of this version and of the previous release, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/fallback.py OLD NEW
 
@@ -42,7 +42,7 @@ if len(sys.argv) != 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     binaries = dict(zip(("old", "new"), sys.argv[1:]))
-    built = {name: build(path, f"{directory}/{name}", "MessagingDriver.cs", name.upper()) for name, path in binaries.items()}
+    built = {name: build(path, f"{directory}/{name}", "MessagingDriver.cs") for name, path in binaries.items()}
     for service_version, hub_version in itertools.product(binaries, repeat=2):
         try:
             play(built["new"], built[service_version], start_hub(binaries[hub_version]))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Administration of a managed network that has a member of 0.4.0, as real processes on loopback (docs/internals/test-suites.md).
+"""Administration of a managed network that has members of the previous release, as real processes (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/managed.py OLD NEW
 
@@ -13,7 +13,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.request
 from typing import Any
 
 from peers import HANG_GUARD, JsonPeer, expect, start_hub, stop_all, until
@@ -26,13 +25,6 @@ def pigeon(*arguments: str, at: JsonPeer | None = None, status: int = 0) -> str:
     done = subprocess.run(["dotnet", f"{new}/pigeon.dll", *arguments, *node], capture_output=True, text=True, timeout=HANG_GUARD)
     expect(f"the exit code of {arguments}, {done.stderr}", done.returncode, status)
     return done.stdout + done.stderr
-
-
-def health(peer: JsonPeer) -> str:
-    request = urllib.request.Request(
-        f"{peer.wait_for('ready')['http'].rstrip('/')}/health/ready", headers={"Authorization": f"Bearer {os.environ['PIGEON_TOKEN']}"})
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=HANG_GUARD) as response:
-        return str(json.load(response)["queue"].get("detail"))
 
 
 def write(name: str, text: str) -> str:
@@ -104,9 +96,6 @@ def replace_both_ends(office: JsonPeer, shop: JsonPeer) -> None:
     kiosk.kill()
     office("invite", name="kiosk", replace=True)
     desk = admit(office, "desk", "admin", state="new-desk", binaries=old, replace=True)
-    until(lambda: "upgrade 'desk'" in health(office), "the copy that a successor of 0.4.0 cannot take is not reported")
-    desk.kill()
-    desk = start("new-desk")
     desk("subscribe", topic="sales")
     until(lambda: "encrypted" in pigeon("queue", "list", "--incoming", "--json", at=desk), "the successor does not get the copy")
     expect("a mistyped directory", "has no peer.json" in pigeon("queue", "decrypt", f"{root}/deks", at=desk, status=2), True)
@@ -120,21 +109,16 @@ def replace_both_ends(office: JsonPeer, shop: JsonPeer) -> None:
 
 def run_the_fleet(office: JsonPeer, shop: JsonPeer) -> None:
     for name, *entries in ("hubs", f"{hub}/", f"{hub}/spare"), ("servers", "office"):
-        expect(f"who cannot follow the {name}", "upgraded: shop\n" in pigeon(name, "set", *entries, at=office), True)
+        pigeon(name, "set", *entries, at=office)
         expect(f"the signed {name}", office("roster")[name], entries)
-        agree(f"the {name} are set, and the older member is named", office, shop, "laptop office shop")
+        until(lambda: shop("roster")[name] == entries, f"the older member does not get the {name}")
     for verb in ["status"], ["queue", "retry", "--all"]:
-        refusal = pigeon(*verb, "--member", "shop", at=office, status=1)
-        expect(f"{verb} for the older member", "'shop' is online, but runs version 0.4.0" in refusal, True)
-    refusal = pigeon("queue", "retry", "--all", "--member", "office", at=shop, status=1)
-    expect("a remote retry through the older member", "older version" in refusal, True)
-
-    # The older member cannot answer a ping, so the round trip is that of its link.
+        pigeon(*verb, "--member", "shop", at=office)
     expect("a ping of the older member", "pong from shop " in pigeon("ping", "shop", at=office), True)
     expect("the members at the older member", "office" in pigeon("members", at=shop), True)
     expect("the servers that are cleared", office("servers", servers=[])["offline"], ["laptop"])
     pigeon("hubs", "clear", at=office)
-    agree("the older member is named by ping and status, and the lists are cleared", office, shop, "laptop office shop")
+    agree("the older member is operated remotely, and follows the signed lists", office, shop, "laptop office shop")
 
 
 def play() -> None:

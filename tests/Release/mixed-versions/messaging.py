@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Topics and requests between this version and 0.3.0, as real processes on loopback (docs/internals/test-suites.md).
+"""Topics and requests between this version and the previous release, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/messaging.py OLD NEW
 
@@ -40,9 +40,9 @@ def play(versions: dict[str, list[str]], hub: str, left: str, middle: str | None
 
 
 def share(versions: dict[str, list[str]], hub: str) -> None:
-    """An old publisher knows no groups, and sends every message to both workers."""
+    """The workers of one group have different versions."""
     publisher, *workers = [Peer(name, versions[version] + [hub, name, "group", "webrtc"])
-                           for name, version in (("publisher", "old"), ("worker-1", "new"), ("worker-2", "new"))]
+                           for name, version in (("publisher", "old"), ("worker-1", "old"), ("worker-2", "new"))]
     for sender, receiver in itertools.permutations([publisher, *workers], 2):
         until(lambda: sender("ask", receiver.name, "").startswith(receiver.name), f"{sender.name} gets no answer from {receiver.name}")
     for number in range(MESSAGES):
@@ -58,8 +58,7 @@ if len(sys.argv) != 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     try:
-        built = {name: build(binaries, f"{directory}/{name}", "MessagingDriver.cs", name.upper())
-                 for name, binaries in zip(("old", "new"), sys.argv[1:])}
+        built = {name: build(binaries, f"{directory}/{name}", "MessagingDriver.cs") for name, binaries in zip(("old", "new"), sys.argv[1:])}
         old_hub, new_hub = map(start_hub, sys.argv[1:])
         play(built, new_hub, "old", None, "new")
         play(built, old_hub, "new", None, "old")

@@ -53,7 +53,7 @@ def start_hub(binaries: str, port: int = 0) -> str:
     return "ws://" + next(found.group() for line in server.stdout or [] if (found := re.search(r"127\.0\.0\.1:\d+", line)))
 
 
-def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER", host: str = "pigeon") -> list[str]:
+def build(binaries: str, into: str, driver: str, host: str = "pigeon") -> list[str]:
     """Compiles a driver beside a version's libraries, and returns the command that runs it with the dependencies of the program `host`."""
     shutil.copytree(binaries, into)
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
@@ -65,7 +65,7 @@ def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER", host: s
             usings.write(f"global using {name};\n")
     subprocess.run(
         ["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
-         f"-define:{symbol}", f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
+         f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
         + [f"-r:{reference}" for reference in references], check=True)
     return ["dotnet", "exec", "--runtimeconfig", f"{into}/{host}.runtimeconfig.json", "--depsfile", f"{into}/{host}.deps.json", f"{into}/driver.dll"]
 
@@ -137,6 +137,13 @@ class JsonPeer:
     def kill(self) -> None:
         self.process.kill()
         self.process.wait()
+
+
+def expect_no_downgrade(binaries: str, state: str, obstacle: str) -> None:
+    """`pigeon downgrade` must refuse a state that its target version would misread."""
+    refused = subprocess.run(["dotnet", f"{binaries}/pigeon.dll", "downgrade", "--state", state], capture_output=True, text=True, check=False)
+    expect(f"the downgrade names its obstacle in {refused.stderr!r}", obstacle in refused.stderr, True)
+    expect("its exit code", refused.returncode, 1)
 
 
 def expect(what: str, actual: Any, expected: Any) -> None:

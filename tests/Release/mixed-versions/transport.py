@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Large values between this version and 0.4.0 or later, as real processes on loopback (docs/internals/test-suites.md).
+"""Large values between this version and the previous release, as real processes on loopback (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/transport.py OLD NEW
 

@@ -19,8 +19,8 @@ ROUNDS_PER_STEP = 4
 class Member:
     """A peer with an application that writes without pause. It writes only its own names, so the expected values are exact."""
 
-    def __init__(self, name: str, command: list[str], has_documents: bool) -> None:
-        self.name, self.arguments, self.has_documents = name, command[-2:], has_documents
+    def __init__(self, name: str, command: list[str]) -> None:
+        self.name, self.arguments = name, command[-2:]
         self.peer, self.lock = Peer(name, command), threading.Lock()
         self.id: str = self.peer("id")["id"]
         self.reader = self
@@ -37,8 +37,6 @@ class Member:
             number, text = self.rounds, str(self.rounds)
             if "refused" not in self.peer("record", self.name, number):
                 self.record = number
-            if not self.has_documents:
-                return
             # Each name is created, edited, deleted and created again, so all of these straddle restarts and upgrades.
             self.change("put", f"{self.name}-{number % 5}", text), self.change("put", f"{self.name}-{(number + 4) % 5}", text)
             self.change("delete", f"{self.name}-{(number + 1) % 5}", None)
@@ -59,12 +57,12 @@ class Member:
         self.call(verb, name, text or 0)
         self.shared = {key: value for key, value in (self.shared | {prefix + name: text}).items() if value is not None}
 
-    def restart(self, command: list[str], has_documents: bool, is_killed: bool) -> None:
+    def restart(self, command: list[str], is_killed: bool) -> None:
         with self.lock:
             if is_killed:
                 self.peer.process.kill()
             self.peer.process.communicate()
-            self.peer, self.has_documents = Peer(self.name, command + self.arguments), has_documents
+            self.peer = Peer(self.name, command + self.arguments)
             assert self.peer("id")["id"] == self.id, f"{self.name} has lost its id"
             self.peer("connect")
 
@@ -72,8 +70,6 @@ class Member:
         records = {other.name: self.peer("lookup", other.name).get("value") for other in members}
         if any(records[other.name] is None or records[other.name] < other.record for other in members if other.record):
             return f"{self.name} reads the records {records}"
-        if not self.has_documents:
-            return ""
         expected: dict[str, Any] = {"set": [], "counter": sum(other.added for other in members)} | self.private
         for other in members:
             expected |= other.shared | {name: text for name, text in other.private.items() if other.is_granted and other.reader is self and "diary" in name}
@@ -103,13 +99,11 @@ def step(members: list[Member], what: str, *actions: Any) -> None:
 
 
 def play(old_binaries: str, new_binaries: str, root: str) -> None:
-    with open(f"{old_binaries}/PeerPigeon.Actors.dll", "rb") as library:
-        had_documents = b"IMeshStorage" in library.read()
-    old = build(old_binaries, f"{root}/old", "Driver.cs", "DRIVER" if had_documents else "RECORDS_ONLY")
+    old = build(old_binaries, f"{root}/old", "Driver.cs")
     new = build(new_binaries, f"{root}/new", "Driver.cs")
     hub = start_hub(old_binaries)
     hub_process = processes[-1]
-    members = [Member(name, old + [hub, f"{root}/{name}"], had_documents) for name in "abc"]
+    members = [Member(name, old + [hub, f"{root}/{name}"]) for name in "abc"]
     for member, reader in zip(members, members[1:] + members[:1]):
         member.reader = reader
 
@@ -118,14 +112,14 @@ def play(old_binaries: str, new_binaries: str, root: str) -> None:
         hub_process.wait()
         start_hub(new_binaries, int(hub.rsplit(":", 1)[1]))
 
-    step(members, "the old version, with a restart", lambda: None, lambda: members[0].restart(old, had_documents, is_killed=False))
+    step(members, "the old version, with a restart", lambda: None, lambda: members[0].restart(old, is_killed=False))
     for index, member in enumerate(members):
         step(members, f"{member.name} is upgraded, and killed once",
-             lambda: member.restart(new, True, is_killed=index == 1), lambda: member.restart(new, True, is_killed=True))
+             lambda: member.restart(new, is_killed=index == 1), lambda: member.restart(new, is_killed=True))
         if index == 0:
             expect_quiet(*(one.peer for one in members))
             step(members, "the hub is upgraded", upgrade_hub)
-    step(members, "all restart", *(lambda one=one: one.restart(new, True, is_killed=False) for one in members))
+    step(members, "all restart", *(lambda one=one: one.restart(new, is_killed=False) for one in members))
     assert all(member.is_granted for member in members), "a private document was never granted"
     expect_quiet(*(one.peer for one in members))
 

@@ -27,9 +27,6 @@ if [[ ${#names[@]} -eq 0 ]]; then
   for patch in tests/Release/mutants/*.patch; do names+=("$(basename "$patch" .patch)"); done
 fi
 
-# A patch for the lifetime scenario names its plan in its first line.
-plan() { sed -n '1s/^plan: //p' "tests/Release/mutants/$1.patch"; }
-
 # A patch for IsolationTests names the rule that it breaks there.
 rule() { sed -n '1s/^rule: //p' "tests/Release/mutants/$1.patch"; }
 
@@ -53,35 +50,21 @@ build_mutant() {
 
 # Prints a scenario's first violation, or else its result. One process runs all seeds, because its start takes longer than most seeds.
 simulate() {
-  local name=$1 scenario=$2 options=()
-  case $scenario in
-    attack) options=(--plan impersonate --nodes 30) ;;
-    lifetime) options=(--plan "$(plan "$name")") ;;
-  esac
-  exec 3< <(exec dotnet "$scratch/mutant/pigeon.dll" sim "$scenario" "${options[@]}" --seeds "$seeds" --json 2>"$scratch/errors.log")
+  local scenario=$1
+  exec 3< <(exec dotnet "$scratch/mutant/pigeon.dll" sim "$scenario" --seeds "$seeds" --json 2>"$scratch/errors.log")
   local simulation=$!
   grep -m1 -E '"checker":|"violations":' <&3 || true
   kill -KILL "$simulation" 2>/dev/null || true
 }
 
-# The scenario that is about the broken promise comes first; soak mixes all of them.
+# The scenario that is about the broken guarantee comes first; soak mixes all of them.
 scenarios() {
   if [[ -n $(rule "$1") ]]; then return; fi
-  if [[ -n $(plan "$1") ]]; then echo lifetime; return; fi
   case $1 in
     ignore-strict) echo strict soak ;;
     disallow-keeps-links) echo disallow soak ;;
-    unknown-is-empty | delay-runs-while-unknown | hub-counts-double-after-restart) echo hub-restart soak ;;
-    fall-is-never-called-off) echo called-off soak ;;
-    unreachable-counts-as-home) echo unreachable soak ;;
-    count-own-former-id) echo former-id soak ;;
-    no-damping | no-dwell) echo flapping soak ;;
-    renewal-is-a-write) echo cut-off soak ;;
-    misses-are-not-reported | slowest-sets-the-pace) echo slow ;;
-    managed-*) echo managed ;;
-    private-in-clear) echo private ;;
-    any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
-    own-documents-are-not-loaded | told-is-taken | owner-is-not-checked | revoked-reader-stays | documents-of-any-network) echo storage ;;
+    unknown-is-empty) echo hub-restart soak ;;
+    documents-of-any-network) echo storage ;;
     *) echo fallback soak ;;
   esac
 }
@@ -103,7 +86,7 @@ for name in "${names[@]}"; do
     caught=$(grep -om1 "violates $rule ([^)]*)" <<<"$out") && echo "$name: $caught (IsolationTests)"
   fi
   for scenario in $(scenarios "$name"); do
-    out=$(simulate "$name" "$scenario")
+    out=$(simulate "$scenario")
     if [[ $out =~ \"checker\":\"([A-Za-z]+)\",\"seed\":([0-9]+) ]]; then
       caught=${BASH_REMATCH[1]}
       echo "$name: $caught ($scenario, seed ${BASH_REMATCH[2]})"

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from programs import OLD, Program, Refused
+from programs import Program, Refused
 from verdict import expected, fail, fail_unless_expected, note, until
 
 DAY, SHORT_LIFETIME = 86_400, 15
@@ -65,9 +65,7 @@ class Business:
                 except Refused as refused:
                     if refused.code != "exited":
                         fail_unless_expected(f"{member.name} cannot {action.__name__}: {refused}")
-                # 0.3.0 sends every durable message to all members, which would saturate the slow lines at the full rate.
-                is_mixed = any(one.build == OLD for one in self.offices + self.shops)
-                await asyncio.sleep(chance.uniform(0.5, 1.5) * seconds * (4 if is_mixed else 1))
+                await asyncio.sleep(chance.uniform(0.5, 1.5) * seconds)
 
         actions = ((4, self.enqueue), (5, self.request), (5, self.publish), (20, self.write))
         self.loops[member] = [self.tasks.create_task(repeat(*action)) for action in actions]
@@ -78,7 +76,7 @@ class Business:
     async def enqueue(self, member: Program, chance: random.Random) -> Durable:
         to, kind = chance.choice(self.partners(member)), chance.randrange(8)
         is_sale = member in self.shops
-        is_work = is_sale and member.build != OLD and kind < 2
+        is_work = is_sale and kind < 2
         return await self.send(Durable(
             member, None if is_work else to, SHORT_LIFETIME if not is_sale and kind == 0 else DAY, is_refused=not is_sale and kind == 1))
 
@@ -91,24 +89,6 @@ class Business:
             # A custodian reports the expiry in place of a sender that a fault has taken offline.
             expected.add(rf"logs warning \w+: Durable message {message.id} failed: its copy here has expired")
         return message
-
-    async def rush(self, office: Program, shop: Program, sales: int) -> int:
-        """Makes every kind of traffic between two members without pauses, and returns the number of operations."""
-        async def expect_answer(member: Program, to: Program) -> None:
-            if problem := await self.ask(member, to):
-                fail(f"without any fault, {problem}")
-
-        operations = 0
-        for batch in range(sales // 5):
-            # Writes are rare, because the log of document changes keeps growing for the first 32,768.
-            calls: list[Awaitable[object]] = [] if batch % 5 else [shop("storePut", name="rush", value=next(self.numbers), space="shared")]
-            for turn in range(5):
-                calls += [self.send(Durable(shop, office if turn else None, DAY, is_refused=False)),
-                          self.send(Durable(office, shop, DAY, is_refused=False)),
-                          expect_answer(office, shop) if turn % 2 else expect_answer(shop, office), self.publish(shop)]
-            operations += len(await asyncio.gather(*calls))
-        await asyncio.gather(until(lambda: self.find_waiting(office)), until(lambda: self.find_waiting(shop)))
-        return operations
 
     async def request(self, member: Program, chance: random.Random) -> None:
         self.totals["requests failed" if await self.ask(member, chance.choice(self.partners(member))) else "requests answered"] += 1
@@ -164,9 +144,8 @@ class Business:
         elif message.to and not message.deliveries:
             self.expect_order("durable", message.sender.name, member, number)
         message.deliveries.append((member.name, member.runs, message_id))
-        is_rejected = message.is_refused and member.build != OLD
-        message.answers.add("rejected" if is_rejected else "handled")
-        return {"reject": "refused"} if is_rejected else {"content": True}
+        message.answers.add("rejected" if message.is_refused else "handled")
+        return {"reject": "refused"} if message.is_refused else {"content": True}
 
     def expect_order(self, kind: str, sender: str, receiver: Program, number: int) -> None:
         if number <= (latest := self.latest[kind, sender, receiver.name]):
@@ -225,7 +204,7 @@ class Business:
         try:
             state = (await message.sender("queueGet", messageId=message.id))["state"]
         except Refused as refused:
-            # Messages that finished under 0.3.0, and the oldest of a long run, are not listed.
+            # The oldest messages of a long run are not listed.
             state = known[1].lower() if (known := re.search(r"its last state was (\w+)", str(refused))) else refused.code
         possible = message.answers | ({"expired"} if message.lifetime == SHORT_LIFETIME else set())
         if message.to and message.to not in self.offices + self.shops:

@@ -11,8 +11,7 @@ from typing import Any
 from internet import Site
 from verdict import HANG_GUARD, fail, fail_unless_expected, stamped
 
-OLD, PREVIOUS, NEW = "old", "previous", "new"  # the directories of 0.3.0, 0.4.0 and this version
-HOOK = "StartupHook.dll"
+TOOL = "tool"  # the run's copy of the build
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")} | {
     # Otherwise resident memory follows the allocation budget, which depends on the processor's cache, and would hide a leak.
     "DOTNET_GCgen0size": "400000",
@@ -35,8 +34,8 @@ class Refused(Exception):
 class Program:
     """The process that currently runs at a site."""
 
-    def __init__(self, site: Site, build: str) -> None:
-        self.site, self.name, self.build = site, site.name, build
+    def __init__(self, site: Site) -> None:
+        self.site, self.name = site, site.name
         self.on_event: Callable[[dict[str, Any]], None] = lambda event: None
         self.lock = asyncio.Lock()  # held during a restart
         self.runs = 0
@@ -50,10 +49,10 @@ class Program:
 
     async def start(self, *arguments: str) -> None:
         self.runs += 1
-        self.log(f"starts {self.build} {' '.join(arguments)}")
+        self.log(f"starts {' '.join(arguments)}")
         self.process = await asyncio.create_subprocess_exec(
-            "setpriv", "--pdeathsig", "KILL", "ip", "netns", "exec", self.name, "dotnet", f"{self.build}/pigeon.dll", *arguments, "--json",
-            stdin=PIPE, stdout=PIPE, stderr=PIPE, env=ENVIRONMENT | {"DOTNET_STARTUP_HOOKS": os.path.abspath(HOOK)}, limit=1 << 24,
+            "setpriv", "--pdeathsig", "KILL", "ip", "netns", "exec", self.name, "dotnet", f"{TOOL}/pigeon.dll", *arguments, "--json",
+            stdin=PIPE, stdout=PIPE, stderr=PIPE, env=ENVIRONMENT, limit=1 << 24,
             # Like a service. Linux shares a busy CPU among sessions, and the whole fleet would starve on the share of one.
             start_new_session=True)
         self.expected_exit: int | None = None
@@ -108,7 +107,7 @@ class Program:
             elif event["event"] == "reply":
                 self.replies.pop(event["id"]).set_result(event)
             elif event["event"] == "error":
-                self.complain(f"reports {event['code']}: {event['message']}")
+                fail_unless_expected(f"{self.name} reports {event['code']}: {event['message']}")
             else:
                 self.on_event(event)
 
@@ -116,9 +115,4 @@ class Program:
         assert self.process.stderr
         async for data in self.process.stderr:
             self.log(line := data.decode().rstrip())
-            self.complain(f"logs {line}")
-
-    def complain(self, text: str) -> None:
-        # The releases have known faults in their logs, such as an error during a clean stop.
-        if self.build == NEW:
-            fail_unless_expected(f"{self.name} {text}")
+            fail_unless_expected(f"{self.name} logs {line}")

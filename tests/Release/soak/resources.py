@@ -4,7 +4,6 @@ import contextlib
 import os
 from statistics import median
 
-from leaks import measure_heap
 from programs import Program
 from verdict import fail, note
 
@@ -12,7 +11,7 @@ INTERVAL = 5
 # A process that is younger is still loading code and filling caches.
 MIN_SECONDS = 600
 # The most that each may grow from the middle third of the process's life to the last third, and its ceiling at any time.
-LIMITS = {"MB": (6, 250), "MB of live heap": (0.5, 20), "sockets": (3, 60), "other descriptors": (3, 50), "threads": (4, 50)}
+LIMITS = {"MB": (6, 250), "sockets": (3, 60), "other descriptors": (3, 50), "threads": (4, 50)}
 
 
 def measure(pid: int) -> dict[str, float]:
@@ -34,7 +33,7 @@ async def watch(program: Program, ended: asyncio.Event) -> None:
     """Samples a process that is not restarted any more."""
     samples = []
     while not ended.is_set() and program.is_running:
-        samples.append(measure(program.process.pid) | {"MB of live heap": await measure_heap(program) / 1e6})
+        samples.append(measure(program.process.pid))
         program.log(f"uses {samples[-1]}")
         await asyncio.sleep(INTERVAL)
     third, seconds = len(samples) // 3, len(samples) * INTERVAL

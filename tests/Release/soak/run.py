@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Upgrades and downgrades a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/internals/soak-lab.md).
+"""Runs a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/internals/soak-lab.md).
 
-OLD, PREVIOUS and NEW are directories with a built pigeon.dll, of 0.3.0, 0.4.0 and this version. Exit 0: every check has passed.
+TOOL is a directory with a built pigeon.dll. Exit 0: every check has passed.
 """
 import argparse
 import asyncio
@@ -14,11 +14,10 @@ import tempfile
 from collections import Counter
 from signal import SIGKILL, SIGTERM
 
-import leaks
 import resources
 from business import Business
 from internet import Site
-from programs import NEW, OLD, PREVIOUS, Program
+from programs import TOOL, Program
 from verdict import elapsed, expected, note, until, violations
 
 # Name, router, kbit/s, one-way delay in ms, and loss.
@@ -33,8 +32,8 @@ EXPECTED_ALWAYS = {
     r"logs warning \w+: (Topic messages for .* were dropped|The subscription to .* skipped messages)",
     # The shops keep addressing the tag that they used before the network had roles.
     r"logs warning \w+: Work for the tag role=office can be taken by any member",
-    # Commands that are refused or expire on purpose. The format of 0.3.0 reports a refusal as unreadable content.
-    r"logs warning \w+: Durable message .* failed: .*(: refused$|rejected the message$|cannot read the message|before its expiry)",
+    # Commands that are refused or expire on purpose.
+    r"logs warning \w+: Durable message .* failed: .*(: refused$|rejected the message$|before its expiry)",
     # Their office can be out of reach for over a minute. The final check requires that it has confirmed them all.
     r"logs warning \w+: An operator is needed: \d+ durable messages from \S+ have failed here, and their sender has not confirmed",
 }
@@ -51,8 +50,8 @@ class Fleet:
     def __init__(self, tasks: asyncio.TaskGroup, seed: int, seconds: float) -> None:
         self.tasks, self.seed, self.seconds = tasks, seed, seconds
         self.chance = random.Random(seed)
-        self.hub = Program(Site(*HUB), OLD)
-        self.offices, self.shops = ([Program(Site(*site), OLD) for site in group] for group in (OFFICES, SHOPS))
+        self.hub = Program(Site(*HUB))
+        self.offices, self.shops = ([Program(Site(*site)) for site in group] for group in (OFFICES, SHOPS))
         self.business = Business(self.offices, self.shops, tasks, seed)
         self.url = f"ws://{self.hub.site.address}:80"
         self.membership = {member: [self.url, "--network", "chain", "--name", member.name, "--network-key-file", "network.key"]
@@ -66,28 +65,27 @@ class Fleet:
         expected.update(EXPECTED_ALWAYS)
         everybody = [self.hub, *self.offices, *self.shops]
         with open("network.key", "wb") as key:
-            subprocess.run(["dotnet", f"{OLD}/pigeon.dll", "key", "new"], stdout=key, check=True)
+            subprocess.run(["dotnet", f"{TOOL}/pigeon.dll", "key", "new"], stdout=key, check=True)
         for program in everybody:
             await self.start(program)
         # A member can enqueue only for one that it has seen.
         await asyncio.gather(*(until(lambda one=one, to=to: self.business.ask(one, to))  # type: ignore[misc]
                                for one in everybody[1:] for to in self.business.partners(one)))
-        note("the fleet runs on the old version")
+        note("the fleet runs")
         for member in everybody[1:]:
             self.business.open(member)
         for program in everybody:
             calm = asyncio.Event()
             self.troubled[program] = self.tasks.create_task(self.trouble(program, calm)), calm
 
-        await self.deploy(NEW, "upgrade", 0.05, 0.2)
+        await self.wait_for(0.15)
         await self.adopt()
-        await self.deploy(PREVIOUS, "downgrade", 0.275, 0.375)
-        await self.deploy(NEW, "second upgrade", 0.4, 0.5)
+        await self.wait_for(0.4)
         for program in self.offices[0], self.shops[0]:
             await self.watch(program)
-        await self.wait_for(0.6)
+        await self.wait_for(0.5)
         await self.watch(self.hub)
-        await self.wait_for(0.625)
+        await self.wait_for(0.55)
         await self.remove(self.shops[-1])
         await self.wait_for(1)
 
@@ -96,7 +94,6 @@ class Fleet:
         await asyncio.gather(*map(self.business.close, self.offices + self.shops))
         note(", ".join(f"{count} × {what}" for what, count in sorted(self.faults.items())))
         await self.business.expect_settled()
-        await leaks.check(self.business, self.hub, self.offices[0], self.shops[0])
         await asyncio.gather(*(program.stop(SIGTERM) for program in everybody))
 
     async def wait_for(self, share: float) -> None:
@@ -107,27 +104,11 @@ class Fleet:
             return await program.start("hub", "--listen", "http://0.0.0.0:80")
         arguments = ["join", *self.membership[program], "--state", program.name]
         if program in self.offices:
-            arguments += ["--tag", "role=office", *(["--node-type", "server"] if program.build != OLD else [])]
-        elif all(one.build != OLD for one in (program, self.hub, *self.offices)):
+            arguments += ["--tag", "role=office", "--node-type", "server"]
+        else:
             arguments += ["--node-type", "leaf"]
         await program.start(*arguments)
         await self.business.listen(program)
-
-    async def deploy(self, build: str, change: str, start: float, end: float) -> None:
-        """Gives one process after another a build, in random order, between two shares of the run's time."""
-        everybody = [self.hub, *self.offices, *self.shops]
-        for index, program in enumerate(self.chance.sample(everybody, len(everybody))):
-            await self.wait_for(start + (end - start) * index / len(everybody))
-            async with program.lock:
-                note(f"{program.name}: {change}")
-                await program.stop(SIGTERM)
-                if build == PREVIOUS and program is not self.hub:
-                    await asyncio.to_thread(
-                        subprocess.run, ["dotnet", f"{NEW}/pigeon.dll", "downgrade", "--state", program.name], capture_output=True, check=True)
-                program.build = build
-                await self.start(program)
-            await self.expect_recovery(program, change)
-        await self.wait_for(end)
 
     async def adopt(self) -> None:
         """Turns the private network into a managed one, as the manual describes."""
@@ -137,7 +118,7 @@ class Fleet:
             note(f"{admin.name}: adopts the network")
             await admin.stop(SIGTERM)
             await asyncio.to_thread(
-                subprocess.run, ["dotnet", f"{NEW}/pigeon.dll", "init", self.url, "--network", "chain", "--name", admin.name, "--state", admin.name,
+                subprocess.run, ["dotnet", f"{TOOL}/pigeon.dll", "init", self.url, "--network", "chain", "--name", admin.name, "--state", admin.name,
                                  "--from-key", "network.key"], capture_output=True, check=True)
             self.membership[admin] = []
             await self.start(admin)
@@ -248,17 +229,13 @@ async def main(seed: int, minutes: float) -> None:
 
 
 parser = argparse.ArgumentParser(description=__doc__)
-parser.add_argument("old", metavar="OLD")
-parser.add_argument("previous", metavar="PREVIOUS")
-parser.add_argument("new", metavar="NEW")
-parser.add_argument("--seed", type=int, default=1, help="chooses the faults, the traffic and the order of each deployment (default: 1)")
-parser.add_argument("--minutes", type=float, default=40, help="how long faults are injected (default: 40)")
+parser.add_argument("tool", metavar="TOOL")
+parser.add_argument("--seed", type=int, default=1, help="chooses the faults and the traffic (default: 1)")
+parser.add_argument("--minutes", type=float, default=25, help="how long faults are injected (default: 25)")
 parser.add_argument("--keep", action="store_true", help="keep the logs and state directories of a run that passes")
 options = parser.parse_args()
-builds = {OLD: options.old, PREVIOUS: options.previous, NEW: options.new}
-for build in builds.values():
-    if not os.path.isfile(f"{build}/pigeon.dll"):
-        parser.error(f"{build} has no pigeon.dll")
+if not os.path.isfile(f"{options.tool}/pigeon.dll"):
+    parser.error(f"{options.tool} has no pigeon.dll")
 if os.geteuid() != 0:
     parser.error("network namespaces need root")
 
@@ -269,10 +246,8 @@ os.makedirs("/run/netns", exist_ok=True)
 subprocess.run(["mount", "-t", "tmpfs", "none", "/run/netns"], check=True)
 
 directory = tempfile.mkdtemp(prefix="pigeon-soak-")
-for name, build in builds.items():
-    shutil.copytree(build, f"{directory}/{name}")  # so that a build during the run changes nothing
+shutil.copytree(options.tool, f"{directory}/{TOOL}")  # so that a build during the run changes nothing
 os.chdir(directory)
-leaks.build_hook()
 note(f"seed {options.seed}; logs and state are in {directory}")
 asyncio.run(main(options.seed, options.minutes))
 note(f"FAILED with {len(violations)} violations" if violations else "passed")

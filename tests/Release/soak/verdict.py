@@ -4,7 +4,7 @@ import re
 import time
 from collections.abc import Awaitable, Callable
 
-# Not a performance target: an office, the hub and a shop can be down one after the other, and 0.3.0 backs off between attempts.
+# Not a performance target: an office, the hub and a shop can be down one after the other.
 HANG_GUARD = 300
 
 began = time.monotonic()

@@ -13,7 +13,7 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>
 /// Stands in for the storage actor of an older version: it takes floods and answers comparisons as docs/internals/protocol.md describes. It starts no
-/// comparison and serves no calls; tests/Release/mixed-versions runs the real programs.
+/// comparison and serves no calls.
 /// </summary>
 internal sealed class V030StoreActor(MeshContext mesh, NetworkName network, V030Store store) : UntypedActor
 {

@@ -2,7 +2,7 @@ namespace Fleet.VirtualTime.Month;
 
 public sealed class LiveHeapTests
 {
-    // Otherwise a renamed cache shows up only in the full tier, as a leak.
+    // Otherwise a renamed cache shows up only in the month, as a leak.
     [Fact]
     public void Every_excluded_cache_exists() => Assert.Empty(LiveHeap.MissingCaches());
 }

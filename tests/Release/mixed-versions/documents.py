@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Documents in a network of this version and of 0.2.0 or 0.3.0, as real processes on loopback (docs/internals/test-suites.md).
+"""Documents in a network shared with the previous release, as real processes on loopback (docs/internals/test-suites.md).
 
-    tests/Release/mixed-versions/run.py OLD NEW [SEED [ROUNDS]]
+    tests/Release/mixed-versions/documents.py OLD NEW [SEED [ROUNDS]]
 
 OLD and NEW are directories with a built pigeon.dll. It needs libfaketime. Exit 0: all members agree, and then transfer no more.
 """
@@ -13,7 +13,7 @@ from typing import Any
 
 from peers import HANG_GUARD, PADDING, Peer, build, expect_quiet, start_hub, stop_all
 
-AHEAD = "+320"  # 0.2.0 refuses what is more than 300 s ahead, until its time has come
+AHEAD = "+320"  # seconds; more than the five minutes by which clocks may differ
 
 
 def meet(*group: Peer, step: str, expected: dict[str, Any] | None = None) -> None:
