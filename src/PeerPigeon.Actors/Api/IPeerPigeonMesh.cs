@@ -116,7 +116,10 @@ public partial interface IPeerPigeonMesh
     Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default);
 
     /// <summary>Leaves the network gracefully. Completes when all links and the hub connection are closed.</summary>
-    /// <remarks>Recent publications first wait for members that are returning from a fallback, by default for at most 20 seconds.</remarks>
+    /// <remarks>
+    /// Recent publications first wait for members that are returning from a fallback, by default for at most 20 seconds. Once the running request
+    /// handlers have finished, new publications and requests fail with <see cref="MeshErrors.NotConnected"/>.
+    /// </remarks>
     Task DisconnectAsync(CancellationToken cancellationToken = default);
 
     /// <summary>

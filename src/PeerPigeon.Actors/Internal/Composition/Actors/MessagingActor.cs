@@ -76,8 +76,8 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         Handle(message);
-        if (_flushes.Count > 0 && _early.Count == 0 && _networks.TrueForAll(network => network.IsFlushed))
-            CompleteFlushes();
+        if (_flushes.Count > 0)
+            ReviewFlushes();
     }
 
     private void Handle(object message)
@@ -176,6 +176,15 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         OnEndpointsChanged();
         _networks.ForEach(network => network.BeginFlush());
         WatchFlush(round: 1, Progress());
+    }
+
+    private void ReviewFlushes()
+    {
+        // A running handler may need the mesh in order to finish.
+        if (!_flushes[^1].RefusesCalls && !_networks.Exists(network => network.HasWork))
+            _flushes.ForEach(flush => flush.RefusesCalls = true);
+        if (_early.Count == 0 && _networks.TrueForAll(network => network.IsFlushed))
+            CompleteFlushes();
     }
 
     private static bool MayStillDeliver(NetworkMessaging network, bool hasAwaitedMembers)

@@ -75,11 +75,15 @@ internal sealed class NetworkMessaging
     /// <inheritdoc cref="GroupQueue.IsPassingOn" />
     public bool IsPassingOn => _publisher.IsPassingOn;
 
+    /// <inheritdoc cref="ISessionServer.HasWork" />
+    public bool HasWork => Sessions.Servers.Any(session => session.Server.HasWork);
+
     public bool AreQueuesFlushed
     {
         get
         {
-            bool areMessagesFlushed = _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
+            bool areDurablePacketsSent = Queues.IsFlushed || !Sessions.HasQueueToFlush;
+            bool areMessagesFlushed = _directory.Members.All(member => member.IsFlushed) && areDurablePacketsSent && Sessions.IsFlushed;
             return areMessagesFlushed && (!LosesDocuments || _directory.Facts.IsEmpty);
         }
     }
@@ -88,7 +92,7 @@ internal sealed class NetworkMessaging
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     /// <remarks>Durable sessions are excluded, or a steady sender would prolong the stop. Senders retry unacknowledged messages.</remarks>
-    public long FlushProgress => Sessions.Servers.Where(session => !session.HasOwnProtocol).Sum(session => session.Acknowledged)
+    public long FlushProgress => Sessions.Servers.Where(session => !session.HasOwnProtocol).Sum(session => session.FlushProgress)
         + _directory.Members.Where(member => !member.HasOnlyMonitorBacklog).Sum(member => member.Session?.Acknowledged ?? 0);
 
     /// <summary>Whether a stream that the application has closed waits for a reader that may only have paused.</summary>

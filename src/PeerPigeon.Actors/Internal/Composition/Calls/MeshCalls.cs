@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -18,7 +19,9 @@ internal sealed class MeshCalls(MeshView view)
     private readonly QueueCallCollector _queueCalls = new(view.Ending.Ended);
     private int _maxInFlight;
     private int _inFlight;
-    private TaskCompletionSource? _idle;
+    private int _awaited;
+    private TaskCompletionSource? _finished;
+    private volatile bool _refusesDocumentWrites;
 
     /// <summary>The state of the start. A call waits with <see cref="WhenStarted"/> instead.</summary>
     public Task<IActorRef> Actor => _actor.Task;
@@ -77,21 +80,43 @@ internal sealed class MeshCalls(MeshView view)
     public Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken) =>
         CallAsync<T>(command, isPublication: false, cancellationToken);
 
-    /// <summary>Completes when no call of <see cref="PublishAsync{T}"/> is in progress. For one caller at a time.</summary>
-    public Task WhenIdleAsync()
+    /// <summary>Makes a stop wait for a call of several steps as a whole.</summary>
+    public async Task<T> RunStepsAsync<T>(Func<Task<T>> steps)
     {
-        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Interlocked.Exchange(ref _idle, idle);
-        return Volatile.Read(ref _inFlight) == 0 ? Task.CompletedTask : idle.Task;
+        bool isAwaited = TryBeginAwaited();
+        try
+        {
+            return await steps();
+        }
+        finally
+        {
+            if (isAwaited)
+                OnAwaitedEnded();
+        }
     }
+
+    /// <summary>Completes when the calls of <see cref="PublishAsync{T}"/> that are now in progress have ended. A stop calls it once.</summary>
+    /// <remarks>Later calls do not count, because those of a steady caller overlap for ever.</remarks>
+    public Task FinishAsync()
+    {
+        var finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _finished, finished);
+        return Volatile.Read(ref _awaited) == 0 ? Task.CompletedTask : finished.Task;
+    }
+
+    /// <summary>Makes later writes fail, because a mesh without a state directory is handing over its documents and would lose them.</summary>
+    public void RefuseDocumentWrites() => _refusesDocumentWrites = true;
 
     private async Task<T> CallAsync<T>(MeshProtocol.ICommand command, bool isPublication, CancellationToken cancellationToken)
     {
         IActorRef actor = await WhenStarted().WaitAsync(cancellationToken);
         if (isPublication && view.Managed?.Admission is { IsPending: true } admission)
             await admission.FirstAttempt.WaitAsync(cancellationToken);
+        if (_refusesDocumentWrites && command is MeshProtocol.UseStorage { Command: StorageProtocol.IWrite })
+            throw MeshShutdown.HasEnded();
         if (isPublication)
             BeginPublication();
+        bool isAwaited = isPublication && TryBeginAwaited();
         try
         {
             bool mayBeOutdated = view.Managed?.MayBeOutdated == true;
@@ -113,7 +138,9 @@ internal sealed class MeshCalls(MeshView view)
         finally
         {
             if (isPublication)
-                OnPublicationEnded();
+                Interlocked.Decrement(ref _inFlight);
+            if (isAwaited)
+                OnAwaitedEnded();
         }
     }
 
@@ -129,15 +156,23 @@ internal sealed class MeshCalls(MeshView view)
     {
         if (Interlocked.Increment(ref _inFlight) <= _maxInFlight)
             return;
-        OnPublicationEnded();
+        Interlocked.Decrement(ref _inFlight);
         throw new MeshException(
             MeshErrors.Busy, $"{_maxInFlight} publications (publications.in-flight) are in progress at once; await some of them first");
     }
 
-    private void OnPublicationEnded()
+    private bool TryBeginAwaited()
     {
-        if (Interlocked.Decrement(ref _inFlight) == 0)
-            Volatile.Read(ref _idle)?.TrySetResult();
+        if (Volatile.Read(ref _finished) is not null)
+            return false;
+        Interlocked.Increment(ref _awaited);
+        return true;
+    }
+
+    private void OnAwaitedEnded()
+    {
+        if (Interlocked.Decrement(ref _awaited) == 0)
+            Volatile.Read(ref _finished)?.TrySetResult();
     }
 
     // A stopped actor never replies, and a stopping host waits for these callers, so shutdown must cancel the wait.

@@ -25,7 +25,8 @@ internal sealed class MessagingCalls
     private readonly PublishWindow _window;
     private readonly Lock _gate = new();
     private volatile Task _lastDeferred = Task.CompletedTask;
-    private volatile bool _isUsed, _hasFlushedFinally;
+    private volatile Flush? _disconnect;
+    private volatile bool _isUsed, _isInLastStep, _hasFlushedFinally;
 
     public MessagingCalls(MeshCalls calls, MeshView view, Func<bool> isConnecting)
     {
@@ -314,11 +315,22 @@ internal sealed class MessagingCalls
     }
 
     /// <summary>The last step before the mesh disconnects. It also drains, and gives queued messages and running handlers a short time.</summary>
-    public Task FlushAsync() => NeedsFlush ? RunAsync(new Flush(extendsOnProgress: false), CancellationToken.None) : Task.CompletedTask;
+    public Task FlushAsync()
+    {
+        if (!NeedsFlush)
+            return Task.CompletedTask;
+        Flush flush = new(extendsOnProgress: false);
+        _disconnect = flush;
+        return RunAsync(flush, CancellationToken.None);
+    }
+
+    /// <summary>Ends the refusal of calls that <see cref="FlushAsync"/> began, so that they work after the next connect.</summary>
+    public void OnDisconnected() => _disconnect = null;
 
     /// <summary>Takes the place of <see cref="FlushAsync"/> when a host stops. It continues for as long as a slow line makes progress.</summary>
     public async Task FlushFinallyAsync(CancellationToken giveUp)
     {
+        _isInLastStep = true;
         if ((NeedsFlush || _view.Documents.OnlyInMemory > 0) && _calls.Actor.IsCompletedSuccessfully)
             await RunAsync(new Flush(extendsOnProgress: true), giveUp);
         _hasFlushedFinally = true;
@@ -382,6 +394,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireMembers(call);
+        RefuseWhileLeaving(call);
         if (HasStarted && !AwaitsCorrection(call))
         {
             Submit(call, options, cancellationToken);
@@ -423,6 +436,17 @@ internal sealed class MessagingCalls
     // A service that ends on a denial would otherwise never run long enough to receive the corrected policy.
     private bool AwaitsCorrection(INetworkCall call) =>
         _view.Managed is { MayBeOutdated: true } managed && Deny(call, managed) is { Code: MeshErrors.Forbidden };
+
+    // Other lookups send nothing, and durable messages need them.
+    private void RefuseWhileLeaving(INetworkCall call)
+    {
+        if (call is not (Publication or OutgoingCall or OpenTunnel or Lookup { IsIncremental: true }))
+            return;
+        if (_isInLastStep)
+            throw MeshShutdown.HasEnded();
+        if (_disconnect is { RefusesCalls: true })
+            throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnecting; try again when it is connected");
+    }
 
     private static void RequireMembers(INetworkCall call)
     {

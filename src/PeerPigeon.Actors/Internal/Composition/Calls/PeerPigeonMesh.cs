@@ -198,8 +198,11 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _view.Ending.OnDrained();
     }
 
-    /// <summary>Completes when no message, record or document call is in progress.</summary>
-    internal Task WhenIdleAsync() => _calls.WhenIdleAsync();
+    /// <summary>Completes when the message, record and document calls that are now in progress have ended.</summary>
+    internal Task FinishCallsAsync() => _calls.FinishAsync();
+
+    /// <inheritdoc cref="MeshCalls.RefuseDocumentWrites" />
+    internal void RefuseDocumentWrites() => _calls.RefuseDocumentWrites();
 
     /// <summary>Also accepts newcomers to the home network through this hub connection.</summary>
     internal Task MeetNewcomersAsync(ISignalingConnection hub, CancellationToken stop) =>
@@ -446,6 +449,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         finally
         {
             Activate(false);
+            _messaging.OnDisconnected();
         }
     }
 

@@ -91,8 +91,12 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             new StorageProtocol.Get(name, options ?? DocumentOptions.Default) { Admit = admit },
             static found => found.Document is null ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Complete, cancellationToken)).Document);
 
-    public async Task<DocumentUpdate> UpdateAsync(
-        string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default)
+    public Task<DocumentUpdate> UpdateAsync(
+        string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
+        calls.RunStepsAsync(() => ReadAndStoreAsync(name, change, options, cancellationToken));
+
+    private async Task<DocumentUpdate> ReadAndStoreAsync(
+        string name, Func<JToken?, JToken?> change, StoreOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
         StorageCalls home = InCurrentNetwork();

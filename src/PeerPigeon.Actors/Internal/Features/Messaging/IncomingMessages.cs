@@ -29,6 +29,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     public bool IsIdle => !HasWork && !AwaitsConfirmation;
 
+    public bool ExtendsFlush => !IsIdle;
+
     public long QueuedBytes => _replies.Bytes;
 
     // The greeting comes first, and the client's name is set after this object has been created.

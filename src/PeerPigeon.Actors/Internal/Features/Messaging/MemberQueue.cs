@@ -45,6 +45,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public MonotonicTime? AbsentSince { get; private set; }
 
+    /// <summary>When this peer learned that it has stopped or disconnected; null if it is present, or has vanished without notice.</summary>
+    public MonotonicTime? LeftAt { get; set; }
+
     /// <summary>When it last joined or returned.</summary>
     public MonotonicTime PresentSince { get; private set; } = MonotonicTime.Start;
 
@@ -82,6 +85,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public bool AwaitsLaterRun => HasStaleProfile && Requests.AwaitsReplies;
 
     public bool HasOnlyMonitorBacklog => Backlog.IsOnlyForMonitors && !Offers.HasUnsent;
+
+    bool ISessionHandler.ExtendsFlush => true;
 
     bool ISessionClient.IsPresent => IsPresent || AwaitsLaterRun;
 
@@ -232,6 +237,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public void SetPresent(bool isPresent)
     {
         AbsentSince = isPresent ? null : network.Now;
+        LeftAt = isPresent ? null : LeftAt;
         if (isPresent)
             PresentSince = network.Now;
         else

@@ -87,7 +87,16 @@ internal static class MessagingProtocol
     /// <param name="extendsOnProgress">Whether the two seconds start again as long as data is being acknowledged.</param>
     public sealed class Flush(bool extendsOnProgress) : ShutdownStep
     {
+        private volatile bool _refusesCalls;
+
         public bool ExtendsOnProgress => extendsOnProgress;
+
+        /// <summary>Whether calls that would send something fail. Otherwise a steady caller would keep the queues from ever being empty.</summary>
+        public bool RefusesCalls
+        {
+            get => _refusesCalls || Done.Task.IsCompleted;
+            set => _refusesCalls = value;
+        }
     }
 
     public abstract class ShutdownStep : ICall

@@ -75,8 +75,12 @@ internal sealed class NetworkContext(
 
     public bool IsStopped => _isStopped;
 
-    /// <summary>Whether this peer is sending its last messages before it leaves.</summary>
-    public bool IsLeaving { get; set; }
+    /// <inheritdoc cref="SessionTable.IsLeaving" />
+    public bool IsLeaving
+    {
+        get => sessions.IsLeaving;
+        set => sessions.IsLeaving = value;
+    }
 
     /// <summary>Whether the host is stopping without a link. Calls that could only wait for one fail, so that they do not delay the stop.</summary>
     public bool IsStranded => endpoints.IsStopping && Links.Count == 0 && sessions.Transport.OnDemandLinks.IsEmpty;

@@ -206,6 +206,11 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         IsPartial = changed.IsPartial || changed.Estimate > _facts.Length + 1;
         Expected.OnMembers(_facts);
         ApplyFacts();
+        foreach (PeerId stopped in changed.Stopped)
+        {
+            if (Find(stopped) is { IsPresent: false } member)
+                member.LeftAt ??= network.Now;
+        }
     }
 
     private void ApplyFacts()

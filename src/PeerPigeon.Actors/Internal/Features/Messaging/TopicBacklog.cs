@@ -15,6 +15,9 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     private static readonly TimeSpan MaxMonitorDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(7);
 
+    // How long the notice of a member's departure may take to reach this peer.
+    private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(2);
+
     private readonly Queue<(TopicScope Scope, TimedCount Publications, long Segment)> _unacknowledged = [];
     private readonly OrderedDictionary<TopicScope, TimedCount> _skipped = [];
     private readonly OrderedDictionary<TopicScope, TimedCount> _denied = [];
@@ -204,7 +207,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     public void Discard(string reason)
     {
         OnPreviousWritten(segment: 0);
-        Context.ReportDropped(member.Label, _queue.Count + CountUnacknowledged(), reason);
+        Context.ReportDropped(member.Label, _queue.Count(entry => IsOwed(entry.Publication.PublishedAt)) + CountUnacknowledged(), reason);
         StopPacing();
         _queue.Clear();
         _unacknowledged.Clear();
@@ -216,7 +219,10 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         _takenSinceUncounted = null;
     }
 
-    private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None);
+    private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None && IsOwed(sent.Publications.First));
+
+    // A member that has left on purpose is no subscriber. Later publications are kept in case it reconnects, but dropping them is no loss.
+    private bool IsOwed(MonotonicTime publishedAt) => member.LeftAt is not { } leftAt || publishedAt + NoticeTime < leftAt;
 
     private SessionMessage.Skipped TakeSkipped(MonotonicTime now)
     {
@@ -264,7 +270,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         Entry entry = _queue.Dequeue();
         Forget(entry);
         AddSkipped(entry.Scope, new TimedCount(entry.Publication.PublishedAt));
-        Context.ReportDropped(member.Label, 1, reason);
+        if (IsOwed(entry.Publication.PublishedAt))
+            Context.ReportDropped(member.Label, 1, reason);
     }
 
     private void AddDenied(TopicScope scope, Publication publication)

@@ -31,6 +31,9 @@ internal sealed class ClientSession : Session
     /// <summary>The <see cref="MemberProfile.Run"/> of the process that accepted the session; null before its welcome.</summary>
     public long? ServerRun { get; private set; }
 
+    // Nothing is retransmitted to a server that is not a member.
+    public override bool IsFlushed => base.IsFlushed || !_client.IsPresent;
+
     protected override ISessionHandler Handler => _client;
 
     private MonotonicTime HelloDeadline => _hellos == 0 ? MonotonicTime.Start : _helloTimerStart + Channel.Sender.TimeoutAfter(_hellos - 1);

@@ -12,6 +12,9 @@ internal interface ISessionHandler
     /// <summary>The size of the messages that wait to be taken. A server's count towards the memory limit of all sessions.</summary>
     long QueuedBytes => 0;
 
+    /// <summary>Whether a leaving peer also waits for what it sends next. Otherwise a flush covers only what is queued.</summary>
+    bool ExtendsFlush => false;
+
     /// <summary>Takes the next message when the window has room. After null, call <see cref="Session.TransmitSoon"/> when there is more.</summary>
     /// <param name="segment">The number of the segment in which the message will begin.</param>
     SessionMessage? TakeNext(long segment);

@@ -39,7 +39,7 @@ internal sealed class ServerSession : Session
     /// <summary>The memory that it used after it last transmitted.</summary>
     public long BufferedBytes { get; private set; }
 
-    public override bool IsFlushed => base.IsFlushed && (IsSilent || (HasPeerLeft ? !_server.HasWork : HasNothingToSend));
+    public override bool IsFlushed => base.IsFlushed && (IsSilent || (HasPeerLeft ? !_server.HasWork : HasFlushedQueue || HasNothingToSend));
 
     protected override ISessionHandler Handler => _protocol ?? _server;
 

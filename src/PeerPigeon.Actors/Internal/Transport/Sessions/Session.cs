@@ -20,6 +20,7 @@ internal abstract class Session
     private TrafficClasses _room, _inSegment, _lastTaken;
     private bool _wantsAcknowledgement;
     private bool _isExempt, _isDemoted;
+    private long? _lastFlushSegment;
 
     protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
     {
@@ -70,13 +71,22 @@ internal abstract class Session
     public SessionTransport Transport => Table.Transport;
 
     /// <summary>Whether no tunnel is left and all data is acknowledged, or waiting for that is pointless.</summary>
-    public virtual bool IsFlushed => IsSilent || HasPeerLeft || (Tunnels.IsEmpty && Channel.IsDrained);
+    public virtual bool IsFlushed => IsSilent || HasPeerLeft || HasFlushedQueue || (Tunnels.IsEmpty && Channel.IsDrained);
+
+    /// <summary>Whether messages wait to be taken, other than those that were queued too late for the flush.</summary>
+    public bool HasQueueToFlush => Handler.QueuedBytes > 0 && _lastFlushSegment is null;
+
+    /// <summary>The number of acknowledged segments, without those that a flush does not wait for.</summary>
+    public long FlushProgress => Math.Min(Acknowledged, _lastFlushSegment ?? long.MaxValue);
 
     /// <summary>Whether the other end has said that it leaves the network, and has shown no sign of a return.</summary>
     public bool HasPeerLeft { get; set; }
 
     /// <summary>Whether a retransmission has gone unanswered too. A single timeout is normal on a lossy path.</summary>
     protected bool IsSilent => Channel.Sender.Timeouts > 1;
+
+    /// <summary>Whether all that was queued when this peer began to leave is acknowledged. Steady traffic never lets a session drain.</summary>
+    protected bool HasFlushedQueue => Acknowledged >= _lastFlushSegment && !ExtendsFlush;
 
     protected SessionTable Table { get; }
 
@@ -88,6 +98,8 @@ internal abstract class Session
 
     /// <summary>Null until the handshake is complete, and after the session has closed.</summary>
     protected SessionCipher? Cipher { get; set; }
+
+    private bool ExtendsFlush => Handler.ExtendsFlush || !Tunnels.IsEmpty;
 
     /// <returns>False if the packet was not encrypted for this session.</returns>
     public bool TryReceive(SessionPacket packet)
@@ -105,6 +117,7 @@ internal abstract class Session
             Tunnels.OnAcknowledged();
             if (!segment.Data.IsEmpty)
                 OnTraffic(segment.Data.Length);
+            ReviewFlush();
             TransmitSoon();
             return true;
         }
@@ -157,6 +170,7 @@ internal abstract class Session
         }
 
         _wantsAcknowledgement = false;
+        ReviewFlush();
         WakeAt(maySend || Path.IsLinked ? Channel.Deadline : Channel.AckDeadline);
     }
 
@@ -214,6 +228,15 @@ internal abstract class Session
     protected abstract void OnMessage(SessionMessage message, MonotonicTime sentAt);
 
     protected abstract void OnClosed();
+
+    // A flush ends with the first segment after which this end owes the other neither data nor an acknowledgement.
+    private void ReviewFlush()
+    {
+        if (!Table.IsLeaving || ExtendsFlush)
+            _lastFlushSegment = null;
+        else if (Handler.QueuedBytes == 0 && !Channel.IsInMessage && Channel.AckDeadline is null)
+            _lastFlushSegment ??= NextSegment - 1;
+    }
 
     /// <returns>Whether the path has room for more data.</returns>
     private bool SendSegments(MonotonicTime now)

@@ -25,8 +25,14 @@ internal sealed class SessionTable(SessionTransport transport)
 
     public ISessionAcceptor? Acceptor { get; set; }
 
+    /// <summary>Whether this peer is sending its last messages before it leaves.</summary>
+    public bool IsLeaving { get; set; }
+
     /// <summary>Whether every session has sent its pending data, or cannot send it.</summary>
     public bool IsFlushed => All.All(session => session.IsFlushed);
+
+    /// <inheritdoc cref="Session.HasQueueToFlush" />
+    public bool HasQueueToFlush => All.Any(session => session.HasQueueToFlush);
 
     public IEnumerable<ServerSession> Servers => All.OfType<ServerSession>();
 

@@ -22,6 +22,8 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
     public async Task RunAsync(CancellationToken timeout)
     {
         await timers.WaitAtMostAsync(FinishCallsAsync(), LastCallsTimeout, Ended);
+        if (_view.Endpoints.Context is { Mesh.HasState: false })
+            mesh.RefuseDocumentWrites();
         await CommitQueueAsync();
         await mesh.FlushFinallyAsync(timeout);
         await HandOverDocumentsAsync(timeout);
@@ -36,7 +38,7 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
     private async Task FinishCallsAsync()
     {
         await timers.AskAtMostAsync(mediator, new Identify(null), LastCallsTimeout, Ended);
-        await mesh.WhenIdleAsync();
+        await mesh.FinishCallsAsync();
     }
 
     // A mesh that the application has disconnected cannot know what the other members have.
