@@ -171,11 +171,11 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void Departed_member_that_a_neighbour_still_lists_is_suspected()
+    public void Failed_member_that_a_neighbour_still_lists_is_suspected()
     {
         EcdsaPeerKey gone = _bench.Key();
         _bench.Receive(gone, Alive(1000, 3), via: _near);
-        _bench.Receive(gone, new MemberNotice.Gone(1000, 4), via: _near);
+        _bench.Advance(300);      // its lease and the suspicion end
         _bench.Link(_near);
 
         _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.KnownMembers([new(gone.Id, 1000, 3)], [])));

@@ -7,7 +7,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Sends digests of the member list to neighbours in the overlay, and answers theirs with the announcements that they lack.</summary>
 internal sealed class MemberDigests(
-    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Contradictions contradictions, Random random, IActorClock clock)
+    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Contradictions contradictions, LeaveNotices leaveNotices,
+    Random random, IActorClock clock)
 {
     private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
@@ -51,10 +52,11 @@ internal sealed class MemberDigests(
         bool isEarlyAnswer = link is { HasAskedEarly: true, Answers: 1 };
         if (!isEarlyAnswer)
             link.AnsweredAt = now;
-        if (link.IsQuiet && view.HasManyDeparted(digest.Known))
+        ImmutableArray<KnownMember> listed = leaveNotices.Correct(link, digest.Known);
+        if (link.IsQuiet && view.HasManyDeparted(listed))
             rollCalls.Schedule();
         else
-            contradictions.Send(digest.Known);
+            contradictions.Send(listed);
 
         ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now.ToCore());
         link.Transfer.Stop();

@@ -21,7 +21,10 @@ internal sealed class MemberLinks(MembersSettings settings, MemberList members, 
 
     public MemberLink Add(LinkEntry entry) =>
         _links[entry.Peer] = new(
-            entry, new RateLimit(settings.VerificationsPerSecond, settings.VerificationBurst), new DirectoryTransfer(entry.Actor, members, clock));
+            entry, new RateLimit(settings.VerificationsPerSecond, settings.VerificationBurst), new DirectoryTransfer(entry.Actor, members, clock))
+        {
+            OpenedAt = clock.Now,
+        };
 
     /// <returns>Null if the peer had no link.</returns>
     public MemberLink? Remove(PeerId peer)
@@ -44,6 +47,8 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
     public RateLimit Budget => budget;
 
     public DirectoryTransfer Transfer => transfer;
+
+    public MonotonicTime OpenedAt { get; init; }
 
     /// <summary>Whether the neighbour compares hashes instead of sending digests periodically.</summary>
     public bool IsQuiet { get; } = entry.Capabilities?.Contains(Capabilities.Quiet) == true;

@@ -15,8 +15,8 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
-    Contradictions contradictions, NameTakeovers takeovers, ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router,
-    IActorRef network, IActorClock clock)
+    Contradictions contradictions, LeaveNotices leaveNotices, NameTakeovers takeovers, ProfileEncryption profiles, ManagedNetwork? managed,
+    LinkQueues queues, IActorRef router, IActorRef network, IActorClock clock)
 {
     // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
@@ -106,6 +106,10 @@ internal sealed class MemberNotices(
         {
             if (members.View.FindLaterNotice(position, alive.Incarnation) is { IsAbsent: false } later)
                 OnEarlierIncarnation(received, alive, later);
+
+            // The router forwards a flooded announcement even if its member's leave notice has overtaken it.
+            if (received.Left is null)
+                leaveNotices.PassOn(frame.From, alive.Incarnation, received.Via, isOutOfOrder: true);
             return;
         }
 
@@ -210,8 +214,11 @@ internal sealed class MemberNotices(
         if (!members.View.IsNews(RingPosition.OfPeer(peer), gone) || Verify(received) is not { } isProven)
             return;
         own.OnRingChanged(peer);
+        if (isProven)
+            leaveNotices.Add(received.Frame, gone);
         if (!members.View.Gone(peer, gone, isProven, received.Frame.ToJson()))
             return;
+        leaveNotices.PassOn(peer, gone.Incarnation, received.Via, isOutOfOrder: received.Left is not null);
         members.AddGone([peer]);
         if (!gone.IsFallback)
             members.AddStopped(peer);

@@ -44,6 +44,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly LinkQueues _queues;
     private readonly RollCalls _rollCalls;
     private readonly DirectoryProgress _progress;
+    private readonly LeaveNotices _leaveNotices;
     private readonly MemberDigests _digests;
     private readonly MemberSync _sync;
     private readonly LeafFeeds _leaves;
@@ -85,14 +86,15 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _takeovers = new(settings.Rules, _members, _own, _neighbours, _queues, router, _clock);
         _progress = new(_members, _neighbours, _clock);
         Contradictions contradictions = new(_members, _queues, random, router, _clock);
-        _digests = new(mesh, _members, _own, _rollCalls, contradictions, random, _clock);
+        _leaveNotices = new(mesh.Settings, _members, _neighbours, _queues, _clock);
+        _digests = new(mesh, _members, _own, _rollCalls, contradictions, _leaveNotices, random, _clock);
         _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, random, _clock);
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
         _notices = new(
-            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, _takeovers, profiles, managed, _queues, router,
-            Context.Parent, _clock);
+            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, _leaveNotices, _takeovers, profiles, managed, _queues,
+            router, Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
         _keyWatch = new KeyWatch(network.IsPrivate ? mesh.Ports.Networks : null, Self);
         _members.Changed += _sync.OnChanged;
@@ -276,7 +278,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members.View.Linked(up.Peer);
         switch (link.Role)
         {
-            case LinkRole.Peer: _sync.OnLinkUp(link); break;
+            case LinkRole.Peer: _sync.OnLinkUp(link); _leaveNotices.OnLinkUp(link); break;
             case LinkRole.Leaf: _leaves.OnLinkUp(link); _lost.RepeatSuspicion(link); break;
             case LinkRole.Uplink: _uplinks.OnLinkUp(link); break;
         }

@@ -353,11 +353,14 @@ internal sealed class GossipRelay
     }
 
     // A deployment replaces the links of the trees, and repairing one hop after another can take longer than a replica needs to start or stop.
+    // In a network of any size, a peer pushes its own leave notice, because its links close before a neighbour could request it.
     private void FloodJoinOrLeave(GossipFrame frame)
     {
-        if (frame.Subtype != Subtypes.Member || !_ids.IsSmallNetwork || !MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _))
+        if (frame.Subtype != Subtypes.Member || (!_ids.IsSmallNetwork && frame.From != _mesh.Self))
             return;
-        if (notice is MemberNotice.Alive { Sequence: 1 } or MemberNotice.Gone)
+        if (!MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _))
+            return;
+        if (notice is MemberNotice.Gone || (notice is MemberNotice.Alive { Sequence: 1 } && _ids.IsSmallNetwork))
             _trees.GraftAll(frame.From, _neighbours.Slots);
     }
 
