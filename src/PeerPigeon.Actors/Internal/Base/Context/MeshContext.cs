@@ -45,6 +45,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Whether the peer has a state directory, real or simulated.</summary>
     internal bool HasState => Ports.Documents is not Core.MemoryDocumentStorage;
 
+    /// <summary>Whether the mesh is stopping and its key is not stored, so that no peer will have its id again.</summary>
+    internal Func<bool> IsIdEnding { get; init; } = static () => false;
+
     /// <summary>Set when a supervising actor has failed.</summary>
     internal FaultFlag Fault { get; init; } = new();
 

@@ -112,8 +112,7 @@ internal sealed class NetworkMessaging
 
     public void OnMembers(MembersProtocol.MembersChanged changed)
     {
-        foreach (PeerId member in changed.Stopped)
-            Sessions.OnStopped(member);
+        Sessions.OnMembers(changed);
         _directory.Update(changed);
     }
 

@@ -31,11 +31,11 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         _mesh = mesh;
         _network = network;
         _router = router;
-        _incoming = new(mesh, network, Self, application, clock);
+        _awaited = new(router, clock);
+        _incoming = new(mesh, network, Self, application, _awaited, clock);
         _links = new(mesh, network, Context, router, _incoming.Uses, clock);
         _streamLinks = new(mesh, network, _links, clock);
         _sessionLinks = new(mesh, _links, clock);
-        _awaited = new(router, clock);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -56,7 +56,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
             case OnDemandProtocol.OpenToMember m: OnOpen(m, Sender); break;
             case OnDemandProtocol.Signal m: _awaited.Run(m.Peer, isRunning => OnSignal(m, isRunning)); break;
-            case MembersProtocol.MembersChanged m: _links.OnMembers(m.Members); _awaited.OnMembers(m); break;
+            case MembersProtocol.MembersChanged m: OnMembers(m); break;
             case OnDemandProtocol.LinkWanted m: _sessionLinks.Request(m); break;
             case NetworkRouterProtocol.RouteFrame m when link is { Entry.IsSealed: true } && IsForThisPeer(m): _router.Tell(m); break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
@@ -96,10 +96,17 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             _router.Tell(received);
     }
 
+    private void OnMembers(MembersProtocol.MembersChanged changed)
+    {
+        _links.OnMembers(changed.Members);
+        _streamLinks.OnMembers(changed);
+        _awaited.OnMembers(changed);
+    }
+
     private void OnOpen(OnDemandProtocol.OpenToMember open, IActorRef asker) => _awaited.Run(open.To, isRunning =>
     {
         if (isRunning)
-            _streamLinks.Open(open, asker);
+            _streamLinks.Open(open, asker, _awaited.Watch(open.To));
         else
             asker.Tell(NetworkProtocol.NoLinkTo(open.To));
     });

@@ -3,6 +3,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Mesh;
 using PeerPigeon.Actors.Internal.Features.Files;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Calls;
@@ -46,8 +47,9 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
                 return await new LegacyStreamSender(context, to, link, options, sent).RunAsync(source, wait.Token);
             }
 
+            SuccessorWatch? watch = SuccessorWatch.Of(to, view.Overlay.MembersOf(link.Network));
             var sender = new TransferSender(
-                context, to, transfer, source, sent,
+                context, to, transfer, source, sent, () => watch?.IsReplacedIn(view.Overlay.MembersOf(link.Network)) == true,
                 (network, again, stop) => OpenAsync(
                     new MeshProtocol.SendStream(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
             sender.Flushed += slot.Dispose;

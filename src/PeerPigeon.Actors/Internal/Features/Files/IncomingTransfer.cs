@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Files;
@@ -15,6 +16,12 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     private MonotonicTime _activeAt = now;
 
     public MeshStream Stream => stream;
+
+    /// <summary>Whether the sender would wait for this peer to restart, and then send it again.</summary>
+    public bool IsRestartable => reader.IsRestartable;
+
+    /// <summary>Recognises a successor of the sender; null if it can have none.</summary>
+    public SuccessorWatch? SuccessorWatch { get; init; }
 
     /// <summary>The actor of the link that brings it; null while there is none.</summary>
     public IActorRef? Link { get; private set; }
@@ -108,6 +115,15 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         stream.Break(reason);
         stream.Abandon(reason);
         Send(Result);
+    }
+
+    /// <summary>Fails the sender's call. What has arrived whole can still be read.</summary>
+    public void Dismiss(string reason, MonotonicTime at)
+    {
+        if (IsArriving)
+            Fail(reason, at);
+        else if (NeedsConfirmation)
+            Send(new LinkControl.TransferAbort(stream.Id, reason));
     }
 
     /// <summary>Acknowledges the bytes that a slow reader has read since the last acknowledgement.</summary>

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.Members;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -13,15 +15,19 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// </remarks>
 /// <param name="self">Receives frames from readers, from any thread.</param>
 /// <param name="application">Gets new streams.</param>
+/// <param name="members">Recognises a sender that has been replaced.</param>
 /// <param name="clock">Schedules acknowledgements and the check for unread transfers.</param>
-internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, IActorRef self, IActorRef application, IActorClock clock) : IFrameOwner
+internal sealed class IncomingTransfers(
+    MeshContext mesh, NetworkName network, IActorRef self, IActorRef application, AwaitedMembers members, IActorClock clock) : IFrameOwner
 {
     private const int MaxTransfers = 4096;
+    private const string IdEnds = "the receiver has stopped, and restarts with a new id because it has no state directory";
 
     private readonly StreamSettings _settings = mesh.Settings.Stream;
     private readonly Dictionary<(PeerIdentity From, string Id), IncomingTransfer> _transfers = [];
     private long _bufferedBytes;
     private bool _isLeaving;
+    private bool _hasDismissed;
     private IActorRef? _awaitsFinish;
 
     /// <summary>Whether a transfer still needs this link.</summary>
@@ -114,8 +120,18 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
 
     private void ReportFinished()
     {
+        if (mesh.IsIdEnding())
+            DismissAll();
         _awaitsFinish?.Tell(new TransferProtocol.IncomingFinished());
         _awaitsFinish = null;
+    }
+
+    // The goodbye does not show whether this peer can return, so these senders would wait for it until stream.resume-timeout.
+    private void DismissAll()
+    {
+        _hasDismissed = true;
+        foreach (IncomingTransfer transfer in _transfers.Values.Where(transfer => transfer.IsRestartable))
+            transfer.Dismiss(IdEnds, clock.Now);
     }
 
     private void Begin(TransferProtocol.FrameReceived received, LinkControl.TransferOpen open, IActorRef link)
@@ -137,7 +153,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         {
             IsProven = received.IsProven,
         };
-        IncomingTransfer transfer = new(stream, reader, clock.Now);
+        IncomingTransfer transfer = new(stream, reader, clock.Now) { SuccessorWatch = members.Watch(received.Peer) };
         _transfers[(received.Peer, open.Id)] = transfer;
         transfer.Attach(link);
         if (!open.IsRestartable)
@@ -149,6 +165,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
 
     private string? FaultOf(PeerId from, LinkControl.TransferOpen open) =>
         open.Continues ? "it no longer has the beginning of this stream"
+        : _hasDismissed && open.IsRestartable ? IdEnds
         : open.Size > _settings.MaxBytes ? $"{open.Size} bytes exceed stream.max-bytes ({_settings.MaxBytes})"
         : _transfers.Values.Count(other => other is { IsArriving: true, Link: not null } && other.Stream.From == from) >= _settings.Incoming
             ? $"{_settings.Incoming} streams (stream.incoming) are already in progress"
@@ -203,9 +220,12 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         {
             bool isUnread = transfer.Result is null && transfer.Tick(now) >= _settings.Patience;
             bool isOld = now - transfer.ChangedAt >= _settings.ResumeTimeout;
+            bool awaitsSender = transfer is { IsArriving: true, Link: null };
             if (isUnread)
                 Refuse(transfer, $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)");
-            else if (isOld && transfer is { IsArriving: true, Link: null })
+            else if (awaitsSender && members.IsReplaced(transfer.SuccessorWatch))
+                transfer.Fail($"the link ended, and the sender is gone: {SuccessorWatch.Reason}", now);
+            else if (awaitsSender && isOld)
                 transfer.Fail($"the link ended, and the sender did not resume within {_settings.ResumeTimeout.TotalSeconds} s", now);
             else if (isOld && IsFinished(transfer))
                 _transfers.Remove(key);

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
@@ -16,10 +17,11 @@ namespace PeerPigeon.Actors.Internal.Features.Files;
 /// <param name="context">The clock and the limits.</param>
 /// <param name="open">Describes the transfer.</param>
 /// <param name="progress">Receives the number of bytes that the link has accepted.</param>
+/// <param name="isReplaced">Whether the receiver has restarted with a new id.</param>
 /// <param name="reopen">Asks for a link in a network.</param>
 internal sealed class TransferSender(
     StreamContext context, PeerId to, LinkControl.TransferOpen open, StreamSource source, IProgress<StreamProgress>? progress,
-    Func<NetworkName, LinkControl.TransferOpen, CancellationToken, Task<StreamTaken>> reopen)
+    Func<bool> isReplaced, Func<NetworkName, LinkControl.TransferOpen, CancellationToken, Task<StreamTaken>> reopen)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -202,6 +204,8 @@ internal sealed class TransferSender(
         for (MonotonicTime deadline = context.Now + timeout; context.Now < deadline;)
         {
             await context.DelayAsync(RetryInterval, stop);
+            if (isReplaced())
+                throw Failed($"{reason}, and the receiver is gone: {SuccessorWatch.Reason}");
             try
             {
                 return await reopen(network, open with { IsRestartable = CanRestart, Continues = FirstKept > 0 && !CanRestart }, stop);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -34,6 +35,17 @@ internal sealed class AwaitedMembers(IActorRef router, IActorClock clock)
         else
             action(true);
     }
+
+    /// <summary>Prepares to recognise a successor of a member. A leaf asks its uplink for the members with that name.</summary>
+    public SuccessorWatch? Watch(PeerId member)
+    {
+        SuccessorWatch? watch = SuccessorWatch.Of(member, _list);
+        if (watch is not null && _list!.Coverage?.Covers(watch.Candidates) == false)
+            router.Tell(new MembersProtocol.Need(watch.Candidates));
+        return watch;
+    }
+
+    public bool IsReplaced(SuccessorWatch? watch) => watch?.IsReplacedIn(_list) == true;
 
     public void OnMembers(MembersProtocol.MembersChanged list)
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -44,7 +45,7 @@ internal sealed class StreamLinks
 
     private StreamSettings Settings => _mesh.Settings.Stream;
 
-    public void Open(OnDemandProtocol.OpenToMember open, IActorRef asker)
+    public void Open(OnDemandProtocol.OpenToMember open, IActorRef asker, SuccessorWatch? watch)
     {
         OnDemandLink? link = _links.Find(open.To, LinkUse.OutgoingStreams);
         if (link is null && Refusal(open) is { } refused)
@@ -53,9 +54,10 @@ internal sealed class StreamLinks
             return;
         }
 
+        WaitingStream stream = new(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker, _links.Now) { SuccessorWatch = watch };
+
         // The receiver keeps an interrupted transfer only for a limited time.
-        _queue.Insert(
-            open.Stream.IsResumed ? 0 : _queue.Count, new WaitingStream(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker, _links.Now));
+        _queue.Insert(open.Stream.IsResumed ? 0 : _queue.Count, stream);
         Advance();
         if (_queue.Count <= MaxQueued)
             return;
@@ -65,6 +67,14 @@ internal sealed class StreamLinks
 
     public void OnOffer(PeerId from, RawJson offer) => _links.Answer(from, LinkUse.IncomingStreams, offer, () =>
         _links.Find(from, LinkUse.IncomingStreams) is not null || HasRoom(LinkUse.IncomingStreams) ? null : Full(Settings.Links));
+
+    /// <summary>Ends the wait of the streams whose receiver is gone.</summary>
+    public void OnMembers(MembersProtocol.MembersChanged list)
+    {
+        Review(_queue, list);
+        foreach (OnDemandLink link in _links.All)
+            Review(link.Waiting, list);
+    }
 
     /// <summary>Fails all waiting streams because the network is stopping.</summary>
     public void RefuseAll()
@@ -83,6 +93,29 @@ internal sealed class StreamLinks
         link.Waiting.Clear();
     }
 
+    private void Review(List<WaitingStream> streams, MembersProtocol.MembersChanged list) => streams.RemoveAll(stream =>
+    {
+        MemberFact receiver = stream.Member;
+        if (_links.FindMember(receiver.Id) is not null)
+        {
+            stream.HasReceiverStopped = false;
+            return false;
+        }
+
+        bool hasState = receiver.Capabilities.Contains(Capabilities.Disk) || receiver.Profile is { HasState: true };
+        if (!hasState && list.Stopped.Any(receiver.Id.SameBytes))
+            stream.HasReceiverStopped = true;
+
+        // The sender of an interrupted transfer decides for itself whether to try again.
+        if (stream.Stream.IsResumed)
+            stream.RefuseAsUnreachable("it is no longer a member");
+        else if (stream.SuccessorWatch?.IsReplacedIn(list) == true)
+            stream.RefuseAsUnreachable(SuccessorWatch.Reason);
+        else
+            return false;
+        return true;
+    });
+
     private void OnOpened(OnDemandLink link)
     {
         DispatchWaiting(link);
@@ -97,8 +130,8 @@ internal sealed class StreamLinks
         foreach (WaitingStream stream in link.Waiting)
         {
             MonotonicTime failingSince = stream.FailingSince ?? now;
-            bool hasWaited = stream.HasWaited && !stream.Stream.IsResumed;
-            if (isFull ? reason != Full(0) : hasWaited && now - failingSince < Settings.ResumeTimeout)
+            bool survivesOutage = stream is { HasWaited: true, HasReceiverStopped: false, Stream.IsResumed: false };
+            if (isFull ? reason != Full(0) : survivesOutage && now - failingSince < Settings.ResumeTimeout)
                 postponed.Add(Postpone(stream) with { FailingSince = isFull ? null : failingSince });
             else
                 stream.RefuseAsUnreachable(reason);

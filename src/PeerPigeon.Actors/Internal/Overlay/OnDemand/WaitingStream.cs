@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -10,6 +11,12 @@ namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 /// <param name="QueuedAt">When the command arrived.</param>
 internal sealed record WaitingStream(MemberFact Member, RemotePeerProtocol.OpenStream Stream, IActorRef Asker, MonotonicTime QueuedAt)
 {
+    /// <summary>Recognises a successor of the receiver; null if it can have none.</summary>
+    public SuccessorWatch? SuccessorWatch { get; init; }
+
+    /// <summary>Whether the receiver has left cleanly and has no state directory, so that it is unlikely to return with its id.</summary>
+    public bool HasReceiverStopped { get; set; }
+
     /// <summary>Whether it has had to wait for a free link at either end.</summary>
     public bool HasWaited { get; init; }
 

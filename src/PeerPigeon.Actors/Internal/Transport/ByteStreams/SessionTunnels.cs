@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
@@ -23,6 +24,8 @@ internal sealed class SessionTunnels(Session session)
     private (Tunnel Tunnel, int Bytes)? _lastData;      // its last segment is known only when the next message is taken
     private MonotonicTime _usedSince, _nextStallCheck;
     private long _lastId;
+    private bool _isWatching;
+    private SuccessorWatch? _watch;
 
     public int Count => _open.Count;
 
@@ -137,6 +140,17 @@ internal sealed class SessionTunnels(Session session)
 
         // The answer to the keep-alive moves both deadlines.
         session.WakeAt(session.Now + (Timeout / 4));
+    }
+
+    /// <summary>Breaks the tunnels if the other end has restarted with a new id.</summary>
+    /// <param name="before">The previous list, which is the one with which a new tunnel was opened.</param>
+    public void OnMembers(MembersProtocol.MembersChanged? before, MembersProtocol.MembersChanged list)
+    {
+        if (!IsEmpty && !_isWatching)
+            _watch = SuccessorWatch.Of(session.Peer, before);
+        _isWatching = !IsEmpty;
+        if (_isWatching && _watch?.IsReplacedIn(list) == true)
+            ResetAll(_ => Unreachable(SuccessorWatch.Reason));
     }
 
     /// <summary>Breaks the tunnels behind their queued bytes. Those that the application has closed still end cleanly.</summary>

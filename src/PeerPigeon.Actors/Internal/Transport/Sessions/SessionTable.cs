@@ -18,6 +18,7 @@ internal sealed class SessionTable(SessionTransport transport)
     private readonly TwoGenerationDictionary<PeerIdentity, RateLimit> _clientHandshakes = new(1024);
     private readonly RateLimit _handshakes = new(perSecond: 500, burst: 2000);
     private readonly Dictionary<Type, Func<ServerSession, ISessionHandler>> _protocols = [];
+    private MembersProtocol.MembersChanged? _members;
     private int _servers;
     private long _bufferedBytes;
 
@@ -96,8 +97,15 @@ internal sealed class SessionTable(SessionTransport transport)
         }
     }
 
-    /// <summary>A member has announced that it stops, so a flush need not wait for its acknowledgements.</summary>
-    public void OnStopped(PeerId member) => SetLeft(member, hasLeft: true);
+    public void OnMembers(MembersProtocol.MembersChanged changed)
+    {
+        // A flush need not wait for the acknowledgements of a member that has announced that it stops.
+        foreach (PeerId member in changed.Stopped)
+            SetLeft(member, hasLeft: true);
+        foreach (Session session in All.ToArray())
+            session.Tunnels.OnMembers(_members, changed);
+        _members = changed;
+    }
 
     public void OnLinks(OnDemandProtocol.LinksChanged links)
     {

@@ -231,6 +231,7 @@ internal sealed partial class MeshHost
         return new MeshContext(Mesh.PeerId, ports, settings, Counters)
         {
             FormerIds = _peer.FormerIds.Union(_environment.FormerIds),
+            IsIdEnding = () => _peer is { Key: not null, State: null } && _view.Ending.HasBegun,
             NetworkSecret = Options.NetworkSecret,
             Room = _room,
             Hubs = [.. Options.Hubs.Select(_view.HubTokens.Remove).Distinct()],
