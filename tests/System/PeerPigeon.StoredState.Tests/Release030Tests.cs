@@ -76,15 +76,21 @@ public sealed class Release030Tests() : SampleTests("0.3.0")
         EnqueuedMessage third = await office.EnqueueAsync(To.Name("till"), "orders.new", new Order(3), Month);
         Assert.Equal(till.PeerId, third.To);
 
-        till.Handle<Order, bool>("orders.*", (order, message, _) =>
-        {
-            Deliveries.Add($"{order.Number} from {message.FromName}");
-            return Task.FromResult(true);
-        });
+        ReceiveOrders(till);
         await Task.WhenAll(office.ConnectAsync(), till.ConnectAsync());
         await Task.WhenAll(facts.Messages.Append(third.MessageId).Select(id => AssertHandledAsync(office, id)));
 
         await Deliveries.AssertAsync([["1 from office", "2 from office", "3 from office"]]);
+    }
+
+    [Theory]
+    [InlineData("shop")]
+    [InlineData("family")]
+    public async Task Waiting_message_on_the_disk_of_its_addressee_arrives_without_its_sender(string network)
+    {
+        ReceiveOrders(await Peer(network, "till").WithShortCatchUp().StartOfflineAsync());
+
+        await Deliveries.AssertAsync("1 from office");
     }
 
     [Fact]
@@ -129,6 +135,12 @@ public sealed class Release030Tests() : SampleTests("0.3.0")
         Assert.Equal("later", await storage.GetAsync<string>("motto"));
         await AssertCollectionsAsync(storage, "stock", "fruit", ["7", "pear"], "visits");
     }
+
+    private void ReceiveOrders(IPeerPigeonMesh mesh) => mesh.Handle<Order, bool>("orders.*", (order, message, _) =>
+    {
+        Deliveries.Add($"{order.Number} from {message.FromName}");
+        return Task.FromResult(true);
+    });
 
     private NetworkFacts FactsOf(string network) => Sample.ReadJson<NetworkFacts>($"{network}.json");
 

@@ -98,6 +98,21 @@ public sealed class Release040Tests() : SampleTests("0.4.0")
     }
 
     [Fact]
+    public async Task Offline_inbox_runs_a_cancelled_message_but_not_a_handled_one_that_its_sender_repeats()
+    {
+        IPeerPigeonMesh till = await Peer("till").WithShortCatchUp().StartOfflineAsync();
+        Receive(till, "orders.*", "jobs.*");
+        await Deliveries.AssertAsync("inbox: orders.new 1 from office (admin) for süd", "cancelled: jobs.recall 0 from office (admin) for süd");
+
+        // The custodian that has the receipt is away, so only the till's own record prevents a second run.
+        IPeerPigeonMesh office = await Peer("office").StartOnlineAsync();
+        await till.ConnectAsync();
+
+        await AssertHandledAsync(office, Chain.Messages["receipt"]);
+        await Deliveries.AssertAsync("sender: orders.new 3 from office (admin) for süd");
+    }
+
+    [Fact]
     public async Task Leaf_sends_its_unsent_document_and_obeys_the_stored_policy()
     {
         IPeerPigeonMesh office = await Peer("office").StartOnlineAsync();

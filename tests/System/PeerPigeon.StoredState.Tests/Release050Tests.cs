@@ -73,26 +73,33 @@ public sealed class Release050Tests : SampleTests
     [Fact]
     public async Task Waiting_failed_and_held_messages_arrive_once()
     {
-        TestMachine[] members = [Peer("office").WithShortCatchUp(), Peer("till").WithShortCatchUp(), Peer("depot"), await RestoreKioskAsync()];
+        TestMachine depot = Peer("depot");
+        TestMachine kiosk = await RestoreKioskAsync();
+        TestMachine[] members = [Peer("office").WithShortCatchUp(), Peer("till").WithShortCatchUp(), depot, kiosk];
         IPeerPigeonMesh[] meshes = await Task.WhenAll(members.Select(machine => machine.StartOfflineAsync(RecordNotes(machine))));
         IPeerPigeonMesh office = meshes[0];
         IPeerPigeonMesh till = meshes[1];
         Assert.Equal(1, await till.Queue.RetryAllAsync(new() { From = To.Name("laptop") }));
-        await Deliveries.AssertAsync("till: failed at its addressee", "office: from released", "office: from replaced");
-
         office.HandleBatch<Note>("readings", (batch, _) =>
         {
             foreach (TopicMessage<Note> note in batch)
                 Record("office", note);
             return Task.CompletedTask;
         }, new ReceiveOptions { MaxBatchSize = 2 });
-        await Machines.ConnectAsync(members);
+        await Deliveries.AssertAsync(
+            [["office: batch 1", "office: batch 2", "office: batch 3"]],
+            "till: failed at its addressee", "office: from released", "office: from replaced");
+
+        // The sender is still offline, so this comes from the depot's custody.
+        await Task.WhenAll(depot.Mesh.ConnectAsync(), kiosk.Mesh.ConnectAsync());
+        await Deliveries.AssertAsync("kiosk: to all");
+
+        await Task.WhenAll(office.ConnectAsync(), till.ConnectAsync());
         TestMachine replaced = Peer("replaced").With("Invitation", Chain.Ids["invitation replaced"]);
         await replaced.StartOnlineAsync(RecordNotes(replaced));
         await Deliveries.AssertAsync(
-            [["office: batch 1", "office: batch 2", "office: batch 3"]],
             "office: with a dead clock", "office: only in the backup", "office: only in the log", "till: strict", "till: unsure", "depot: unsure",
-            "kiosk: to all", "kiosk: unsure", "replaced: to all", "replaced: to the successor", "replaced: unsure");
+            "kiosk: unsure", "replaced: to all", "replaced: to the successor", "replaced: unsure");
 
         Assert.Equal(4, await office.Queue.RetryAllAsync(expiresIn: Month));
         await office.Roster.ReleaseMessagesAsync(To.Name("stolen"));

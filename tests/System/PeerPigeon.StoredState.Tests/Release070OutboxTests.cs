@@ -68,6 +68,9 @@ public sealed class Release070OutboxTests() : SampleTests("0.7.0/outboxes")
 
         Assert.Equal(Facts.Ids["acme"], acme.Mesh.PeerId.ToString());
         Sample.AssertListing("backend-room", await Listing.OfAsync(acme.Mesh));
+
+        // One message was enqueued before the room got its key.
+        await EventuallyAsync(() => Assert.Equal(1, acme.Mesh.GetStatus().WaitingInOtherNetworks.GetValueOrDefault("acme")));
     }
 
     [Theory]
@@ -81,19 +84,26 @@ public sealed class Release070OutboxTests() : SampleTests("0.7.0/outboxes")
     }
 
     [Fact]
-    public async Task Replica_without_state_learns_subscribers_and_the_kinds_of_rooms_from_the_databases()
+    public async Task Replica_without_state_learns_the_subscribers_from_the_databases()
+    {
+        TestMachine probe = Peer("probe", Depot);
+        await StartSenderAsync(probe, new() { ["acme"] = AcmeKey, ["globex"] = null });
+        IPeerPigeonMesh[] meshes = [probe.Mesh, probe.Registry.Get("acme"), probe.Registry.Get("globex")];
+
+        // An outbox need not read the stored subscribers until it knows of some subscriber.
+        foreach (IPeerPigeonMesh mesh in meshes)
+            mesh.Handle<Note, bool>("probe", (_, _) => Task.FromResult(true), new ReceiveOptions { Subscriber = "probe" });
+
+        foreach (IPeerPigeonMesh mesh in meshes)
+            await EventuallyAsync(async () => Assert.Equal(["billing", "probe", "shipping"], await SubscribersAsync(mesh)));
+    }
+
+    [Fact]
+    public async Task Replica_without_state_refuses_a_less_protected_network_for_a_room()
     {
         TestMachine probe = Peer("probe", Depot);
 
-        await StartSenderAsync(probe, new() { ["globex"] = null, ["acme"] = null, ["umbrella"] = NetworkKey.Create().ToText() });
-
-        await EventuallyAsync(() => Assert.True(probe.Registry.TryGet("globex", out _)));
-        foreach (IPeerPigeonMesh mesh in new[] { probe.Mesh, probe.Registry.Get("globex") })
-        {
-            // An outbox need not read the stored subscribers until it knows of some subscriber.
-            mesh.Handle<Note, bool>("probe", (_, _) => Task.FromResult(true), new ReceiveOptions { Subscriber = "probe" });
-            await EventuallyAsync(async () => Assert.Equal(["billing", "probe", "shipping"], await SubscribersAsync(mesh)));
-        }
+        await StartSenderAsync(probe, new() { ["acme"] = null, ["umbrella"] = NetworkKey.Create().ToText() });
 
         // One has had a key, and the other was in a managed network.
         await AssertRefusedAsync(probe, "acme");

@@ -24,8 +24,6 @@ internal static class Machines
 
     public static Task StopAsync(params TestMachine[] machines) => Task.WhenAll(machines.Select(machine => machine.StopAsync()));
 
-    public static Task ConnectAsync(params TestMachine[] machines) => Task.WhenAll(machines.Select(machine => machine.Mesh.ConnectAsync()));
-
     public static void AddMeshes(this IServiceCollection services, IConfiguration configuration) => services.AddAkka("service", akka =>
     {
         if (configuration[HoconKey] is { } hocon)
