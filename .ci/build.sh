@@ -3,11 +3,11 @@
 
 previous_release=ecfd8e61 # 0.7.0
 
-tool=src/PeerPigeon.Cli/bin/Release/net10.0
+tool=src/PeerPigeon.Cli/bin/Release/net11.0
 previous_tool=artifacts/ci/$previous_release/tool
 
 # The manual's test project references every library, also the outbox and a database provider.
-libraries=tests/System/PeerPigeon.Docs.Tests/bin/Release/net10.0
+libraries=tests/System/PeerPigeon.Docs.Tests/bin/Release/net11.0
 previous_libraries=artifacts/ci/$previous_release/libraries
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1
@@ -28,7 +28,7 @@ export PIGEON_OFFLINE_PACKAGES=${NUGET_PACKAGES:-$HOME/.nuget/packages}
 
 install_npm_packages() {
   local folder
-  for folder in tests/{System/PeerPigeon.Interop,PeerPigeon.Dashboard}.Tests/bin/Release/net10.0/npm; do
+  for folder in tests/{System/PeerPigeon.Interop,PeerPigeon.Dashboard}.Tests/bin/Release/net11.0/npm; do
     step npm ci --prefix "$folder" --ignore-scripts --no-audit --no-fund --loglevel error
     # This copy tells the tests that the packages are installed.
     cp "$folder/package-lock.json" "$folder/installed.txt"
@@ -50,9 +50,9 @@ pack() {
 # Gives the tests the assemblies that packing has precompiled, which saves a third of a short process's CPU time. The next build undoes this.
 use_precompiled_assemblies() {
   local precompiled name copy
-  for precompiled in src/PeerPigeon.Cli/obj/Release/net10.0/linux-{x64,arm64}/R2R/*.dll; do
+  for precompiled in src/PeerPigeon.Cli/obj/Release/net11.0/linux-{x64,arm64}/R2R/*.dll; do
     name=$(basename "$precompiled")
-    for copy in tests/{,System/}*/bin/Release/net10.0/"$name"; do
+    for copy in tests/{,System/}*/bin/Release/net11.0/"$name"; do
       if cmp -s "$tool/$name" "$copy"; then
         cp --remove-destination "$precompiled" "$copy"
       fi
@@ -71,10 +71,13 @@ build_previous_release() {
   fi
   sources=$(mktemp -d)
   git archive "$previous_release" | tar -x -C "$sources"
-  step dotnet build "$sources/$project" -c Release -v quiet -p:GenerateDocumentationFile=false
+  # It may target an earlier .NET, so it is built with this SDK and runs on this runtime.
+  cp global.json "$sources"
+  step dotnet build "$sources/$project" -c Release -v quiet -p:GenerateDocumentationFile=false -p:TreatWarningsAsErrors=false \
+    -p:RollForward=Major -p:UseAppHost=false
   # An interrupted copy must not pass for a build.
   mkdir -p "$destination.partial"
-  cp -r "$sources/$project/bin/Release/net10.0/." "$destination.partial"
+  cp -r "$sources/$project"/bin/Release/net*/. "$destination.partial"
   mv "$destination.partial" "$destination"
   rm -rf "$sources"
 }

@@ -32,7 +32,7 @@ check_tests() {
   local name=$1 project=$2 filter=$3
   shift 3
   # Given the project instead of its assembly, dotnet test would start MSBuild.
-  check "$name" env "$@" dotnet test "$project/bin/Release/net10.0/$(basename "$project").dll" --filter "$filter" \
+  check "$name" env "$@" dotnet test "$project/bin/Release/net11.0/$(basename "$project").dll" --filter "$filter" \
     --settings tests/tests.runsettings --logger 'console;verbosity=minimal' --logger "trx;LogFileName=$name.trx" \
     --results-directory "$logs" -- RunConfiguration.TreatNoTestsAsError=true
 }

@@ -30,7 +30,7 @@ jobs:
       - name: Install what the checkout and the SDK need
         run: |
           apt-get update -q
-          apt-get install -yq --no-install-recommends ca-certificates curl git libicu72 procps
+          apt-get install -yq --no-install-recommends ca-certificates curl git libatomic1 libicu72 procps
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
@@ -38,6 +38,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()

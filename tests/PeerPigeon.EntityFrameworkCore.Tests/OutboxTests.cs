@@ -71,7 +71,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
         Site successor = AddSite("successor", await NewDatabaseAsync(Provider.Sqlite));
         successor.Machine.Settings["PeerPigeon:Name"] = "office";
         await successor.StartAsync();
-        await UntilAsync(() => shop.Mesh.FindMembers(successor.Mesh.PeerId).Any());
+        await UntilAsync(() => shop.Mesh.FindMembers(successor.Mesh.PeerId).Count > 0);
         shop.Send(old.Address, [2]);
         await UntilAsync(() => shop.Database.Outbox.Any(row => row.Error?.StartsWith(MeshErrors.NameChanged, StringComparison.Ordinal) == true));
 

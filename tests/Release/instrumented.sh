@@ -8,7 +8,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 # Coverlet changes the assembly in place, and other suites use the original meanwhile.
-cp -r "tests/$name/bin/Release/net10.0" "$scratch/bin"
+cp -r "tests/$name/bin/Release/net11.0" "$scratch/bin"
 collector=$(dotnet msbuild "tests/$name" -t:SetXPlatDataCollectorPath -getProperty:VSTestTestAdapterPath)
 classes=$(basename -s .cs "tests/$name/Serialization/"*Tests.cs | grep -vx UnnamedFieldTests | sed "s/^/FullyQualifiedName~$name./" | paste -sd '|')
 

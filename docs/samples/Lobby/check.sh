@@ -4,7 +4,7 @@ set -eu
 room=$2
 
 request() { curl -fsS -b "$LAB_DATA/cookies" -c "$LAB_DATA/cookies" -X "$1" "$Urls/$2"; }
-roll() { echo /roll | dotnet bin/Release/net10.0/Lobby.dll play "$PeerPigeon__SignalingUrl" "$room" ben | tee /dev/stderr; }
+roll() { echo /roll | dotnet bin/Release/net11.0/Lobby.dll play "$PeerPigeon__SignalingUrl" "$room" ben | tee /dev/stderr; }
 
 request POST login/anna
 case $1 in

@@ -16,7 +16,7 @@ case ${1-} in
   till) # Orders until closing time. Each run of the sample's till sends 60 orders, and waits for their receipts.
     until [ -e "$LAB_SHARED/closing" ]; do
       seq 60 >>"$LAB_DATA/orders"
-      dotnet bin/Release/net10.0/Tenants.dll till "$PeerPigeon__SignalingUrl" "$2" "$LAB_SHARED/$2.key" "$PeerPigeon__StatePath" 60 |
+      dotnet bin/Release/net11.0/Tenants.dll till "$PeerPigeon__SignalingUrl" "$2" "$LAB_SHARED/$2.key" "$PeerPigeon__StatePath" 60 |
         tee -a "$LAB_DATA/receipts"
     done
     ;;

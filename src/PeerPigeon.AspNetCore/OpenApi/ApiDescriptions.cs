@@ -56,7 +56,7 @@ internal static class ApiDescriptions
         return new()
         {
             Required = !route.IsBodyOptional,
-            Content = new Dictionary<string, OpenApiMediaType> { ["application/json"] = new() { Schema = schema } },
+            Content = new Dictionary<string, IOpenApiMediaType> { ["application/json"] = new OpenApiMediaType { Schema = schema } },
         };
     }
 
@@ -96,9 +96,9 @@ internal static class ApiDescriptions
     {
         // The generator keeps one response per status, and omits a media type that has no schema.
         if (route.Responses[0].Media == ServerSentEvents.MediaType || route.Query.Any(parameter => parameter.Name == "watch"))
-            (response.Content ??= new Dictionary<string, OpenApiMediaType>())[ServerSentEvents.MediaType] = new();
+            (response.Content ??= new Dictionary<string, IOpenApiMediaType>())[ServerSentEvents.MediaType] = new OpenApiMediaType();
         if (route.Responses[0].Media == NodeApiEndpoints.BackupMediaType)
-            (response.Content ??= new Dictionary<string, OpenApiMediaType>())[NodeApiEndpoints.BackupMediaType] = new();
+            (response.Content ??= new Dictionary<string, IOpenApiMediaType>())[NodeApiEndpoints.BackupMediaType] = new OpenApiMediaType();
         if (route.Responses[0].Shape == typeof(DocumentBody))
         {
             (response.Headers ??= new Dictionary<string, IOpenApiHeader>())["ETag"] =

@@ -54,7 +54,7 @@ internal sealed class Chromium : IAsyncDisposable
     {
         _process.Kill(entireProcessTree: true);
         // A helper process that is slow to die keeps the output pipes open.
-        await Task.WhenAny(_process.DisposeAsync().AsTask(), Task.Delay(ExitTimeout));
+        await _process.DisposeAsync().AsTask().WaitAsync(ExitTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RemoveAsync(_profile);
     }
 

@@ -123,7 +123,7 @@ internal sealed class LineWriter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Close();
-        await Task.WhenAny(Ended, Task.Delay(FlushTimeout));
+        await Ended.WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Close()

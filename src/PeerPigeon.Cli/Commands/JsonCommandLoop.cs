@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -206,9 +207,9 @@ internal sealed class JsonCommandLoop : IDisposable
     private async Task<bool> QuitAsync(string id)
     {
         Task all = Task.WhenAll(_running.Concat(_asking));
-        await Task.WhenAny(all, Task.Delay(DrainTimeout, _time));
+        await _time.WaitAtMostAsync(all, DrainTimeout);
         await _cancellation.CancelAsync();
-        await Task.WhenAny(all, Task.Delay(DrainTimeout, _time));
+        await _time.WaitAtMostAsync(all, DrainTimeout);
         _events.Emit("reply", ("id", new JRaw(id)), ("ok", true), ("result", null));
         return true;
     }

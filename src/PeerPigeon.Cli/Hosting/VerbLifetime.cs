@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
@@ -13,7 +14,7 @@ internal static class VerbLifetime
     public static Task Never { get; } = new TaskCompletionSource().Task;
 
     /// <summary>Waits for a graceful shutdown, up to a timeout. The process exits either way.</summary>
-    public static Task WithinAsync(TimeSpan timeout, Task end) => Task.WhenAny(end, Task.Delay(timeout));
+    public static Task WithinAsync(TimeSpan timeout, Task end) => TimeProvider.System.WaitAtMostAsync(end, timeout);
 
     /// <summary>Completes when a stop signal arrives or <paramref name="done"/> completes.</summary>
     /// <exception cref="CliException">Standard output was closed.</exception>

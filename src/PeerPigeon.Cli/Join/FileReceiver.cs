@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
@@ -139,7 +140,7 @@ internal sealed partial class FileReceiver : IDisposable
         if (_claims.TryGetValue(part, out Claim? earlier))
         {
             long before = earlier.Stream.BytesReceived;
-            await Task.WhenAny(earlier.Done, Task.Delay(StallTimeout, _transfers.Time));
+            await _transfers.Time.WaitAtMostAsync(earlier.Done, StallTimeout);
             if (earlier.Stream.BytesReceived == before && before < earlier.Stream.TotalSize)
             {
                 earlier.File.IsSuperseded = true;

@@ -16,7 +16,7 @@ internal static class Confirmation
     /// <exception cref="CliException">The answer is not yes.</exception>
     public static async Task RequireAsync(string verb, string question, CliEnvironment env, CancellationToken stop)
     {
-        await env.Error.WriteAsync($"pigeon {verb}: {question} [y/N] ");
+        await env.Error.WriteAsync($"pigeon {verb}: {question} [y/N] ", stop);
 
         InputLine answer = await ReadAnswerAsync(verb, env, stop);
         if (Encoding.UTF8.GetString(answer.Utf8).Trim().ToUpperInvariant() is not ("Y" or "YES"))
@@ -32,7 +32,7 @@ internal static class Confirmation
         }
         catch (TimeoutException)
         {
-            await env.Error.WriteLineAsync();
+            await env.Error.WriteLineAsync(stop);
             throw new CliException(
                 ExitCodes.Failed,
                 $"pigeon {verb}: nothing was changed, because no answer came within {AnswerTimeout.TotalMinutes} minutes; in a script, add --force");

@@ -37,7 +37,9 @@ internal sealed partial class RoomPermissions(
             return false;
         try
         {
+#pragma warning disable BL0013 // The state is read again for each answer, and answers expire.
             AuthenticationState state = await users.GetAuthenticationStateAsync();
+#pragma warning restore BL0013
             return await authorize(state.User, room);
         }
         catch (Exception error)

@@ -167,7 +167,8 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
         }
 
         server.Counters.Traversal.AddRelayThrottled();
-        await Task.WhenAny(Task.Delay(wait, server.Time), socket.Completion);
+        Task pause = socket.Completion.WaitAsync(wait, server.Time);
+        await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         server.Memory.EndThrottle();
     }
 

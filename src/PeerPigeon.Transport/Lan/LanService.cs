@@ -146,7 +146,7 @@ internal sealed class LanService
         foreach (IPAddress address in nic.Addresses.Select(own => own.Address)
             .OrderBy(address => (address.GetAddressBytes().Length, !address.IsIPv6LinkLocal)).Take(MaxAddresses))
         {
-            yield return new AddressRecord(host, address) { Ttl = HostTtl, IsUnique = true };
+            yield return new WebRtc.AddressRecord(host, address) { Ttl = HostTtl, IsUnique = true };
         }
     }
 

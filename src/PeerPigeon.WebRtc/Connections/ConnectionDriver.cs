@@ -176,7 +176,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
             _engine.Post(_applyRelease);
     }
 
-    public bool Receive(long now, IcePath path, Span<byte> datagram)
+    public bool Receive(long now, IcePath path, ReadOnlySpan<byte> datagram)
     {
         Relay?.OnLinkTraffic(now);
         return _session?.Receive(now, path, datagram) ?? false;

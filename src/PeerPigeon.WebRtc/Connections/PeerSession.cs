@@ -108,7 +108,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
     /// <summary>Handles a datagram that arrived on <paramref name="path"/>.</summary>
     /// <returns>False if the datagram does not belong to this session.</returns>
-    public bool Receive(long now, IcePath path, Span<byte> datagram)
+    public bool Receive(long now, IcePath path, ReadOnlySpan<byte> datagram)
     {
         if (_isOver || datagram.IsEmpty)
             return false;

@@ -370,7 +370,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         }
     }
 
-    private void Dispatch(IcePath path, Span<byte> datagram)
+    private void Dispatch(IcePath path, ReadOnlySpan<byte> datagram)
     {
         if (datagram.IsEmpty)
             return;

@@ -146,7 +146,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
         using IHost host = builder.Build();
 
         Assert.Contains(
-            "resolved inside the AddAkka delegate",
+            "circular dependency",
             Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<MeshConsumer>()).Message, StringComparison.Ordinal);
     }
 

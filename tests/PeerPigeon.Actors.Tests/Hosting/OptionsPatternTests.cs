@@ -241,7 +241,7 @@ public sealed class OptionsPatternTests
     {
         using IHost host = Build(services => services.AddPeerPigeon(Team).AddOptions<MeshOptions>().Configure<IPeerPigeonMesh>((_, _) => { }));
 
-        Assert.Contains("dependency of its options", Assert.Throws<InvalidOperationException>(() => MeshOf(host)).Message, StringComparison.Ordinal);
+        Assert.Contains("circular dependency", Assert.Throws<InvalidOperationException>(() => MeshOf(host)).Message, StringComparison.Ordinal);
     }
 
     private static IConfiguration Sections(string key, string value) => new ConfigurationBuilder()

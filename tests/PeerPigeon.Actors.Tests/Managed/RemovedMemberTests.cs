@@ -112,7 +112,7 @@ public sealed class RemovedMemberTests : ManagedSpec
     {
         (TestPeer server, _) = AddServerWithLeaves();
         TestPeer leaf = Redeem(Invite("late"), mesh => mesh.NodeType = NodeType.Leaf);
-        World.WaitUntil(() => leaf.Mesh.GetPeers().Any());
+        World.WaitUntil(() => leaf.Mesh.GetPeers().Count > 0);
         Pass(milliseconds / 1000.0);
         using (World.Partition(leaf))
             Pass(10);

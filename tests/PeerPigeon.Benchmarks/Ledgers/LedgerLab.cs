@@ -19,7 +19,7 @@ internal sealed class LedgerLab(SectionRun run, string settings) : IAsyncDisposa
     /// <exception cref="MissingToolException">It has not been built.</exception>
     public static string FindWolverine()
     {
-        string path = Path.Combine(AppContext.BaseDirectory, $"../../../../{WolverineProject}/bin/Release/net10.0/{WolverineProject}.dll");
+        string path = Path.Combine(AppContext.BaseDirectory, $"../../../../{WolverineProject}/bin/Release/net11.0/{WolverineProject}.dll");
         return File.Exists(path) ? path : throw new MissingToolException($"`tests/{WolverineProject}` has no Release build");
     }
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using PeerPigeon.TestKit.Program;
 
 namespace PeerPigeon.TestKit.Tests;

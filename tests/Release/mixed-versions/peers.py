@@ -57,14 +57,14 @@ def build(binaries: str, into: str, driver: str, host: str = "pigeon") -> list[s
     """Compiles a driver beside a version's libraries, and returns the command that runs it with the dependencies of the program `host`."""
     shutil.copytree(binaries, into)
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
-    references = glob.glob(f"{root}/packs/Microsoft.*.App.Ref/10.*/ref/net10.0/*.dll") + glob.glob(f"{into}/PeerPigeon.*.dll")
+    references = glob.glob(f"{root}/packs/Microsoft.*.App.Ref/11.*/ref/net11.0/*.dll") + glob.glob(f"{into}/PeerPigeon.*.dll")
     references += glob.glob(f"{into}/Microsoft.EntityFrameworkCore*.dll")
     references += [path for name in ("Akka", "Akka.Hosting", "Newtonsoft.Json") for path in glob.glob(f"{into}/{name}.dll")]
     with open(f"{into}/Usings.cs", "w", encoding="utf-8") as usings:
         for name in ("System", "System.Linq", "System.Threading.Tasks", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting"):
             usings.write(f"global using {name};\n")
     subprocess.run(
-        ["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
+        ["dotnet", max(glob.glob(f"{root}/sdk/11.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
          f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
         + [f"-r:{reference}" for reference in references], check=True)
     return ["dotnet", "exec", "--runtimeconfig", f"{into}/{host}.runtimeconfig.json", "--depsfile", f"{into}/{host}.deps.json", f"{into}/driver.dll"]

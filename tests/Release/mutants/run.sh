@@ -44,7 +44,7 @@ build_checkers() {
 
 build_mutant() {
   rm -rf "$scratch/mutant"
-  cp -r "$(checker "$1")/bin/Release/net10.0" "$scratch/mutant"
+  cp -r "$(checker "$1")/bin/Release/net11.0" "$scratch/mutant"
   python3 -B tests/Release/mutants/compile.py "tests/Release/mutants/$1.patch" "$scratch/mutant"
 }
 

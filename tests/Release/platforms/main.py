@@ -19,7 +19,7 @@ def run_suite(name: str, *options: str) -> int:
     # The runner joins a copy of the tests, which look for programs beside it and for the repository above it.
     for entry in "docs", "PeerPigeon.Actors.sln":
         Path("/tmp", entry).symlink_to(REPOSITORY / entry)
-    os.chdir(shutil.copytree(REPOSITORY / f"tests/{project}/bin/Release/net10.0", "/tmp/suite"))
+    os.chdir(shutil.copytree(REPOSITORY / f"tests/{project}/bin/Release/net11.0", "/tmp/suite"))
     for library in *runtime.glob("xunit/*.dll"), *Path().glob("runtimes/win-x64/native/*.dll"):
         shutil.copy(library, ".")
     shutil.copy(f"{project}.runtimeconfig.json", "xunit.console.runtimeconfig.json")

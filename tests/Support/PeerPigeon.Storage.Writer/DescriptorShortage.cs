@@ -7,7 +7,8 @@ internal static class DescriptorShortage
 {
     public static void Run(string directory)
     {
-        // The runtime needs descriptors to load code, so both outcomes run once beforehand.
+        // The runtime needs descriptors to load code, so both outcomes and the output run once beforehand.
+        Console.WriteLine();
         TryOpen(Path.Combine(directory, "first.db"));
         TryOpen(Directory.CreateDirectory(Path.Combine(directory, "folder.db")).FullName);
 

@@ -47,7 +47,7 @@ internal static class NpmPackage
         catch (Win32Exception missing)
         {
             throw new InvalidOperationException(
-                $"these tests run PeerPigeon 1.1.3's own server, and '{program}' cannot be started; install node 18 or later with npm", missing);
+                $"these tests run PeerPigeon 1.1.3's own server, and '{program}' cannot be started; install Node.js 26 with npm", missing);
         }
     }
 

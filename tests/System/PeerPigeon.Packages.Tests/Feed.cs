@@ -31,7 +31,7 @@ public sealed class Feed : IAsyncLifetime
         Write("Directory.Build.props", $"""
             <Project>
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <NuGetAudit>false</NuGetAudit>
@@ -84,7 +84,7 @@ public sealed class Feed : IAsyncLifetime
         string name, string sdk, IEnumerable<(string Name, string Text)> files, params IEnumerable<(string Id, string? Version)> packages)
     {
         await DotnetAsync(WriteProject(name, sdk, "", files, packages), "build", "-c", "Release", "-v", "quiet");
-        return Path.Combine(_root, name, "bin", "Release", "net10.0", $"{name}.dll");
+        return Path.Combine(_root, name, "bin", "Release", "net11.0", $"{name}.dll");
     }
 
     /// <summary>Writes a project as <see cref="BuildAsync"/> does, with more MSBuild properties, and returns its directory.</summary>

@@ -18,7 +18,7 @@ public sealed class PackageContentTests(Feed feed)
         foreach (string id in feed.Ids())
         {
             using ZipArchive package = feed.Open(id);
-            if (package.GetEntry($"lib/net10.0/{id}.dll") is not { } library)
+            if (package.GetEntry($"lib/net11.0/{id}.dll") is not { } library)
                 continue;
 
             libraries.Add(id);

@@ -30,7 +30,7 @@ public sealed class PackageTests(Feed feed)
     {
         const string Package = "PeerPigeon.Hub.Cluster";
         string assembly = await feed.BuildAsync(
-            "page-cluster", Web, [("Program.cs", Code(Package))], (Package, null), ("Akka.Cluster.Hosting", "1.5.75"));
+            "page-cluster", Web, [("Program.cs", Code(Package))], (Package, null), FleetProject.Pinned("Akka.Cluster.Hosting"));
 
         await using RunningService service = await RunningService.StartAsync(assembly);
 
@@ -71,9 +71,9 @@ public sealed class PackageTests(Feed feed)
             Console,
             [("FallbackTests.cs", Code("PeerPigeon.TestKit"))],
             ("PeerPigeon.TestKit", null),
-            ("Microsoft.NET.Test.Sdk", "18.11.0"),
-            ("xunit", "2.9.3"),
-            ("xunit.runner.visualstudio", "3.1.5"));
+            FleetProject.Pinned("Microsoft.NET.Test.Sdk"),
+            FleetProject.Pinned("xunit"),
+            FleetProject.Pinned("xunit.runner.visualstudio"));
 
         Assert.Contains("Passed!", await Feed.DotnetAsync(Path.GetDirectoryName(assembly)!, "test", assembly), StringComparison.Ordinal);
     }
@@ -97,8 +97,8 @@ public sealed class PackageTests(Feed feed)
             Web,
             [("Program.cs", Source("OwnAkka.cs"))],
             ("PeerPigeon.Actors", null),
-            ("Akka.Cluster.Hosting", "1.5.75"),
-            ("Akka.Persistence.Hosting", "1.5.75"));
+            FleetProject.Pinned("Akka.Cluster.Hosting"),
+            FleetProject.Pinned("Akka.Persistence.Hosting"));
 
         await using RunningService service = await RunningService.StartAsync(assembly);
 

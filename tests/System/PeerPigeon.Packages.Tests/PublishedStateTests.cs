@@ -25,7 +25,7 @@ public sealed class PublishedStateTests(Feed feed)
 
         Assert.DoesNotContain("warning PIGEON", await PublishAsync(project), StringComparison.Ordinal);
 
-        Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/Release/net10.0/state"));
+        Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/Release/net11.0/state"));
         Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/published/state"));
         Assert.Equal(["peer.json"], FilesIn(project, "bin/published/config"));
         await Feed.RunAsync(project, "git", "init", "--quiet");
@@ -69,7 +69,7 @@ public sealed class PublishedStateTests(Feed feed)
 
         string output = await Feed.DotnetAsync(project, "run", "-c", "Release");
 
-        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net10.0/copied"), StringComparer.Ordinal);
+        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net11.0/copied"), StringComparer.Ordinal);
         Assert.Contains("peer.json", output, StringComparison.Ordinal);
         Assert.DoesNotContain(FixtureWarning, output, StringComparison.Ordinal);
     }
@@ -86,7 +86,7 @@ public sealed class PublishedStateTests(Feed feed)
         await PublishAsync(project);
         Assert.Contains(StartWarning, await Feed.DotnetAsync(project, "bin/published/referencing.dll"), StringComparison.Ordinal);
         await PublishAsync(project);
-        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net10.0/state"), StringComparer.Ordinal);
+        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net11.0/state"), StringComparer.Ordinal);
         await Feed.DotnetAsync(Path.Combine(project, "bin", "published"), "referencing.dll");
 
         string import = $"""<Import Project="{Repository.PathOf("build/PeerPigeon.Actors.targets")}" />""";
@@ -94,7 +94,7 @@ public sealed class PublishedStateTests(Feed feed)
 
         Assert.Contains(PublishWarning, await PublishAsync(project), StringComparison.Ordinal);
         Assert.Contains("peer.json", FilesIn(project, "bin/published/state"), StringComparer.Ordinal);
-        Assert.Empty(FilesIn(project, "bin/Release/net10.0/state"));
+        Assert.Empty(FilesIn(project, "bin/Release/net11.0/state"));
         Assert.DoesNotContain(StartWarning, await Feed.DotnetAsync(project, "bin/published/referencing.dll"), StringComparison.Ordinal);
     }
 
@@ -116,12 +116,12 @@ public sealed class PublishedStateTests(Feed feed)
         string project = feed.WriteProject("cleaned", Web, "", [Program], ("PeerPigeon.Actors", null));
         await Feed.DotnetAsync(project, ["run", .. withoutTargets]);
         await Feed.DotnetAsync(project, ["build", .. withoutTargets]);
-        await Feed.DotnetAsync(Path.Combine(project, "bin/Release/net10.0"), "cleaned.dll");
+        await Feed.DotnetAsync(Path.Combine(project, "bin/Release/net11.0"), "cleaned.dll");
 
         await Feed.DotnetAsync(project, "clean", "-c", "Release");
 
         Assert.DoesNotContain("cleaned.dll", FilesIn(project, "bin"), StringComparer.Ordinal);
-        Assert.Equal(await File.ReadAllTextAsync($"{project}/state/peer.json"), await File.ReadAllTextAsync($"{project}/bin/Release/net10.0/state/peer.json"));
+        Assert.Equal(await File.ReadAllTextAsync($"{project}/state/peer.json"), await File.ReadAllTextAsync($"{project}/bin/Release/net11.0/state/peer.json"));
     }
 
     private static (string, string)[] StateIn(string folder) =>

@@ -54,15 +54,8 @@ public sealed partial class MeshRegistry
     internal static MeshRegistry Of(AkkaConfigurationBuilder akka) => Registries.GetOrCreateValue(akka);
 
     /// <summary>Gets the registry of a host. Resolving the builder of its actor system creates the meshes.</summary>
-    /// <exception cref="InvalidOperationException">The builder delegate is still running on this thread.</exception>
     internal static MeshRegistry Of(IServiceProvider services)
     {
-        if (BuilderScope.Services is not null)
-        {
-            throw new InvalidOperationException("the mesh was resolved inside the AddAkka delegate or by a dependency of its options, "
-                + "before it exists; resolve services that need it in WithActors, or after the host has started");
-        }
-
         AkkaConfigurationBuilder? akka = BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>());
         MeshRegistry meshes = akka is null ? new MeshRegistry() : Of(akka);
         meshes.Services = services;

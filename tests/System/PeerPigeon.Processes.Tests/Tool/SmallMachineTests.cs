@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.Data.Sqlite;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;

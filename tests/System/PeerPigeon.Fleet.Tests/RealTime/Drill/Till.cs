@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net.Http.Json;
 using PeerPigeon.TestKit;
 
 namespace Fleet.RealTime.Drill;
