@@ -65,7 +65,7 @@ internal sealed partial class NodeApiEndpoints
         if (http.Request.Query["topic"].Count > 1)
             throw new MeshException(MeshErrors.BadTopic, "'topic' is given more than once; use a pattern, or one stream for each topic");
         CommandFields fields = QueryOf(http);
-        (string topic, ReceiveOptions options) = (fields.Text("topic"), MessagingFields.SubscribeOptions(fields) with { AcceptDurable = false });
+        (string topic, ReceiveOptions options) = (fields.Text("topic"), MessagingFields.SubscribeOptions(fields));
         return _streams.ServeAsync(
             http,
             stop => _commands.Messaging.SubscribeAsync(topic, options, stop),

@@ -29,7 +29,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     {
         "subscribe" => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields)),
         "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.ServeOptions(fields), fields), Serve),
+        "serve" => StartOnce(isHandler: true, fields.Text("topic"), WithDurable(MessagingFields.ServeOptions(fields), fields), Serve),
         "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
         "answer" => Answer(fields),
         "ask" => await messaging.AskAsync(fields, stop),
@@ -56,14 +56,15 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 
     private static ReceiveOptions WithDurable(ReceiveOptions options, CommandFields fields) => options with
     {
-        AcceptDurable = !fields.WithoutLookalikeOf("acceptDurable").Has("acceptDurable") || fields.Flag("acceptDurable"),
+        AcceptDurable = fields.WithoutLookalikeOf("acceptDurable").Has("acceptDurable") ? fields.Flag("acceptDurable") : null,
         MaxAttempts = MessagingFields.MaxAttempts(fields),
     };
 
     // A repeated command changes nothing, so that a script does not get every event twice.
-    private static JObject StartOnce(
-        Dictionary<string, ReceiveOptions> started, string topic, ReceiveOptions options, Action<string, ReceiveOptions> start)
+    private JObject StartOnce(bool isHandler, string topic, ReceiveOptions options, Action<string, ReceiveOptions> start)
     {
+        Dictionary<string, ReceiveOptions> started = isHandler ? _served : _subscribed;
+
         // Neither a topic, a group nor a subscriber contains a space.
         string key = To.NormalizeName($"{Payloads.CheckTopic(topic, allowsWildcards: true)} {options.Group} {options.Subscriber}")!;
         if (!started.TryGetValue(key, out ReceiveOptions? earlier))
@@ -73,7 +74,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
             start(topic, options);
             started.Add(key, options);
         }
-        else if ((earlier.AcceptDurable, earlier.MaxAttempts) != (options.AcceptDurable, options.MaxAttempts))
+        else if ((earlier.AcceptDurable ?? isHandler, earlier.MaxAttempts) != (options.AcceptDurable ?? isHandler, options.MaxAttempts))
         {
             throw new MeshException(
                 MeshErrors.Conflict,
@@ -90,7 +91,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 
     // The enumerator registers the subscription, so a refusal fails the command.
     private JObject Subscribe(string topic, ReceiveOptions options) => StartOnce(
-        _subscribed, topic, options, (pattern, given) => _ = ReportFailureAsync(EmitMessagesAsync(
+        isHandler: false, topic, options, (pattern, given) => _ = ReportFailureAsync(EmitMessagesAsync(
             messaging.SubscribeAsync(pattern, given, _stopping.Token).GetAsyncEnumerator(CancellationToken.None), given.Group)));
 
     private void Serve(string topic, ReceiveOptions options)

@@ -109,7 +109,8 @@ internal sealed class QueueMember
 
     private async Task SubscribeAsync(ServiceProcess process)
     {
-        await foreach (TopicMessage<ServicePayload> message in process.Mesh.SubscribeAsync<ServicePayload>(Audit))
+        ReceiveOptions options = new() { AcceptDurable = true };
+        await foreach (TopicMessage<ServicePayload> message in process.Mesh.SubscribeAsync<ServicePayload>(Audit, options))
             await ReceiveAsync(process, message, CancellationToken.None);
     }
 

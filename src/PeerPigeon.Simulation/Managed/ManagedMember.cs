@@ -104,7 +104,7 @@ internal sealed class ManagedMember
 
     private async Task ReadTopicsAsync(ServiceProcess process)
     {
-        await foreach (TopicMessage<int> message in process.Mesh.SubscribeAsync<int>("news.>"))
+        await foreach (TopicMessage<int> message in process.Mesh.SubscribeAsync<int>("news.>", new ReceiveOptions { AcceptDurable = true }))
             OnReceived(process, message.Value, message.From);
     }
 

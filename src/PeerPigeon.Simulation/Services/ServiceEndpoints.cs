@@ -6,6 +6,7 @@ namespace PeerPigeon.Simulation;
 internal sealed class ServiceEndpoints(ScenarioContext scenario, ServiceChecks checks, ServiceProcess process)
 {
     private static readonly ReceiveOptions OptedIn = new() { InGlobal = true };
+    private static readonly ReceiveOptions Durable = new() { AcceptDurable = true };
 
     /// <remarks>
     /// The endpoints that opt in make residents send to this process during a fallback. The others match the same topics, and take precedence, so
@@ -18,7 +19,7 @@ internal sealed class ServiceEndpoints(ScenarioContext scenario, ServiceChecks c
         if (process.Peer.Index % 2 == 0)
             Handle($"orders.{marker}", ReceiveOptions.Default, ProcessOrderAsync);
         else
-            _ = SubscribeAsync($"orders.{marker}", ReceiveOptions.Default, order => checks.Durable.Handled(process.Peer, order.Value.Number));
+            _ = SubscribeAsync($"orders.{marker}", Durable, order => checks.Durable.Handled(process.Peer, order.Value.Number));
         if (!subscribes)
             return;
         _ = SubscribeAsync("news.*", ReceiveOptions.Default, news => checks.Topics.Received(process, news.Value.Number, news.Missed));

@@ -69,7 +69,7 @@ public sealed class DurableDeliveryTests : DurableSpec
         EnqueuedMessage sent = Enqueue(1);
         World.Run(async () =>
         {
-            await using IAsyncEnumerator<TopicMessage<int>> reader = Edge.Mesh.SubscribeAsync<int>("work").GetAsyncEnumerator();
+            await using IAsyncEnumerator<TopicMessage<int>> reader = Edge.Mesh.SubscribeAsync<int>("work", AcceptingDurable).GetAsyncEnumerator();
             Assert.True(await reader.MoveNextAsync());
         });
         List<int> interrupted = Serve(Edge, seconds: 100);

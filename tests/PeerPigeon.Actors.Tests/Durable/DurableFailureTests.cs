@@ -47,7 +47,7 @@ public sealed class DurableFailureTests : DurableSpec
     {
         _ = World.Begin(async () =>
         {
-            await foreach (TopicMessage<int> message in Edge.Mesh.SubscribeAsync<int>("work"))
+            await foreach (TopicMessage<int> message in Edge.Mesh.SubscribeAsync<int>("work", AcceptingDurable))
                 message.Reject("no");
         });
         Fails(MeshErrors.Rejected, () => AwaitReceipt(Enqueue(1)));
@@ -104,34 +104,6 @@ public sealed class DurableFailureTests : DurableSpec
         Assert.Equal(QueueState.Cancelled, World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId)));
         Pass(15);
         Assert.Equal(QueueState.Handled, World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId)));
-    }
-
-    [Fact]
-    public void Wildcard_subscription_yields_to_a_late_handler_and_a_monitor_acknowledges_nothing()
-    {
-        EnqueuedMessage served = Enqueue(1), other = Enqueue(2, "audit.door"), watched = Enqueue(3, "watched");
-        List<TopicMessage<int>> wide = Subscribe<int>(Edge, "*"), audit = Subscribe<int>(Edge, "audit.>");
-        Subscribe<int>(Edge, "watched", new() { IsMonitor = true });
-        Pass(20);
-        Serve(Edge);
-        AwaitReceipt(served);
-        Assert.Empty(wide.Concat(audit));
-        Array.ForEach([other, watched], AwaitReceipt);
-        Assert.Equal((3, 2), (Assert.Single(wide).Value, Assert.Single(audit).Value));
-    }
-
-    [Fact]
-    public void Wildcard_subscription_does_not_take_over_while_a_handler_is_replaced()
-    {
-        List<TopicMessage<int>> logged = Subscribe<int>(Edge, ">");
-        IAsyncDisposable former = Edge.Mesh.Handle<int, int>("work", (value, _) => Task.FromResult(value));
-        Pass(60);
-        World.Run(() => former.DisposeAsync().AsTask());
-        EnqueuedMessage sent = Enqueue(1);
-        Pass(10);
-        Serve(Edge);
-        AwaitReceipt(sent);
-        Assert.Empty(logged);
     }
 
     [Fact]

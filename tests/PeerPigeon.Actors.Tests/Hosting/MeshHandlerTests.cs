@@ -60,17 +60,17 @@ public sealed class MeshHandlerTests : IAsyncLifetime
 
     [Fact]
     [Trait("Tier", "Commit")]
-    public async Task Two_subscribers_of_one_topic_in_one_host_each_get_the_event()
+    public async Task Two_subscribers_of_one_topic_in_one_host_each_get_the_event_and_no_publication()
     {
         await StartAsync(services =>
         {
             services.AddMeshHandler("order.paid", Bill, new ReceiveOptions { Subscriber = "billing" });
             services.AddMeshHandler("order.paid", Ship, new ReceiveOptions { Subscriber = "shipping" });
             Assert.Throws<ArgumentException>(() => services.AddMeshHandler("order.paid", Ship, new ReceiveOptions { Subscriber = "billing" }));
-            Assert.Throws<ArgumentException>(() => services.AddMeshHandler("order.paid", Ship));
         });
         await Of(_office).Queue.WaitUntilSubscribedAsync().WaitAsync(HangGuard);
 
+        await Of(_office).PublishAsync("order.paid", "1040");
         await DeliverAsync(To.Subscribers, "order.paid", "1041");
 
         Assert.Equal(["billed 1041 as billing", "shipped 1041 as shipping"], (await ReadAsync(2)).Order(StringComparer.Ordinal));

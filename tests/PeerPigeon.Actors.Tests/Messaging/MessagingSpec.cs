@@ -21,16 +21,20 @@ public abstract class MessagingSpec(string settings = "", ulong seed = 52) : IDi
         configure?.Invoke(mesh);
     });
 
+    protected static ReceiveOptions AcceptingDurable { get; } = new() { AcceptDurable = true };
+
     protected void Pass(double seconds) => World.Advance(TimeSpan.FromSeconds(seconds));
 
     protected Task Delay(double seconds, CancellationToken cancel = default) => Task.Delay(TimeSpan.FromSeconds(seconds), World.Time, cancel);
 
+    /// <summary>Starts a loop that collects the publications and the durable messages of a topic.</summary>
     protected List<TopicMessage<T>> Subscribe<T>(TestPeer peer, string topic, ReceiveOptions? options = null, double secondsEach = 0)
     {
         List<TopicMessage<T>> received = [];
+        options = (options ?? ReceiveOptions.Default) with { AcceptDurable = true };
         _ = World.Begin(async () =>
         {
-            await foreach (TopicMessage<T> message in peer.Mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default))
+            await foreach (TopicMessage<T> message in peer.Mesh.SubscribeAsync<T>(topic, options))
             {
                 received.Add(message);
                 await Delay(secondsEach);

@@ -161,7 +161,7 @@ public sealed class MediatorTests : MessagingSpec
         var gate = new TaskCompletionSource();
         Props props = Props.Create(() => new Declining(gate.Task, _received));
         IActorRef actor = World.System.ActorOf(kind == "pool" ? new RoundRobinPool(2).Props(props) : props);
-        Call<SubscribeAck>(_edge, kind == "serve" ? new Serve<int>("print", actor) : new Subscribe<int>("print", actor));
+        Call<SubscribeAck>(_edge, kind == "serve" ? new Serve<int>("print", actor) : new Subscribe<int>("print", actor, AcceptingDurable));
         EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Name("edge"), "print", 1, TimeSpan.FromHours(1)));
         Pass(20);
         gate.SetResult();
@@ -178,27 +178,29 @@ public sealed class MediatorTests : MessagingSpec
     {
         Props props = Props.Create(() => new Failing(kind == "stops"));
         IActorRef broken = World.System.ActorOf(kind == "pool" ? new RoundRobinPool(2).Props(props) : props);
-        Call<SubscribeAck>(_edge, new Subscribe<int>("print", broken));
+        Call<SubscribeAck>(_edge, new Subscribe<int>("print", broken, AcceptingDurable));
         EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Name("edge"), "print", 1, TimeSpan.FromHours(1)));
         Pass(2);
         World.System.Stop(broken);
 
-        Call<SubscribeAck>(_edge, new Subscribe<int>("print", _actor));
+        Call<SubscribeAck>(_edge, new Subscribe<int>("print", _actor, AcceptingDurable));
         World.Run(() => _office.Mesh.WaitForReceiptAsync(sent.MessageId));
 
         Assert.Single(_received);
     }
 
     [Fact]
-    public void Subscription_that_opts_out_leaves_a_durable_message_for_the_next_receiver()
+    public void Subscribing_actor_leaves_a_durable_message_for_one_that_serves()
     {
-        List<TopicMessage<int>> monitor = Subscribe<int>(_edge, ">", new() { AcceptDurable = false });
+        Call<SubscribeAck>(_edge, new Subscribe<int>("double", _actor));
         Call<EnqueuedMessage>(_office, new Enqueue(To.Name("edge"), "double", 1, TimeSpan.FromHours(1)));
         Pass(10);
+        Assert.Empty(_received);
+
         Call<SubscribeAck>(_edge, new Serve<int>("double", _actor));
         Pass(10);
 
-        Assert.Equal((0, 1), (monitor.Count, _received.Count));
+        Assert.Single(_received);
     }
 
     [Fact]
@@ -275,7 +277,7 @@ public sealed class MediatorTests : MessagingSpec
     [Theory, InlineData("each"), InlineData("awaited"), InlineData("after awaiting"), InlineData("long"), InlineData("killable")]
     public void Source_confirms_only_the_durable_messages_that_a_sequential_stream_has_processed(string shape)
     {
-        var source = _edge.PubSub.Source<int>("n").Select(message => message.Value);
+        var source = _edge.PubSub.Source<int>("n", AcceptingDurable).Select(message => message.Value);
         _ = (shape switch
         {
             "awaited" => source.SelectAsync(1, async value => FailAtTwo(await SlowlyAsync(value))),
@@ -291,45 +293,10 @@ public sealed class MediatorTests : MessagingSpec
         static int FailAtTwo(int value) => value == 2 ? throw new FormatException() : value;
     }
 
-    [Theory, InlineData("Grouped"), InlineData("Buffer"), InlineData("Async"), InlineData("SelectAsync"), InlineData("SelectAsyncUnordered")]
-    public void Stream_that_buffers_leaves_durable_messages_for_a_handler(string stage)
-    {
-        Listener log = new();
-        World.System.EventStream.Subscribe(log, typeof(Warning));
-        var source = _edge.PubSub.Source<int>("n").Select(message => message.Value);
-        _ = (stage switch
-        {
-            "Grouped" => source.Grouped(10).Select(values => values.Sum()),
-            "Buffer" => source.Buffer(10, OverflowStrategy.Backpressure),
-            "Async" => source.Async(),
-            "SelectAsync" => source.SelectAsync(4, SlowlyAsync),
-            _ => source.SelectAsync(1, SlowlyAsync).SelectAsyncUnordered(1, SlowlyAsync),
-        }).RunWith(Sink.Ignore<int>(), World.System);
-
-        Assert.Equal([QueueState.Waiting, QueueState.Waiting], EnqueueTwo());
-        Assert.Single(log.Messages, line => $"{line}".Contains($"stage {stage} ", StringComparison.Ordinal));
-        List<int> handled = Serve(_edge, "n");
-        Pass(5);
-        Assert.Equal([1, 2], handled);
-    }
-
-    [Fact]
-    public void Stream_whose_stages_cannot_be_judged_gets_durable_messages_with_a_warning()
-    {
-        Listener log = new();
-        World.System.EventStream.Subscribe(log, typeof(Warning));
-        var backoff = RestartSettings.Create(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), randomFactor: 0);
-        var source = _edge.PubSub.Source<int>("n");
-        _ = RestartSource.WithBackoff(() => source, backoff).RunForeach(_ => { }, World.System);
-
-        Assert.Equal([QueueState.Handled, QueueState.Handled], EnqueueTwo());
-        Assert.Single(log.Messages, line => $"{line}".Contains("stage RestartSource ", StringComparison.Ordinal));
-    }
-
     [Fact]
     public void Stream_that_buffers_gets_durable_messages_if_it_asks_for_them()
     {
-        _ = _edge.PubSub.Source<int>("n", new() { AcceptDurable = true }).Grouped(10).RunForeach(_ => { }, World.System);
+        _ = _edge.PubSub.Source<int>("n", AcceptingDurable).Grouped(10).RunForeach(_ => { }, World.System);
 
         Assert.Equal([QueueState.Handled, QueueState.Handled], EnqueueTwo());
     }

@@ -30,8 +30,8 @@ public sealed class DurableCommandTests : IAsyncLifetime
     [Fact]
     public async Task Script_postpones_and_then_rejects_a_message_that_a_logger_has_left()
     {
-        await _edge.RunAsync("subscribe", new { topic = "jobs", acceptDurable = false });
-        Assert.Equal(MeshErrors.Conflict, await _edge.FailAsync("subscribe", new { topic = "jobs" }));
+        await _edge.RunAsync("subscribe", new { topic = "jobs" });
+        Assert.Equal(MeshErrors.Conflict, await _edge.FailAsync("subscribe", new { topic = "jobs", acceptDurable = true }));
         Assert.Equal(MeshErrors.BadCommand, await _edge.FailAsync("subscribe", new { topic = "logs", durable = false }));
         object message = new { to = "edge", topic = "jobs", content = 1, expiresInSeconds = 600, dedupKey = "k" };
         string id = await EnqueueAsync(message);

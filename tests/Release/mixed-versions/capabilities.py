@@ -33,7 +33,7 @@ def play(old: str, new: str, root: pathlib.Path) -> None:
     names = capabilities_of_leaf(office)
     expect(f"the length of {names}", len(names), LISTED)
     expect("the number of levels", sum(name.startswith("level/") for name in names), 1)
-    office("subscribe", topic="sales")
+    office("subscribe", topic="sales", acceptDurable=True)
     shop.expect_state(shop.enqueue("sales", "tea", to="office"), "handled")
     print("ok   a leaf with the longest list is listed and served", flush=True)
 

@@ -22,8 +22,8 @@ def play(old: str, new: str) -> None:
     office, shop = start(old, "office"), start(old, "shop")
     until(lambda: '"office"' in json.dumps(shop("members")), "the office is not listed")
     for topic in "named", "news":
-        office("subscribe", topic=topic)
-    office("subscribe", topic="work", group="office")
+        office("subscribe", topic=topic, acceptDurable=True)
+    office("subscribe", topic="work", group="office", acceptDurable=True)
     due = time.time() + 10
     scheduled = [
         shop.enqueue("named", "named", to="office", notBefore=int(due * 1000)),
@@ -37,7 +37,7 @@ def play(old: str, new: str) -> None:
 
     shop = start(new, "shop")
     keyed += [shop.enqueue("steps", number, orderingKey="order-1") for number in range(5, 10)]
-    office("subscribe", topic="steps", group="office")
+    office("subscribe", topic="steps", group="office", acceptDurable=True)
     until(lambda: any(office.received(topic) for topic in ("named", "news", "work")), "no scheduled message arrives")
     expect("the first scheduled message is due", time.time() >= due, True)
     for message in scheduled + keyed:

@@ -32,7 +32,7 @@ def open_shop(build: list[Any], name: str, till: int) -> Process:
     shop = join(build, name, "--invitation-file", f"{name}.txt", "--expose", f"till=127.0.0.1:{till}")
     shop.expect("peer-connected", link="webrtc")
     shop("serve", topic="stock")
-    shop("subscribe", topic="commands")
+    shop("subscribe", topic="commands", acceptDurable=True)
     shop.expect("member-joined", name="office")
     shop("waitUntilKnown", to="office")
     return shop

@@ -8,11 +8,11 @@ public partial interface IPeerPigeonMesh
     /// <summary>Sends a durable message to a member of the home network, which may be absent. Both sides need a state directory.</summary>
     /// <remarks>
     /// Completes when the message is on this peer's disk, also while offline or in a fallback. Custodians may keep a copy, but cannot read it. The
-    /// addressee passes it to one handler or subscription of the topic, at least once and in order (docs/build/durable-messages.md).
+    /// addressee passes it to one handler of the topic, at least once and in order (docs/build/durable-messages.md).
     /// </remarks>
     /// <param name="to">
     /// The name or id of a member that this peer has seen before. With a tag or <see cref="To.Any"/>, the message is work: this peer assigns it to
-    /// one matching handler or member of a subscription group, in no particular order. <see cref="To.All"/> means
+    /// one matching member that handles the topic, in no particular order. <see cref="To.All"/> means
     /// <see cref="EnqueueAllAsync"/>. With <see cref="To.Subscribers"/>, it is an event, which is work for each subscriber of the topic.
     /// </param>
     /// <param name="topic">Tokens separated by dots.</param>

@@ -161,19 +161,10 @@ public sealed record ReceiveOptions
     public int MaxBatchSize { get; init => field = Positive(value, nameof(MaxBatchSize)); } = 256;
 
     /// <summary>
-    /// Whether durable messages are delivered here. The default is true, but a subscription with <see cref="IsMonitor"/> set never gets them, and
-    /// one with a wildcard leaves them to handlers during its first 30 seconds.
+    /// Whether durable messages are delivered here. By default a handler gets them, because it reports their outcome, and a subscription does not.
     /// </summary>
-    /// <remarks>A <see cref="MeshPubSub.Source{T}"/> whose stream has a buffer gets them only if this is set explicitly.</remarks>
-    public bool AcceptDurable
-    {
-        get;
-        init
-        {
-            field = value;
-            IsDurableChosen = true;
-        }
-    } = true;
+    /// <remarks>A subscription that accepts them confirms each one by asking for the next message.</remarks>
+    public bool? AcceptDurable { get; init; }
 
     /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>
     public int? MaxAttempts { get; init => field = CheckAttempts(value); }
@@ -213,7 +204,8 @@ public sealed record ReceiveOptions
     /// </summary>
     /// <remarks>
     /// The network remembers the name and the handler's pattern until <see cref="IMeshQueue.DeleteSubscriberAsync"/>. A name has up to 64
-    /// characters without white space, '*' or '=', and is case-sensitive. A subscription cannot have one.
+    /// characters without white space, '*' or '=', and is case-sensitive. A subscription cannot have one. The handler takes only durable
+    /// messages; a second handler of the pattern, without a subscriber, can take its publications and requests.
     /// </remarks>
     public string? Subscriber
     {
@@ -229,17 +221,14 @@ public sealed record ReceiveOptions
     /// </summary>
     public bool? IsMonitor { get; init; }
 
-    /// <summary>Whether the application has set <see cref="AcceptDurable"/>.</summary>
-    internal bool IsDurableChosen { get; private init; }
-
     /// <summary>Whether a handler's requests start in the order of their arrival. It must then return its task quickly.</summary>
     internal bool StartsInline { get; init; }
 
     /// <summary>Whether these are the options of a handler that also gets publications, or of the subscription that feeds it.</summary>
     internal bool AcceptsPublications { get; init; }
 
-    /// <summary>Whether two handlers may have one pattern, because each gets the events of another subscriber.</summary>
-    internal bool MayShareTopicWith(ReceiveOptions other) => Subscriber is not null && other.Subscriber is not null && Subscriber != other.Subscriber;
+    /// <summary>Whether two handlers may have one pattern, because they get different messages.</summary>
+    internal bool MayShareTopicWith(ReceiveOptions other) => Subscriber != other.Subscriber;
 
     internal static int? CheckAttempts(int? value) => value is { } limit ? Positive(limit, nameof(MaxAttempts)) : null;
 

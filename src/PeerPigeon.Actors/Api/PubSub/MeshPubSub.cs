@@ -4,7 +4,6 @@ using Akka.Streams.Dsl;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
-using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors;
 
@@ -51,12 +50,11 @@ public sealed partial class MeshPubSub
     /// Emits the messages of a topic on demand. Each materialization is a subscription, which skips ahead if the stream falls too far behind.
     /// </summary>
     /// <remarks>
-    /// Demand for the next element confirms a durable message, so a stream with a buffer, such as <c>Async</c>, <c>Grouped</c> or a
-    /// parallel <c>SelectAsync</c>, gets none unless <see cref="ReceiveOptions.AcceptDurable"/> is set explicitly.
+    /// It gets durable messages only with <see cref="ReceiveOptions.AcceptDurable"/>. Demand for the next element then confirms each one, so the
+    /// stream must have no buffer, such as <c>Async</c>, <c>Grouped</c> or a parallel <c>SelectAsync</c>.
     /// </remarks>
     public Source<TopicMessage<T>, NotUsed> Source<T>(string topic, ReceiveOptions? options = null) =>
-        Akka.Streams.Dsl.Source.FromGraph(
-            new TopicSourceStage<T>((SubscriptionReader<T>)_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
+        Akka.Streams.Dsl.Source.FromGraph(new TopicSourceStage<T>(_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
 
     /// <summary>
     /// Publishes each element, in order. It backpressures while the connections to all subscribers are behind, and during a fallback.

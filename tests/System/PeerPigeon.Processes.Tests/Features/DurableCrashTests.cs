@@ -41,7 +41,7 @@ public sealed class DurableCrashTests : IAsyncLifetime
 
         await JoinAsync("custodian");
         addressee = await JoinAsync("addressee");
-        await addressee.CommandAsync("subscribe", ("topic", "orders"));
+        await addressee.CommandAsync("subscribe", ("topic", "orders"), ("acceptDurable", true));
         await addressee.EventAsync("message", line => (int)line["content"]! == Messages - 1, TestTimeouts.Mesh);
         Assert.Equal(
             Enumerable.Range(0, Messages), addressee.Events.Where(line => (string?)line["event"] == "message").Select(line => (int)line["content"]!));

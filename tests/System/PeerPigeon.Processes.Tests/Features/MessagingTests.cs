@@ -34,7 +34,7 @@ public sealed class MessagingTests : IDisposable
     {
         JObject sent = await office.CommandAsync("enqueue", ("to", "edge-1"), ("topic", "jobs"), ("content", "restart"), ("expiresInSeconds", 600));
         Assert.True((bool)sent["ok"]!, sent.ToString());
-        await edge.CommandAsync("subscribe", ("topic", "jobs"));
+        await edge.CommandAsync("subscribe", ("topic", "jobs"), ("acceptDurable", true));
 
         JObject message = await edge.EventAsync("message", line => (string?)line["topic"] == "jobs");
         Assert.Equal(("restart", (string?)sent["result"]!["messageId"]), ((string?)message["content"], (string?)message["messageId"]));

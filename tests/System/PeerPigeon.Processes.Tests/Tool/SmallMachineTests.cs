@@ -46,7 +46,7 @@ public sealed class SmallMachineTests : IAsyncLifetime
 
         shop = await JoinShopAsync();
         await shop.LinkedAsync(1);
-        await ResultAsync(shop, "subscribe", ("topic", "orders"));
+        await ResultAsync(shop, "subscribe", ("topic", "orders"), ("acceptDurable", true));
         await ResultAsync(shop, "serve", ("topic", "till"));
         await ResultAsync(shop, "dm", ("to", office.PeerId), ("content", "open"));
         Task<JToken> sent = ResultAsync(office, "stream", ("to", shop.PeerId), ("path", file), ("confirm", true));

@@ -29,7 +29,7 @@ internal class RosterAccess(ManagedNetwork network)
     /// <summary>Whether a member's endpoint could receive anything. Durable messages need the rule for subscribing, also at a handler.</summary>
     public static bool CanReceive(RosterEntry member, Permission permission, string pattern, ReceiveOptions options)
     {
-        bool receivesAsSubscriber = options.AcceptDurable || options.AcceptsPublications;
+        bool receivesAsSubscriber = options.AcceptDurable != false || options.AcceptsPublications;
         return member.AllowsSomeOf(permission, pattern) || (receivesAsSubscriber && member.AllowsSomeOf(Permission.Subscribe, pattern));
     }
 

@@ -466,13 +466,6 @@ public static class MeshLog
         new EventId(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
         "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
 
-    /// <summary>The receiver of durable messages is a stream that has a buffer, or may have one; logged once.</summary>
-    /// <remarks>Receive them with a handler, or remove the stage. To accept the risk, set <c>AcceptDurable</c> for the source.</remarks>
-    public static readonly LogLine SourceConfirmsOnDemand = new(
-        new EventId(1719, nameof(SourceConfirmsOnDemand)), LogLevel.WarningLevel,
-        "The stream's stage {Stage} would confirm unprocessed durable messages of '{Topic}', {Detail}; use a handler, or set "
-        + "ReceiveOptions.AcceptDurable = true to accept that");
-
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
     public static readonly LogLine MediatorCommandFailed = new(
@@ -618,7 +611,7 @@ public static class MeshLog
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed, TooManyTopics,
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
-        AddresseesUncertain, SourceConfirmsOnDemand,
+        AddresseesUncertain,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
         AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted, OptionIgnored,
         WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted, EventsDiscarded,

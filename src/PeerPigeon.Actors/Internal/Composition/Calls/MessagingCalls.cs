@@ -86,11 +86,12 @@ internal sealed class MessagingCalls
         return handler;
     }
 
-    /// <summary>Registers a handler that also gets publications, until the host stops.</summary>
+    /// <summary>Registers a handler that also gets publications, unless it belongs to a subscriber, until the host stops.</summary>
     public void RegisterWithPublications(RequestHandler handler)
     {
         Register(handler);
-        PublicationPump.Start(_view.Messaging, handler);
+        if (handler.Options.Subscriber is null)
+            PublicationPump.Start(_view.Messaging, handler);
     }
 
     public Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>

@@ -33,7 +33,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     /// <summary>The endpoints of all networks, as of the latest profile.</summary>
     public EndpointRegistry.Snapshot Snapshot => _snapshot ?? view.Endpoints.Current;
 
-    private TopicCache<RequestHandler?> Handlers => field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault());
+    private TopicCache<RequestHandler?> Handlers =>
+        field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault(handler => handler.Options.Subscriber is null));
 
     public IEnumerable<Endpoint> Match(string topic) =>
         view.Endpoints.Match(topic).Where(one => one.Number <= Snapshot.LastNumber && IsReachable(one));

@@ -154,8 +154,9 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         return likely.Except(lacking ?? []).Any() ? likely : selected;
     }
 
-    /// <summary>The members that announce a handler for a topic, whether or not the policy lets them serve it.</summary>
-    public MemberQueue[] AnnouncedHandlersOf(string topic) => (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
+    /// <summary>The members that announce a handler for the requests on a topic, whether or not the policy lets them serve it.</summary>
+    public MemberQueue[] AnnouncedHandlersOf(string topic) =>
+        (_handlers ??= Index(member => member.Profile.Handlers.Where(handler => handler.Subscriber is null))).Match(topic);
 
     public bool Handles(MemberQueue member, string topic) => Array.IndexOf(HandlersOf(topic), member) >= 0;
 

@@ -65,7 +65,7 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
 
     private async Task RunCommandsAsync(CancellationToken stop)
     {
-        await foreach (TopicMessage<ShowText> command in mesh.SubscribeAsync<ShowText>("commands", stop))
+        await foreach (TopicMessage<ShowText> command in mesh.SubscribeAsync<ShowText>("commands", new() { AcceptDurable = true }, stop))
         {
             _display = [.. _display.TakeLast(DisplayLines - 1), command.Value.Text];
             Shown?.Invoke(this, command.Value);

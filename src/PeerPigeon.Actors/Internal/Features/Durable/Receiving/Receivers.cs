@@ -6,14 +6,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Finds the one handler or subscription that gets a durable message.</summary>
 internal sealed class Receivers
 {
-    // A logger that subscribes to a wildcard often starts before the handlers, and stops after them.
-    private static readonly TimeSpan WildcardDelay = TimeSpan.FromSeconds(30);
-
     private static readonly TimeSpan DeniedRetry = TimeSpan.FromMinutes(1);
 
     private readonly QueueContext _context;
     private readonly OrderedDictionary<DeliveryAttempt, (string Topic, MonotonicTime Since)> _abandoned = [];
-    private readonly HashSet<string> _reportedStreams = new(Topics.Comparer);
     private volatile bool _isUsed;
 
     public Receivers(QueueContext context)
@@ -52,34 +48,21 @@ internal sealed class Receivers
             return null;
         if (isWork && Registry.Current.IsDraining)
             return null;
-        if (Registry.Context is not { } messaging)
+        if (Registry.Context is null)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
-        Endpoint[] matching = Match(topic, isWork);
+        Endpoint[] accepting = Array.FindAll(Registry.Match(topic), isWork ? TakesWork : TakesNamedMessages);
         if (subscriber is not null)
-            return Array.Find(matching, endpoint => endpoint.Options.Subscriber == subscriber);
-        if ((Array.Find(matching, endpoint => endpoint is RequestHandler)
-            ?? Array.Find(matching, endpoint => endpoint is not Subscription { BufferingStage: not null })) is not { } found)
-        {
-            if (matching is [Subscription { BufferingStage: { } stage } stream, ..] && _reportedStreams.Add(stream.Pattern))
-                MeshLog.SourceConfirmsOnDemand.To(_context.Log, stage, topic, "so they wait");
-            return null;
-        }
-
-        MonotonicTime? removedAt = Registry.Current.HandlerRemovedAt;
-        MonotonicTime since = (removedAt > found.StartedAt ? removedAt : found.StartedAt) ?? messaging.Now;
-        return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
-            ? RetryAfter(since + WildcardDelay - messaging.Now)
-            : found;
+            return Array.Find(accepting, endpoint => endpoint.Options.Subscriber == subscriber);
+        if (Array.Find(accepting, endpoint => endpoint is RequestHandler) is not { } handler)
+            return accepting.FirstOrDefault();
+        return handler.Options.Subscriber is null ? handler : FindPlainTwin(handler, accepting) ?? handler;
     }
 
-    /// <summary>The problem and its remedy if only streams with a buffer match a topic; otherwise null.</summary>
-    public string? ExplainRefusal(string topic, bool isWork)
-    {
-        string?[] stages = Array.ConvertAll(Match(topic, isWork), endpoint => (endpoint as Subscription)?.BufferingStage);
-        return stages.Length == 0 || stages.Contains(null)
-            ? null
-            : $"the stream's stage {stages[0]} would confirm them unprocessed; use a handler, or set ReceiveOptions.AcceptDurable = true";
-    }
+    /// <summary>The remedy if a topic without a receiver has a subscription, whose author may expect the messages; otherwise null.</summary>
+    public string? ExplainRefusal(string topic, bool isWork) =>
+        Array.Exists(Registry.Match(topic), endpoint => endpoint is Subscription { Options.AcceptDurable: null } && (endpoint.SharesWork || !isWork))
+            ? "a subscription gets no durable messages by default; use a handler, or set ReceiveOptions.AcceptDurable = true"
+            : null;
 
     /// <summary>Passes one message, or a batch from one sender on one topic, to the application, and calls back on the actor.</summary>
     public async Task DeliverAsync(Endpoint endpoint, DeliveryItem[] items, Turn? turn, Action<AttemptResult[]> then, CancellationToken cancel)
@@ -125,12 +108,12 @@ internal sealed class Receivers
         Slots.Turns.End();
     }
 
-    private static bool TakesWork(Endpoint endpoint) => endpoint.Options.AcceptDurable && endpoint.SharesWork;
+    private static bool TakesWork(Endpoint endpoint) => endpoint.AcceptsDurable && endpoint.SharesWork;
 
-    private static bool TakesNamedMessages(Endpoint endpoint) =>
-        endpoint.Options.AcceptDurable && (endpoint.SharesWork || endpoint.Options.IsMonitor != true);
+    private static bool TakesNamedMessages(Endpoint endpoint) => endpoint.AcceptsDurable;
 
-    private Endpoint[] Match(string topic, bool isWork) => Array.FindAll(Registry.Match(topic), isWork ? TakesWork : TakesNamedMessages);
+    private static Endpoint? FindPlainTwin(Endpoint handler, Endpoint[] others) =>
+        Array.Find(others, other => other is RequestHandler { Options.Subscriber: null } && Topics.Comparer.Equals(other.Pattern, handler.Pattern));
 
     private Endpoint? RetryAfter(TimeSpan delay)
     {

@@ -23,6 +23,9 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
 
     public virtual TopicInterest Interest => new(Pattern, Version) { Subscriber = options.Subscriber };
 
+    /// <summary>Whether it gets durable messages. Only an endpoint that reports their outcome does by default.</summary>
+    public virtual bool AcceptsDurable => options.AcceptDurable == true;
+
     /// <summary>How many durable messages it takes in one call.</summary>
     public virtual int BatchSize => 1;
 

@@ -145,7 +145,6 @@ internal sealed class EndpointRegistry
             {
                 Endpoints = next.Endpoints.RemoveAt(index),
                 Replicas = endpoint.Options.Subscriber is null ? next.Replicas : next.Replicas.Remove(endpoint),
-                HandlerRemovedAt = endpoint is RequestHandler ? Context?.Now : next.HandlerRemovedAt,
             };
         }
 
@@ -209,7 +208,7 @@ internal sealed class EndpointRegistry
                 $"the subscriber '{name}' needs a handler for '{endpoint.Pattern}'; use AddMeshHandler, Handle, HandleBatch or MeshPubSub.Serve");
         }
 
-        if (!endpoint.Options.AcceptDurable)
+        if (!endpoint.AcceptsDurable)
             throw new MeshException(MeshErrors.BadContent, $"the events of the subscriber '{name}' are durable messages; omit AcceptDurable = false");
     }
 
@@ -282,8 +281,6 @@ internal sealed class EndpointRegistry
     /// <summary>The endpoints in the order of their versions, and the version of the profile that announces them.</summary>
     public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false)
     {
-        public MonotonicTime? HandlerRemovedAt { get; init; }
-
         public ImmutableArray<string> Problems { get; init; } = [];
 
         /// <summary>The handlers that have a <see cref="ReceiveOptions.Subscriber"/>. The list is replaced only when they change.</summary>

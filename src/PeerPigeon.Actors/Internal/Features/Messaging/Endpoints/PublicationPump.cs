@@ -19,7 +19,7 @@ internal sealed class PublicationPump
     {
         _view = view;
         _handler = handler;
-        _subscription = new(handler.Pattern, handler.Options with { AcceptDurable = false, Subscriber = null });
+        _subscription = new(handler.Pattern, handler.Options with { AcceptDurable = false });
         view.Endpoints.Add(_subscription);
 
         // Messages must inherit neither the scheduler nor the async-local values of the code that starts the host.

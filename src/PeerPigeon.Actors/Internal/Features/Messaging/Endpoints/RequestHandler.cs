@@ -23,6 +23,8 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
 
     public override bool SharesWork => true;
 
+    public override bool AcceptsDurable => Options.AcceptDurable != false;
+
     /// <summary>The turn of the handler that the calling code belongs to, if any.</summary>
     public static Turn? CurrentTurn => CurrentRun.Value?.Turn;
 

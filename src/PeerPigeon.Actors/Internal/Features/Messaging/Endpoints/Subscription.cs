@@ -20,9 +20,6 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     /// <summary>How far it has got in each publisher's sequence. Subscriptions that receive the same messages share it.</summary>
     public PublisherPositions Positions { get; set; } = new();
 
-    /// <summary>A stage of the stream whose demand would confirm unprocessed durable messages. If set, the stream gets none.</summary>
-    public string? BufferingStage { get; init; }
-
     public override bool SharesWork => Options.Group is not null;
 
     public override TopicInterest Interest => new(Pattern, Version)

@@ -12,12 +12,6 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
     public IAsyncEnumerator<TopicMessage<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
         new Enumerator(view, new Subscription(pattern, options), stop, cancellationToken);
 
-    public bool IsDurableChosen => options.IsDurableChosen;
-
-    /// <param name="bufferingStage">See <see cref="Subscription.BufferingStage"/>.</param>
-    public IAsyncEnumerator<TopicMessage<T>> OpenForStream(string? bufferingStage) =>
-        new Enumerator(view, new Subscription(pattern, options) { BufferingStage = bufferingStage }, stop, CancellationToken.None);
-
     // Not an async iterator: Activity.Current reaches the body of the caller's loop only if a synchronous member sets it.
     private sealed class Enumerator : IAsyncEnumerator<TopicMessage<T>>
     {
