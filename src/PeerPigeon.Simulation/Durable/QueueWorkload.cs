@@ -37,11 +37,11 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
     }
 
     /// <summary>Repeats a recent call that had a deduplication key, as an application does after a crash.</summary>
-    /// <remarks>It leaves out those that may be rejected or expired, which the call would revive instead of repeating.</remarks>
+    /// <remarks>It leaves out those that may be rejected, expired or cancelled, which the call would send again.</remarks>
     public void Repeat(QueueMember sender)
     {
         foreach (TrackedMessage message in Of(sender)
-            .Where(one => one is { Options.DeduplicationKey: not null, MayExpire: false, Reaction: not Reaction.Reject }
+            .Where(one => one is { Options.DeduplicationKey: not null, MayExpire: false, MayBeCancelled: false, Reaction: not Reaction.Reject }
                 && !one.LostBy.Contains(sender)).TakeLast(2))
             sender.Enqueue(message);
     }

@@ -22,6 +22,7 @@ public interface IMeshQueue
     Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Cancels a waiting message, also at its custodians and its addressee. A running handler has its token cancelled.</summary>
+    /// <remarks>This frees its <see cref="CallOptions.DeduplicationKey"/>, so that a replacement can have the same one.</remarks>
     /// <returns>
     /// The state of the message. A message that has already finished keeps its state. <see cref="QueueState.Cancelled"/> later becomes
     /// <see cref="QueueState.Handled"/> if the message was handled before the cancellation arrived.

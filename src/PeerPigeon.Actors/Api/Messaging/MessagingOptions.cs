@@ -46,7 +46,7 @@ public sealed record CallOptions
 
     /// <summary>
     /// Makes enqueueing safe to repeat: a call with the key, addressee and topic of an earlier message returns that message. A key has up to
-    /// 1,024 characters, and is remembered across restarts until 24 hours after its message has finished.
+    /// 1,024 characters, and is remembered across restarts until 24 hours after its message has finished, or until that is cancelled.
     /// </summary>
     public string? DeduplicationKey
     {

@@ -16,7 +16,7 @@ internal sealed class DurableOutbox
     public const string NoSubscriber = "its topic has no subscriber";
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
-    // Due times are indexed in whole seconds, and a message needs a moment to run.
+    // A message needs a moment to run.
     private const long DueTolerance = 2000;
 
     public static readonly Outcome DamagedOwnCopy = Outcome.Unreadable with { Reason = OwnCopyDamaged };
@@ -35,10 +35,9 @@ internal sealed class DurableOutbox
         _held = held;
         Ids = new(context);
         Table = new(context, describe);
-        Window = new(context, Table, forwarder, Open, Expire);
+        Window = new(context, Table, forwarder, new ScheduledMessages(context, this), Open, Expire);
         Successions = new(context, this, addresses);
         Table.Reader.SpilledRead += Window.OnSpilledRead;
-        Window.BecameDue += new ScheduledMessages(context, this).OnDue;
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), DamagedOwnCopy);
@@ -93,6 +92,7 @@ internal sealed class DurableOutbox
     public MessageContent? Open(FanOut fanOut) =>
         MessageContent.Read(_context.Cipher.Open(fanOut.Key, _context.Journal.ReadBody(fanOut.Row), _context.Mesh.Ports.Key!.PublicKey));
 
+    /// <summary>Withdraws a waiting message, which frees its deduplication key.</summary>
     public void Cancel(OutgoingMessage message)
     {
         if (message.State != QueueState.Waiting)
@@ -100,6 +100,7 @@ internal sealed class DurableOutbox
         if (message is { IsWork: false, IsScheduled: false } && !_forwarder.IsV030(message.Key.To))
             _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], CopiesEndAt(message) - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
+        Table.FreeKey(message);
     }
 
     /// <summary>Sends a failed message again. The quota already counts it.</summary>
@@ -325,6 +326,11 @@ internal sealed class DurableOutbox
         Finished?.Invoke(message);
     }
 
+    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message must not be evicted.
+    public void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
+        ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
+        : message.Outcome with { State = QueueState.Expired });
+
     public static MeshException Damaged(DurableId id) => new(MeshErrors.BadContent, $"the content of message {id} is damaged on the disk; purge it");
 
     public static MeshProtocol.Refused NotStored(string error) => new(MeshErrors.StoreFull, $"the durable message was not enqueued: {error}");
@@ -464,11 +470,6 @@ internal sealed class DurableOutbox
                 _context.Clock.Next(() => then(null));
         });
     }
-
-    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message must not be evicted.
-    private void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
-        ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
-        : message.Outcome with { State = QueueState.Expired });
 
     // Repeated receipts are common, and cannot change a handled message, so they do not search the archive.
     private OutgoingMessage? FindForOutcome(DurableId id) => FindListed(id)

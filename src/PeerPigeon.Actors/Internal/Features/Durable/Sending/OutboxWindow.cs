@@ -22,6 +22,7 @@ internal sealed class OutboxWindow
     private readonly QueueContext _context;
     private readonly OutgoingTable _table;
     private readonly Forwarder _forwarder;
+    private readonly ScheduledMessages _scheduled;
     private readonly Func<OutgoingMessage, MessageContent?> _open;
     private readonly Action<OutgoingMessage> _expire;
     private long _graceEnd, _lastOldSequence;
@@ -31,14 +32,17 @@ internal sealed class OutboxWindow
 
     /// <param name="table">Indexes the messages in memory, and counts all.</param>
     /// <param name="forwarder">Sends the messages that have an addressee.</param>
+    /// <param name="scheduled">Releases the messages of the scheduled lanes.</param>
     /// <param name="open">Reads the content of a message.</param>
     /// <param name="expire">Ends a message at its expiry.</param>
     public OutboxWindow(
-        QueueContext context, OutgoingTable table, Forwarder forwarder, Func<OutgoingMessage, MessageContent?> open, Action<OutgoingMessage> expire)
+        QueueContext context, OutgoingTable table, Forwarder forwarder, ScheduledMessages scheduled, Func<OutgoingMessage, MessageContent?> open,
+        Action<OutgoingMessage> expire)
     {
         _context = context;
         _table = table;
         _forwarder = forwarder;
+        _scheduled = scheduled;
         _open = open;
         _expire = expire;
         Lanes = new(table.Reader, CreateTail);
@@ -47,9 +51,6 @@ internal sealed class OutboxWindow
 
     /// <summary>Raised when a message enters the window, with whether it is from an earlier run.</summary>
     public event Action<OutgoingMessage, bool>? Entered;
-
-    /// <summary>Raised for a spilled message whose <see cref="OutgoingMessage.DueAt"/> has come. It must be released or deferred.</summary>
-    public event Action<OutgoingMessage>? BecameDue;
 
     public OutboxLanes Lanes { get; }
 
@@ -86,10 +87,6 @@ internal sealed class OutboxWindow
         Place(message, isOld, keepsOrder: true);
     }
 
-    /// <summary>Takes work back that has been released from a parked lane.</summary>
-    /// <remarks>Strict work that waits for it may be what keeps the window full, so it then needs no room.</remarks>
-    public void Resume(OutgoingMessage work) => Place(work, IsUnsettled(work), keepsOrder: _table.Addressees[work.To].MayHaveStrict);
-
     /// <summary>Keeps work whose attempt has failed in memory, if its delay is short and the window has room.</summary>
     /// <returns>False if it must be passed to <see cref="Park"/>.</returns>
     public bool TryKeep(OutgoingMessage work)
@@ -107,9 +104,6 @@ internal sealed class OutboxWindow
 
     /// <summary>Leaves work on the disk until its delay has ended.</summary>
     public void Park(OutgoingMessage work) => Spill(Lanes.Get(work, LaneKind.Delayed), work, isOld: false);
-
-    /// <summary>Raises <see cref="BecameDue"/> for a message again later.</summary>
-    public void Defer(OutgoingMessage spilled, TimeSpan delay) => Retime(spilled, _context.Now + (long)delay.TotalMilliseconds);
 
     /// <summary>Takes a message out of its lane, because it has finished, is due, or has been assigned. The table then indexes it.</summary>
     public void Release(OutgoingMessage message)
@@ -150,7 +144,6 @@ internal sealed class OutboxWindow
     private QueueTail CreateTail(LaneKind kind) => kind switch
     {
         LaneKind.Delayed => new(_context.SteadyDeadlines, position => OnDelayEnded(Lanes.Read(position))),
-        LaneKind.Scheduled => new(_context.Deadlines, position => OnDue(Lanes.Read(position))),
         _ => new(_context.Deadlines, position => OnExpiry(Lanes.Read(position))),
     };
 
@@ -203,6 +196,10 @@ internal sealed class OutboxWindow
         Enter(lane, message, isOld, isFromTail: false);
     }
 
+    /// <summary>Takes work back that has been released from a parked lane.</summary>
+    /// <remarks>Strict work that waits for it may be what keeps the window full, so it then needs no room.</remarks>
+    private void Resume(OutgoingMessage work) => Place(work, IsUnsettled(work), keepsOrder: _table.Addressees[work.To].MayHaveStrict);
+
     private void SetExpiry(OutgoingMessage message, long earliest) =>
         message.SetTimer(_context.Deadlines.Add(Math.Max(message.Expires, earliest), () => OnExpiry(message)));
 
@@ -215,14 +212,6 @@ internal sealed class OutboxWindow
             Retime(message, expires);
         else
             message.SetTimer(_context.SteadyDeadlines.Add(message.Expires, () => _expire(message)));
-    }
-
-    private void OnDue(OutgoingMessage spilled)
-    {
-        if (_context.ExpiryOf(spilled.Expires) <= _context.Now)
-            _expire(spilled);
-        else
-            BecameDue?.Invoke(spilled);
     }
 
     private void OnDelayEnded(OutgoingMessage spilled)
@@ -279,8 +268,6 @@ internal sealed class OutboxWindow
     // When the tail of its lane has to look at a message again.
     private long WakeTimeOf(OutboxLane lane, OutgoingMessage message, bool isOld)
     {
-        if (lane.Key.Kind == LaneKind.Scheduled)
-            return message.DueAt;
         long expires = Math.Max(message.Expires, isOld ? _graceEnd : 0);
         if (lane.Key.Kind != LaneKind.Delayed)
             return expires;
@@ -297,6 +284,8 @@ internal sealed class OutboxWindow
         }
 
         AddToTail(lane.Tail, message, WakeTimeOf(lane, message, isOld));
+        if (lane.Key.Kind == LaneKind.Scheduled)
+            _scheduled.Add(message);
         if (lane.Tail.Count == 1)
             Lanes.Spilled.Add(lane);
         if (lane.Tail.Last == message.Position)
@@ -313,6 +302,8 @@ internal sealed class OutboxWindow
     private void Unspill(OutboxLane lane, OutgoingMessage message)
     {
         lane.Tail.Remove(message.Position);
+        if (lane.Key.Kind == LaneKind.Scheduled)
+            _scheduled.Remove(message);
         message.IsSpilled = false;
         if (OutgoingIndex.Covers(message))
             lane.Indexed--;

@@ -59,8 +59,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>The addressee's name when it was enqueued; otherwise empty.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>A hash of the deduplication key, the addressee and the topic; 0 if it has no key.</summary>
-    public UInt128 KeyHash { get; init; }
+    /// <summary>A hash of the deduplication key, the addressee and the topic; 0 if it has no key, or that was freed.</summary>
+    public UInt128 KeyHash { get; set; }
 
     public int Size { get; set; }
 

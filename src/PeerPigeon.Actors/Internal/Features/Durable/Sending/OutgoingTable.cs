@@ -194,6 +194,20 @@ internal sealed class OutgoingTable
         }
     }
 
+    /// <summary>Frees the key of a message that was just cancelled. That of a fan-out is free once none of its parts is waiting.</summary>
+    public void FreeKey(OutgoingMessage cancelled)
+    {
+        if (cancelled.Parent is { State: not QueueState.Waiting } whole)
+        {
+            FanOuts.FreeKey(whole);
+            _context.Journal.Save(whole);
+        }
+
+        RemoveKey(cancelled);
+        cancelled.KeyHash = 0;
+        _context.Journal.Save(cancelled);
+    }
+
     /// <summary>Deletes a failed message for the application. That frees its key, and the key of a fan-out with the last of its content.</summary>
     public void Purge(OutgoingMessage message)
     {
@@ -314,12 +328,17 @@ internal sealed class OutgoingTable
         _byId.Remove(message.MessageId);
         if (message.Id != message.MessageId)
             _byId.Remove(message.Id);
-        if (message.KeyHash != 0 && _byKey.GetValueOrDefault(message.KeyHash) == message)
-            _byKey.Remove(message.KeyHash);
+        RemoveKey(message);
         message.SetTimer(null);
         message.Parent?.PartsInMemory.Remove(message);
         if (message.Parent is { PartsInMemory.Count: 0 } parent)
             FanOuts.Release(parent.Row);
+    }
+
+    private void RemoveKey(OutgoingMessage message)
+    {
+        if (message.KeyHash != 0 && _byKey.GetValueOrDefault(message.KeyHash) == message)
+            _byKey.Remove(message.KeyHash);
     }
 
     private AddresseeQueue QueueOf(To to)

@@ -2,40 +2,72 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Gives a scheduled message its place in its queue when it becomes due, as if it had been enqueued then.</summary>
+/// <summary>Gives scheduled messages their places in their queues when they become due, in the order of their due times.</summary>
 internal sealed class ScheduledMessages(QueueContext context, DurableOutbox outbox)
 {
+    // Each body is sealed again, and stays in memory until its commit, so a backlog takes several commits.
+    private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
+
     private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10);
 
-    /// <param name="message">It is spilled.</param>
-    public void OnDue(OutgoingMessage message)
-    {
-        // Only an order needs a new id, for which the content must be sealed again.
-        if (message.IsWork && !outbox.Table.Addressees[message.To].MayHaveStrict)
-        {
-            ReleaseWork(message);
-            return;
-        }
+    private readonly RowIndex<ValueTuple> _byDueTime = new();
+    private Deadline? _next;
+    private bool _isReleasing;
 
+    private RowPosition? First => _byDueTime.Count == 0 ? null : _byDueTime.Chunks[0][0].Position;
+
+    public void Add(OutgoingMessage message)
+    {
+        _byDueTime.Add(PositionOf(message));
+        AwaitFirst();
+    }
+
+    public void Remove(OutgoingMessage message) => _byDueTime.Remove(PositionOf(message));
+
+    private static RowPosition PositionOf(OutgoingMessage message) => new(message.DueAt, message.Row);
+
+    private void AwaitFirst()
+    {
+        if (_isReleasing || First is not { Sequence: var dueAt } || _next?.At <= dueAt)
+            return;
+        _next?.Cancel();
+        _next = context.Deadlines.Add(dueAt, ReleaseDue);
+    }
+
+    private void ReleaseDue()
+    {
+        _next = null;
+        _isReleasing = true;
         try
         {
-            Requeue(message);
+            ReleaseOneCommit();
+            context.Journal.AfterCommit(Continue);
         }
         catch (IOException)
         {
-            outbox.Window.Defer(message, ReadRetry);
+            context.Clock.Once(this, ReadRetry, Continue);
+        }
+
+        void Continue()
+        {
+            _isReleasing = false;
+            AwaitFirst();
         }
     }
 
-    private void ReleaseWork(OutgoingMessage work)
+    private void ReleaseOneCommit()
     {
-        outbox.Window.Release(work);
-        outbox.Table.Update(work, () =>
+        for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit; count++)
         {
-            work.EnqueuedAt = work.DueAt;
-            work.DueAt = 0;
-        });
-        outbox.Window.Resume(work);
+            if (First is not { } first || first.Sequence > context.Now)
+                return;
+            OutgoingMessage message = outbox.Table.Reader.Read(first.Row);
+            bytes += message.BodySize;
+            if (context.ExpiryOf(message.Expires) <= context.Now)
+                outbox.Expire(message);
+            else
+                Requeue(message);
+        }
     }
 
     private void Requeue(OutgoingMessage message)
