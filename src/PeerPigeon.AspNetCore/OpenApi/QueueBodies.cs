@@ -26,7 +26,7 @@ internal sealed record EnqueueRequest(
     int? MaxAttempts = null,
     [property: Description("Whether it holds back all later messages to its addressee while it fails, not only those of its topic.")]
     bool StrictOrder = false,
-    [property: Description("The time limit of each attempt, up to one day. Without it, work also goes to another worker after five minutes.")]
+    [property: Description("The time limit of each attempt, up to one day. Without it, work stays with a worker that answers.")]
     int? WorkTimeoutMs = null,
     [property: Description("Whether `workTimeoutMs` cancels the handler. The default is the setting `storage.cancel-on-work-timeout`.")]
     bool? CancelOnWorkTimeout = null,

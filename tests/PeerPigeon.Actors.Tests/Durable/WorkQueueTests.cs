@@ -21,6 +21,21 @@ public sealed class WorkQueueTests : DurableSpec
         Assert.Equal((3, 0, 0), (first.Count, listener.Count, World.Peers.Where(peer => peer != diskless).Sum(Bodies)));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Long_job_stays_with_a_worker_that_answers(bool senderRestarts)
+    {
+        List<int> first = Serve(Edge, seconds: 720, options: OneAtATime), second = Serve(Carrier, seconds: 720, options: OneAtATime);
+        EnqueuedMessage sent = Enqueue(1, to: To.Any);
+        Pass(400);
+        if (senderRestarts)
+            Restart(Office);
+
+        Pass(330);
+
+        Assert.Equal([1], first.Concat(second));
+        Assert.Equal((QueueState.Handled, 1), (Describe(sent).State, Describe(sent).Attempts));
+    }
+
     [Fact]
     public void Outcome_of_work_leaves_both_disks_after_a_week_however_late_it_would_have_expired()
     {

@@ -92,15 +92,13 @@ public sealed record CallOptions
     /// The time limit of each attempt of a durable message, up to one day. After it, the handler's token is cancelled and the attempt fails.
     /// </summary>
     /// <remarks>
-    /// Unless it is set, no handler is cancelled for taking long. It then reads as 5 minutes, after which work without <see cref="StrictOrder"/> is
-    /// also assigned to another worker. To change only that period, turn <see cref="CancelOnWorkTimeout"/> off.
+    /// The default is <see cref="System.Threading.Timeout.InfiniteTimeSpan"/>: no handler is cancelled for taking long, and work stays with its
+    /// worker for as long as that answers.
     /// </remarks>
     public TimeSpan WorkTimeout
     {
-        get => TimeLimit ?? RetryPolicy.LongRun;
-        init => TimeLimit = value > TimeSpan.Zero && value <= MaxTimeout
-            ? value
-            : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day");
+        get => TimeLimit ?? System.Threading.Timeout.InfiniteTimeSpan;
+        init => TimeLimit = value == System.Threading.Timeout.InfiniteTimeSpan ? null : CheckWorkTimeout(value);
     }
 
     /// <summary>
@@ -139,6 +137,10 @@ public sealed record CallOptions
 
     /// <summary>The network for which such a message was saved. Enqueueing fails in any other home network.</summary>
     internal NetworkName? Network { get; init; }
+
+    private static TimeSpan CheckWorkTimeout(TimeSpan value) => value > TimeSpan.Zero && value <= MaxTimeout
+        ? value
+        : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day, or infinite");
 }
 
 /// <summary>Options for a subscription or a request handler.</summary>

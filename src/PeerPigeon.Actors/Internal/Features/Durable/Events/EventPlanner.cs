@@ -72,6 +72,6 @@ internal sealed class EventPlanner(QueueContext context, DurableOutbox outbox, E
         {
             From = context.Self, PublicKey = planned.PublicKey, EnqueuedAt = planned.Event!.EnqueuedAt, Size = QueueQuota.Overhead,
             Parent = planned.Event, Terms = planned.Content.Terms, MaxAttempts = planned.Content.MaxAttempts,
-            WorkTimeout = planned.Request.Options.WorkTimeout, DueAt = planned.DueAt, OrderingKey = orderingKey,
+            WorkTimeout = planned.Request.Options.TimeLimit, DueAt = planned.DueAt, OrderingKey = orderingKey,
         };
 }

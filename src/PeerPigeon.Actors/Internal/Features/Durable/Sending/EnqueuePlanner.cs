@@ -117,7 +117,7 @@ internal sealed class EnqueuePlanner(QueueContext context, DurableOutbox outbox,
         return new(context.Journal.NewRow(), planned.Id, planned.To, request.Payload.Topic)
         {
             From = context.Self, PublicKey = planned.PublicKey, Name = name ?? "", KeyHash = keyHash, EnqueuedAt = context.Now, Size = size,
-            MaxAttempts = planned.Content.MaxAttempts, WorkTimeout = request.Options.WorkTimeout, Terms = planned.Content.Terms | addressing,
+            MaxAttempts = planned.Content.MaxAttempts, WorkTimeout = request.Options.TimeLimit, Terms = planned.Content.Terms | addressing,
             DueAt = planned.DueAt, OrderingKey = planned.OrderingKey,
         };
     }

@@ -124,7 +124,7 @@ internal sealed class Enqueuer
     private void Revive(PlannedMessage planned)
     {
         planned.UndoRevival = _outbox.UndoOf(planned.Message);
-        planned.Message.WorkTimeout = planned.Request.Options.WorkTimeout;
+        planned.Message.WorkTimeout = planned.Request.Options.TimeLimit;
         planned.Message.OrderingKey = planned.OrderingKey;
         _outbox.Requeue(planned.Message, (planned.To, planned.PublicKey), planned.Id, planned.Content, planned.Body.Length, planned.DueAt);
     }

@@ -74,7 +74,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>For work: 0 for no limit. Otherwise the addressee enforces the limit.</summary>
     public int MaxAttempts { get; set; }
 
-    public TimeSpan WorkTimeout { get; set; }
+    /// <summary>For work: how long an attempt may run before the work is assigned again; null for no limit.</summary>
+    public TimeSpan? WorkTimeout { get; set; }
 
     public DeliveryTerms Terms { get; set; }
 
@@ -163,7 +164,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             Id = fields.ReadFlag() ? DurableId.Read(ref fields) : messageId, From = fields.ReadPeer(),
             PublicKey = intern(fields.ReadText(MaxTextBytes)), Name = intern(fields.ReadText(MaxTextBytes)),
             KeyHash = fields.ReadFlag() ? new(fields.ReadFixed(), fields.ReadFixed()) : default, Size = fields.ReadCount(),
-            EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
+            EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(),
+            WorkTimeout = ReadWorkTimeout(ref fields),
             NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, IsSuspended = fields.ReadFlag(),
             Outcome = Outcome.Read(ref fields), Terms = fields.Remaining.IsEmpty ? DeliveryTerms.Unknown : (DeliveryTerms)fields.ReadCount(),
             Extension = fields.Remaining.IsEmpty ? 0 : fields.ReadNumber(DurableId.Never),
@@ -215,7 +217,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         output.WriteNumber(EnqueuedAt);
         output.WriteNumber(FinishedAt);
         output.WriteNumber(MaxAttempts);
-        output.WriteTime(WorkTimeout);
+        output.WriteTime(WorkTimeout ?? DurableId.MaxLifetime);
         NotBefore.Write(output);
         output.WriteFlag(Worker is not null);
         if (Worker is { } worker)
@@ -229,5 +231,12 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             output.WriteNumber(DueAt);
         if (OrderingKey != 0)
             output.WriteFixed((ulong)OrderingKey);
+    }
+
+    // The row always has a time. One beyond the range of the option stands for no limit, and has that effect in earlier versions too.
+    private static TimeSpan? ReadWorkTimeout(ref BinaryFieldReader fields)
+    {
+        TimeSpan stored = fields.ReadTime();
+        return stored > CallOptions.MaxTimeout ? null : stored;
     }
 }

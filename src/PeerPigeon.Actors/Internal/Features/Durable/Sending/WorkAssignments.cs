@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Follows the work that workers have been given, and takes it back when one fails, vanishes or is too slow.</summary>
+/// <summary>Follows the work that workers have been given, and takes it back when one fails, vanishes or exceeds a time limit.</summary>
 internal sealed class WorkAssignments(
     QueueContext context, DurableOutbox outbox, WorkBacklog backlog, WorkerDirectory workers, WorkWarnings warnings, HeldItems held)
 {
@@ -30,8 +30,7 @@ internal sealed class WorkAssignments(
             return;
         }
 
-        long timeLeft = context.ExpiryOf(message.Expires) - context.Now;
-        if (timeLeft <= 0)
+        if (TimeLeftOf(message) <= 0)
         {
             backlog.MakeReady(message, WorkRunner.MaxWait);      // it does not expire if the clock is corrected in time
             return;
@@ -41,7 +40,6 @@ internal sealed class WorkAssignments(
         if (message.Terms.HasFlag(DeliveryTerms.TimeLimit))
             context.CheckTimeLimits(worker.Id);
 
-        byte[] body = context.Cipher.Seal(new ItemKey(message.From, worker.Id, message.Id), worker.PublicKey, content.Encode().Span);
         Assignment assignment = new(message, queue, slots, Now);
         queue.OnAssigned(worker, isFirstAttempt: !assignment.IsRetry, assignment.SentAt);
         message.Worker = worker.Id;
@@ -51,10 +49,7 @@ internal sealed class WorkAssignments(
 
         _assigned[message] = assignment;
         worker.Add(assignment, assignment.SentAt);
-        context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body)
-        {
-            Subscriber = message.To.SubscriberName,
-        });
+        Send(assignment, content);
         outbox.Window.Release(message);
         if (!context.Clock.IsRunning(worker))
             Watch(worker);
@@ -159,19 +154,26 @@ internal sealed class WorkAssignments(
 
     private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
 
-    // Ordered work must not run at two workers at once. If the worker enforces a time limit, it gets extra time to stop the handler.
-    // Otherwise the work stays with that worker, and the assignment is repeated in case a report was lost.
+    private long TimeLeftOf(OutgoingMessage message) => context.ExpiryOf(message.Expires) - context.Now;
+
+    private void Send(Assignment assignment, MessageContent content)
+    {
+        OutgoingMessage message = assignment.Message;
+        Worker worker = assignment.Worker;
+        byte[] body = context.Cipher.Seal(new ItemKey(message.From, worker.Id, message.Id), worker.PublicKey, content.Encode().Span);
+        TimeSpan timeLeft = TimeSpan.FromMilliseconds(Math.Max(TimeLeftOf(message), 0));
+        QueuePacket.Assign packet = new(message.Id, message.Outcome.Attempts, timeLeft, body) { Subscriber = message.To.SubscriberName };
+        context.Send(worker.Id, packet);
+    }
+
+    // Without a time limit, work stays with its worker. So does ordered work, unless the worker enforces the limit, and gets extra time for that.
     private void WatchRun(Assignment assignment)
     {
         OutgoingMessage message = assignment.Message;
         bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !context.Members.IsV040(assignment.Worker.Id);
-        if (message.IsOrdered && !isLimited)
+        if (message.WorkTimeout is not { } limit || (message.IsOrdered && !isLimited))
         {
-            SetTimer(assignment, RetryPolicy.LongRun, () =>
-            {
-                outbox.Note(message, message.Outcome.Attempts, RetryPolicy.LongRunReason);
-                TakeBack(assignment);
-            });
+            SetTimer(assignment, RetryPolicy.LongRun, () => Repeat(assignment));
             return;
         }
 
@@ -182,12 +184,29 @@ internal sealed class WorkAssignments(
         else if (isLimited)
             margin = TimeSpan.FromSeconds(1);
 
-        SetTimer(assignment, message.WorkTimeout + margin, () =>
+        SetTimer(assignment, limit + margin, () =>
         {
             _overdue.TryAdd(message.Row, []);
             _overdue[message.Row].Add(assignment.Worker.Id);
-            Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero);
+            Fail(assignment, RetryPolicy.TimeLimitReason(limit), TimeSpan.Zero);
         });
+    }
+
+    // The report of the run's end may have been lost. A worker that is still running the work only confirms that.
+    private void Repeat(Assignment assignment)
+    {
+        OutgoingMessage message = assignment.Message;
+        outbox.Note(message, message.Outcome.Attempts, RetryPolicy.LongRunReason);
+        WatchRun(assignment);
+        try
+        {
+            if (outbox.Open(message) is { } content)
+                Send(assignment, content);
+        }
+        catch (IOException)
+        {
+            // The next period tries again.
+        }
     }
 
     private void OnArrived(Assignment assignment, QueuePacket.WorkReport report)
@@ -200,7 +219,7 @@ internal sealed class WorkAssignments(
     {
         if ((workers.Find(worker)?.PublicKey ?? context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
             return;
-        long timeLeft = Math.Min(context.ExpiryOf(message.Expires) - context.Now, CancellationLifetime);
+        long timeLeft = Math.Min(TimeLeftOf(message), CancellationLifetime);
         held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], context.Steady + timeLeft);
     }
 

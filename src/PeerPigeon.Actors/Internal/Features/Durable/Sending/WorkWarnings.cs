@@ -45,9 +45,9 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
     private string? DescribeTimeouts()
     {
         OutgoingMessage? message = _timeouts.Values.FirstOrDefault(entry => entry.Count >= RetryPolicy.PersistentFailures).Message;
-        return message is null
-            ? null
-            : $"work on '{message.Topic}' keeps timing out: {RetryPolicy.TimeLimitReason(message.WorkTimeout)}; {RetryPolicy.TimeLimitRemedy}";
+        return message is { WorkTimeout: { } limit }
+            ? $"work on '{message.Topic}' keeps timing out: {RetryPolicy.TimeLimitReason(limit)}; {RetryPolicy.TimeLimitRemedy}"
+            : null;
     }
 
     private string? Describe(WorkQueue queue) => DescribeRefusal(queue) ?? DescribeUnhandled(queue);
