@@ -36,24 +36,26 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     }
 
     public Task<JObject> AskAsync(CommandFields fields, CancellationToken stop) => AskAsync(
-        fields, async (to, topic, content, options) => MeshJson.Of(await mesh.AskOneAsync<JToken>(to, topic, content, options, stop)));
+        fields, isToAll: false,
+        async (to, topic, content, options) => MeshJson.Of(await mesh.AskOneAsync<JToken>(to, topic, content, options, stop)));
 
-    public Task<JObject> AskAllAsync(CommandFields fields, CancellationToken stop) => AskAsync(fields, async (to, topic, content, options) =>
-    {
-        List<MemberReply<JToken>> replies = await mesh.AskAllAsync<JToken>(to, topic, content, options, stop).ToListAsync(stop);
-        return new() { ["replies"] = new JArray(replies.Select(MeshJson.Of)) };
-    });
+    public Task<JObject> AskAllAsync(CommandFields fields, CancellationToken stop) =>
+        AskAsync(fields, isToAll: true, async (to, topic, content, options) =>
+        {
+            List<MemberReply<JToken>> replies = await mesh.AskAllAsync<JToken>(to, topic, content, options, stop).ToListAsync(stop);
+            return new() { ["replies"] = new JArray(replies.Select(MeshJson.Of)) };
+        });
 
     /// <summary>Completes when no request of these commands is waiting for its reply.</summary>
     public Task WhenAnsweredAsync() => _asking.WhenIdle();
 
-    private async Task<JObject> AskAsync(CommandFields fields, Func<To, string, JToken, CallOptions, Task<JObject>> ask)
+    private async Task<JObject> AskAsync(CommandFields fields, bool isToAll, Func<To, string, JToken, CallOptions, Task<JObject>> ask)
     {
         _asking.Enter();
         try
         {
             To to = MessagingFields.Selection(fields, "topic", "content", "headers", "timeoutSeconds", "idempotent", "includeAbsent");
-            return await ask(to, fields.Text("topic"), fields.Content("content").For(mesh), MessagingFields.AskOptions(fields));
+            return await ask(to, fields.Text("topic"), fields.Content("content").For(mesh), MessagingFields.AskOptions(fields, isToAll));
         }
         catch (OperationCanceledException)
         {

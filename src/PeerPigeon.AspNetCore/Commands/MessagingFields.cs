@@ -16,13 +16,21 @@ internal static class MessagingFields
     /// <summary><c>headers</c>.</summary>
     public static CallOptions SendOptions(CommandFields fields) => fields.OptionalTextMap("headers") is { } headers ? WithHeaders(headers) : Calling;
 
-    /// <summary><c>headers</c>, <c>timeoutSeconds</c>, <c>idempotent</c>, <c>includeAbsent</c>.</summary>
-    public static CallOptions AskOptions(CommandFields fields) => SendOptions(fields) with
+    /// <summary><c>headers</c>, <c>timeoutSeconds</c>, and <c>idempotent</c> for one member or <c>includeAbsent</c> for all.</summary>
+    public static CallOptions AskOptions(CommandFields fields, bool isToAll)
     {
-        Timeout = fields.OptionalNumber("timeoutSeconds", 1, MaxTimeoutSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : Calling.Timeout,
-        Idempotent = fields.OptionalFlag("idempotent"),
-        IncludeAbsent = fields.OptionalFlag("includeAbsent"),
-    };
+        if (isToAll && fields.OptionalFlag("idempotent"))
+            throw new MeshException(MeshErrors.BadCommand, "'idempotent' applies only to a request to one member; omit it");
+        if (!isToAll && fields.OptionalFlag("includeAbsent"))
+            throw new MeshException(MeshErrors.BadCommand, "'includeAbsent' applies only to a request to all members; omit it");
+        long? seconds = fields.OptionalNumber("timeoutSeconds", 1, MaxTimeoutSeconds);
+        return SendOptions(fields) with
+        {
+            Timeout = seconds is null ? Calling.Timeout : TimeSpan.FromSeconds(seconds.Value),
+            Idempotent = fields.OptionalFlag("idempotent"),
+            IncludeAbsent = fields.OptionalFlag("includeAbsent"),
+        };
+    }
 
     public static int? MaxAttempts(CommandFields fields) => (int?)fields.OptionalNumber("maxAttempts", 1, int.MaxValue);
 

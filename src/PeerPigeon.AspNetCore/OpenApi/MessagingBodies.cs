@@ -36,7 +36,7 @@ internal sealed record AskRequest(
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Selects the members with this role, in a managed network.")] string? Role = null,
     [property: Description("How long to wait for a reply, 1 to 86400.")] int TimeoutSeconds = 10,
-    [property: Description("Whether another member may be tried although the request may have run.")] bool Idempotent = false,
+    [property: Description("For /api/ask: whether another member may be tried although the request may have run.")] bool Idempotent = false,
     [property: Description("For /api/ask/all: adds the error unknown_peer for each matching member that is offline.")] bool IncludeAbsent = false,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 

@@ -63,6 +63,8 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     // A repeated command changes nothing, so that a script does not get every event twice.
     private JObject StartOnce(bool isHandler, string topic, ReceiveOptions options, Action<string, ReceiveOptions> start)
     {
+        if (options.MaxAttempts is not null && !(options.AcceptDurable ?? isHandler))
+            throw new MeshException(MeshErrors.BadCommand, "'maxAttempts' applies only to durable messages; omit it, or add \"acceptDurable\":true");
         Dictionary<string, ReceiveOptions> started = isHandler ? _served : _subscribed;
 
         // Neither a topic, a group nor a subscriber contains a space.

@@ -59,6 +59,8 @@ internal static class AskCommand
             throw Usage.Error("ask", "--to selects one member; omit --tag and --all");
         if (parsed.GetValue(RequireAll) && !parsed.GetValue(All))
             throw Usage.Error("ask", "--require-all needs --all");
+        if (parsed.GetValue(Idempotent) && parsed.GetValue(All))
+            throw Usage.Error("ask", "--idempotent applies only to a request to one member; omit it or --all");
         if (tag is not null)
             NodeVerb.Validate("ask", () => MessagingFields.SplitTag(tag));
         if (member is not null)

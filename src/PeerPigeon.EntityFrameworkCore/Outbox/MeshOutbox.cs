@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -130,7 +131,7 @@ public sealed class MeshOutbox<TContext>
         ArgumentNullException.ThrowIfNull(topic);
         options ??= CallOptions.Default;
         (OutboxSender sender, IServiceProvider scope) = _service.SenderOf(_scope, db);
-        sender.View.IgnoredOptions.CheckDurableMessage(options);
+        ApplicableOptions.CheckDurableMessage(options);
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
         if (Scheduling.FindConflict(options, StoredAddressee.IsWork(addressee)) is { } conflict)

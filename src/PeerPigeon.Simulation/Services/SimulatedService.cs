@@ -36,7 +36,7 @@ internal sealed class SimulatedService
         switch (_scenario.Random.Next(8))
         {
             case 0 when other != Process.Peer: Enqueue(other, to); break;
-            case 1: Ask(_network.GroupOf(other), isToAll: true, isIdempotent); break;
+            case 1: Ask(_network.GroupOf(other), isToAll: true); break;
             case 2: Ask(_network.GroupOf(other), isToAll: false, isIdempotent); break;
             case 3 or 4: Ask(To.Any, isToAll: false, isIdempotent); break;
             default: Ask(to, isToAll: false, isIdempotent); break;

@@ -205,7 +205,7 @@ public sealed class SubscriberRegistryTests() : EventSpec("peerpigeon.storage { 
         TestPeer stranger = World.AddPeer(mesh => mesh.StatePath = "stranger");
         Listen(stranger, "stranger", ">");
         TestPeer lonely = World.AddPeer(mesh => (mesh.NetworkName, mesh.StatePath) = ("lonely", "lonely"));
-        lonely.Mesh.Handle<int, int>(Paid, (value, _) => Task.FromResult(value), new ReceiveOptions { Subscriber = "secret", InGlobal = true });
+        lonely.Mesh.Handle<int, int>(Paid, (value, _) => Task.FromResult(value), new ReceiveOptions { Subscriber = "secret" });
         World.WaitUntil(() => lonely.Mesh.GetStatus().IsInFallbackMode);
         AwaitSubscribed(lonely);
         Pass(30);

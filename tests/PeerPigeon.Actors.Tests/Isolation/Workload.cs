@@ -93,8 +93,8 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
             case Feature.Request: return await mesh.AskAsync<string>(to, request, text, call) == text;
             case Feature.RequestToAll: return await AskAllAsync(mesh.AskAllAsync<string>(To.All, request, text, call));
             case Feature.ByteStream: return await EchoAsync(mesh, to, text);
-            case Feature.Durable: await EnqueueAsync(mark, to, call); break;
-            case Feature.Work: await EnqueueAsync(mark, To.Any, call); break;
+            case Feature.Durable: await EnqueueAsync(mark, to); break;
+            case Feature.Work: await EnqueueAsync(mark, To.Any); break;
             case Feature.Document: await mesh.Storage.StoreAsync(text, text, Shared); break;
             case Feature.Update: await mesh.Storage.Bucket(Watchers.Bucket).UpdateAsync("log", before => $"{before} {text}", Shared); break;
             case Feature.Map: await mesh.Storage.Map(Watchers.Shared).SetAsync(text, 1); break;
@@ -119,9 +119,9 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
         return await stream.ReadAsync(new byte[64]) > 0;
     }
 
-    private async Task EnqueueAsync(Mark mark, To to, CallOptions options)
+    private async Task EnqueueAsync(Mark mark, To to)
     {
-        mark.MessageId = (await mark.Sender.Mesh.EnqueueAsync(to, Application.Durable, mark.Text, TimeSpan.FromDays(1), options)).MessageId;
+        mark.MessageId = (await mark.Sender.Mesh.EnqueueAsync(to, Application.Durable, mark.Text, TimeSpan.FromDays(1))).MessageId;
         _ = AwaitReceiptAsync(mark);
     }
 

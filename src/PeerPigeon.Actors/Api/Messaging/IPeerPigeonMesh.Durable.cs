@@ -18,7 +18,7 @@ public partial interface IPeerPigeonMesh
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB when serialized.</param>
     /// <param name="expiresIn">How long the message may wait, up to 365 days, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
-    /// <param name="options">Headers, deduplication key, attempt limit and order. The options for requests do not apply.</param>
+    /// <param name="options">Headers, deduplication key, attempt limit and order. The options for requests are refused.</param>
     /// <param name="cancellationToken">Cancels the wait. <see cref="IMeshQueue.CancelAsync"/> recalls a message.</param>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.NoState"/>, <see cref="MeshErrors.UnknownPeer"/>, <see cref="MeshErrors.NameChanged"/>,

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Options for publishing, asking and enqueueing.</summary>
+/// <summary>Options for publishing, asking and enqueueing. A call throws <see cref="ArgumentException"/> for one that does not apply.</summary>
 public sealed record CallOptions
 {
     internal const int MaxKeyLength = 1024;
@@ -143,7 +143,7 @@ public sealed record CallOptions
         : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day, or infinite");
 }
 
-/// <summary>Options for a subscription or a request handler.</summary>
+/// <summary>Options for a subscription or a handler. One that does not apply causes an <see cref="ArgumentException"/>.</summary>
 public sealed record ReceiveOptions
 {
     /// <summary>The default options.</summary>

@@ -514,11 +514,6 @@ public static class MeshLog
         + "and is stored only in documents and records that already have it; "
         + "confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
 
-    /// <summary>A call was given an option that only another kind of call uses; logged once for each option and kind of call.</summary>
-    /// <remarks>Remove the option, or use a call to which it applies.</remarks>
-    public static readonly LogLine OptionIgnored = new(
-        new EventId(1744, nameof(OptionIgnored)), LogLevel.WarningLevel, "{Option} has no effect on {Call}; it applies only to {Uses}");
-
     /// <summary>Handlers of different groups or subscribers match some work, so each gets only a part of it; logged once for each topic.</summary>
     /// <remarks>If each service must get every message, give its handlers a <c>Subscriber</c>, and send to <c>To.Subscribers</c>.</remarks>
     public static readonly LogLine WorkSplitBetweenGroups = new(
@@ -613,7 +608,7 @@ public static class MeshLog
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
-        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted, OptionIgnored,
+        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
         WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted, EventsDiscarded,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
         ConnectionFailed, ExposedWithoutState,

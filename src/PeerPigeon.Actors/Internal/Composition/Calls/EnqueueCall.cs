@@ -19,7 +19,7 @@ internal sealed class EnqueueCall(MessagingCalls messaging, MeshView view) : IDi
     public Enqueue Add(To to, string topic, object? value, TimeSpan expiresIn, CallOptions? options)
     {
         options ??= CallOptions.Default;
-        view.IgnoredOptions.CheckDurableMessage(options);
+        ApplicableOptions.CheckDurableMessage(options);
         long lifetime = DurableId.LifetimeOf(expiresIn);
         _operations.Add(SendOperation.Enqueue(topic, view));
         TopicPayload payload = messaging.Payload(topic, value, options, isDurable: true);

@@ -45,7 +45,7 @@ internal sealed class MessagingCalls
 
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
-        _view.IgnoredOptions.CheckPublication(options);
+        ApplicableOptions.CheckPublication(options);
         var operation = SendOperation.Publish(topic, _view);
         Publication? unsent = null;
         try
@@ -73,7 +73,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireRule(Permission.Subscribe, Payloads.CheckTopic(topic, allowsWildcards: true), options);
-        _view.IgnoredOptions.CheckSubscription(options);
+        ApplicableOptions.CheckSubscription(options);
         return new SubscriptionReader<T>(_view.Messaging, topic, options, cancellationToken);
     }
 
@@ -81,7 +81,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireRule(Permission.Serve, handler.Pattern, handler.Options);
-        _view.IgnoredOptions.CheckHandler(handler);
+        ApplicableOptions.CheckHandler(handler);
         _view.Endpoints.Add(handler);
         return handler;
     }
@@ -120,7 +120,7 @@ internal sealed class MessagingCalls
 
     public async Task<MemberReply<T>> AskAsync<T>(To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken)
     {
-        _view.IgnoredOptions.CheckRequest(options);
+        ApplicableOptions.CheckRequest(options);
         var operation = SendOperation.Ask(topic, _view);
         try
         {
@@ -143,7 +143,7 @@ internal sealed class MessagingCalls
     public async IAsyncEnumerable<MemberReply<T>> AskAllAsync<T>(
         To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        _view.IgnoredOptions.CheckRequestToAll(options);
+        ApplicableOptions.CheckRequestToAll(options);
         var operation = SendOperation.AskAll(topic, _view);
         try
         {

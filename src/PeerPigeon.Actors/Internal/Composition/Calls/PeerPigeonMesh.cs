@@ -329,7 +329,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
                 "every member can read a broadcast; send the message to each reader separately or to a Group, or omit RequireEncryption");
         }
 
-        _view.IgnoredOptions.CheckBroadcast(options);
+        ApplicableOptions.CheckBroadcast(options);
         var sent = await CallSpans.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
             new MeshProtocol.SendBroadcast(content, EffectiveOptions(options)), cancellationToken), static _ => "taken");
         return new(sent.Id.ToString(), sent.Network) { Confirmations = sent.Confirmations };
@@ -347,7 +347,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         PeerId to, JToken content, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(content);
-        _view.IgnoredOptions.CheckDirectMessage(options);
+        ApplicableOptions.CheckDirectMessage(options);
         RawJson json = ApplicationJson.Write(content);
         var sent = await CallSpans.TraceAsync("peerpigeon.direct", _view, () => _calls.PublishAsync<NetworkRouterProtocol.DirectPublished>(
             new MeshProtocol.SendJson(to, json, EffectiveOptions(options)), cancellationToken),

@@ -57,7 +57,6 @@ internal sealed class MeshActorContext
         View.SetCounters(mesh.Counters);
         View.Documents.Settings = mesh.Settings.Documents;
         View.Serializer.Log.WriteTo(Log);
-        View.IgnoredOptions.Log.WriteTo(Log);
         View.Streams.TrySetResult(new StreamContext(mesh, Clock, scheduler, Log));
         View.MemberTable = new(mesh, View, Clock);
     }

@@ -106,8 +106,6 @@ public sealed class MeshView
     /// <inheritdoc cref="MessagingView.Serializer" />
     internal MeshSerializer Serializer { get => Messaging.Serializer; init => Messaging.Serializer = value; }
 
-    internal IgnoredOptions IgnoredOptions { get; } = new();
-
     /// <inheritdoc cref="MessagingView.Endpoints" />
     internal EndpointRegistry Endpoints => Messaging.Endpoints;
 

@@ -32,7 +32,7 @@ internal sealed class AnnouncedPatterns(bool isFallback)
             if (change.IsRemoval)
                 summary.Remove(change.Interest.Version);
             else
-                summary.Add(isFallback ? change.Interest with { Subscriber = null } : change.Interest);
+                summary.Add(change.Interest);
         }
     }
 
