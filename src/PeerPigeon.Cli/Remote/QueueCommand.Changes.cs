@@ -14,8 +14,6 @@ namespace PeerPigeon.Cli.Remote;
 // The subcommands that change the queue: add, cancel, reject, retry, purge, decrypt, release and discard.
 internal static partial class QueueCommand
 {
-    private const int DefaultExpirySeconds = 86_400;
-
     private static readonly Argument<string> Topic = new("TOPIC") { Description = "The topic of the handler or subscription, such as jobs.print" };
 
     private static readonly Argument<string[]> Ids = new("ID") { Description = "The ids of the messages", Arity = ArgumentArity.ZeroOrMore };
@@ -48,7 +46,7 @@ internal static partial class QueueCommand
         "--expires-in", 1, QueueFields.MaxExpirySeconds, "seconds", "Seconds that the messages of a selection may wait [default: as before]");
 
     private static readonly Option<int?> ExpiresIn = CliOptions.Number(
-        "--expires-in", 1, QueueFields.MaxExpirySeconds, "seconds", $"Seconds that the message may wait [default: {DefaultExpirySeconds}, one day]");
+        "--expires-in", 1, QueueFields.MaxExpirySeconds, "seconds", "Seconds that the message may wait [default: without limit]");
 
     private static readonly Option<string?> DedupKey = new("--dedup-key")
     {
@@ -74,7 +72,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<string?> NotBefore = new("--not-before")
     {
-        Description = "Keep it until this time, such as 2030-05-01T09:00+02:00; by default it then expires a day later", HelpName = "TIME",
+        Description = "Keep it until this time, such as 2030-05-01T09:00+02:00", HelpName = "TIME",
     };
 
     private static readonly Option<string?> OrderingKey = new("--ordering-key")
@@ -99,7 +97,7 @@ internal static partial class QueueCommand
             [
                 "pigeon queue add reboot '{}' --to edge-1 --expires-in 3600",
                 "pigeon queue add jobs.print --file job.json --tag role=printer --dedup-key job-7 --max-attempts 5",
-                "pigeon queue add recall 4711 --to-all --tag role=shop --no-expiry",
+                "pigeon queue add recall 4711 --to-all --tag role=shop",
                 "pigeon queue add order.paid 1041 --subscribers --ordering-key order-1041",
             ],
             [
@@ -158,9 +156,7 @@ internal static partial class QueueCommand
         request["dedupKey"] = NodeVerb.Validate(Name, () => QueueFields.CheckKey(parsed.GetValue(DedupKey)));
         request["headers"] = HeaderOption.Read(Name, parsed);
         DateTimeOffset? due = ReadNotBefore(Name, parsed);
-        double untilDue = Math.Max((due - env.Time.GetUtcNow())?.TotalSeconds ?? 0, 0);
-        long defaultExpiry = Math.Min(DefaultExpirySeconds + (long)untilDue, QueueFields.MaxExpirySeconds);
-        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["expiresInSeconds"] = defaultExpiry });
+        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["noExpiry"] = true });
         request["maxAttempts"] = parsed.GetValue(MaxAttempts);
         request["strictOrder"] = parsed.GetValue(StrictOrder);
         request["workTimeoutMs"] = parsed.GetValue(WorkTimeout) * 1000;

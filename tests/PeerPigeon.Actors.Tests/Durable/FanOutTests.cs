@@ -18,6 +18,18 @@ public sealed class FanOutTests : DurableSpec
     }
 
     [Fact]
+    public void Present_handler_without_a_state_directory_fails_the_call()
+    {
+        TestPeer diskless = Add("diskless");
+        Serve(diskless, "recall");
+        Pass(10);
+
+        Assert.Contains("diskless", Fails(MeshErrors.NoState, () => Enqueue(1, "recall", to: To.All)).Message, StringComparison.Ordinal);
+        Assert.Equal(0, Bodies(Office));
+        Assert.DoesNotContain(diskless.Id, Enqueue(1, "other", to: To.All).Addressees);
+    }
+
+    [Fact]
     public void Message_reaches_absent_members_in_order_and_is_stored_once()
     {
         List<TopicMessage<int>> present = Subscribe<int>(_shops[0], "work");

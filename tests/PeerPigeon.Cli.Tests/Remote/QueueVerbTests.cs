@@ -145,7 +145,7 @@ public sealed class QueueVerbTests : IAsyncLifetime
                 message.Reject("unknown article");
             return Task.FromResult(true);
         });
-        string[] added = await RunAsync(1, "add", "recall", "\"47\\u001b11\"", "--to-all", "--no-expiry", "--dedup-key", "r-1", "--wait", "60");
+        string[] added = await RunAsync(1, "add", "recall", "\"47\\u001b11\"", "--to-all", "--dedup-key", "r-1", "--wait", "60");
         Assert.EndsWith("its state is rejected", _error, StringComparison.Ordinal);
         string id = added[0];
 

@@ -59,7 +59,10 @@ public partial interface IPeerPigeonMesh
     /// <param name="expiresIn">How long the message may wait, up to 365 days, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <param name="options">Headers, deduplication key, attempt limit and order.</param>
     /// <param name="cancellationToken">Cancels the wait. <see cref="IMeshQueue.CancelAsync"/> recalls a message.</param>
-    /// <exception cref="MeshException">As <see cref="EnqueueAsync"/>. <see cref="MeshErrors.UnknownPeer"/>: no member matches.</exception>
+    /// <exception cref="MeshException">
+    /// As <see cref="EnqueueAsync"/>. <see cref="MeshErrors.UnknownPeer"/>: no member matches. <see cref="MeshErrors.NoState"/>: a present member
+    /// that matches has a handler of the topic, but no state directory.
+    /// </exception>
     Task<EnqueuedMessage> EnqueueAllAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw NoMessaging();

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
@@ -71,6 +72,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         }
 
         Table.Archive.RequireRoom(keyHash);
+        RequireStateOfHandlers(call.To, topic);
         (PeerId Id, string Key)[] found = addresses.ResolveAll(call.To, call.Options.AcceptChangedId);
         (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)
@@ -116,6 +118,22 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
                 MeshLog.AddresseesUncertain.To(context.Log, fanOut.Id, doubt);
             context.Clock.Next(() => reply(enqueued));
         });
+    }
+
+    // Such a member is no addressee, so the receipt would succeed without it. Every member of a managed network has a state directory.
+    private void RequireStateOfHandlers(To to, string topic)
+    {
+        foreach (MemberFact member in context.Memory.Members)
+        {
+            if (member.Profile is not { HasState: false } profile || !to.Matches(member.Id, profile) || context.IsBlocked(member.Id))
+                continue;
+            if (!profile.Handlers.Any(handler => Topics.Matches(handler.Pattern, topic)))
+                continue;
+            throw new MeshException(
+                MeshErrors.NoState,
+                $"member {context.View.LabelOf(member.Id)} handles '{topic}', but has no state directory, which a message to every member needs; "
+                + "start it with StatePath or --state, select the others by a tag, or send to To.Subscribers");
+        }
     }
 
     /// <summary>Why the selection may have members that this peer does not know; null if there is no sign of that.</summary>
