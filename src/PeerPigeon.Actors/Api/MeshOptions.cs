@@ -255,6 +255,9 @@ public sealed class MeshOptions
     /// <summary>Whether the home network is managed, by an invitation or by the state directory.</summary>
     internal bool IsManaged => !string.IsNullOrWhiteSpace(Invitation) || RosterFiles.ExistIn(StatePath);
 
+    /// <summary>Whether the mesh only drains an unused state directory for a replica, which has the ports and the metrics.</summary>
+    internal bool IsDrain { get; set; }
+
     /// <summary>Whether <see cref="ShareStatePath"/> applies, which needs a path.</summary>
     internal bool HasSharedStatePath => ShareStatePath == true && StatePath is not null;
 

@@ -120,46 +120,40 @@ public sealed class SharedStatePathTests : IDisposable
 
     [Fact]
     [Trait("Tier", "Commit")]
-    public async Task Messages_of_an_unused_directory_are_reported_until_a_successor_has_sent_them()
+    public async Task Replica_drains_an_unused_directory_and_hands_it_back_to_one_that_starts()
     {
         await using HostedNetwork network = await HostedNetwork.StartAsync();
-        IPeerPigeonMesh survivor = HostedNetwork.Of(await network.HostAsync(Share));
-        PeerId former = await LeaveMessageAsync(network);
-        List<string[]> reports = [];
-        using UnusedStateDirectories unused = new(Folder, own: 1, reports.Add, Assert.Fail);
+        IHost survivor = await network.HostAsync(Share);
+        PeerId former = await LeaveMessagesAsync(network, "jobs", "unhandled");
+        TaskCompletionSource handled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        HostedNetwork.Of(survivor).Handle<int, bool>("jobs", (_, _) => Task.FromResult(handled.TrySetResult()));
 
-        unused.Review();
-        Assert.Empty(reports);
-        unused.Review();
-        unused.Review();
-        Assert.Contains($"'{Folder.PathOf(2)}'", Assert.Single(Assert.Single(reports)), StringComparison.Ordinal);
+        ReviewUnusedDirectories(survivor);
+        await handled.Task.WaitAsync(HostedNetwork.HangGuard);
+        IPeerPigeonMesh successor = HostedNetwork.Of(await network.HostAsync(Share));
 
-        await using IAsyncDisposable worker = survivor.Handle<int, bool>("jobs", (_, _) => Task.FromResult(true));
-        IHost successor = await network.HostAsync(Share);
-        Assert.Equal(former, HostedNetwork.Of(successor).PeerId);
-        unused.Review();
-        Assert.Empty(reports[^1]);
-
-        await HostedNetwork.UntilAsync(async () => (await HostedNetwork.Of(successor).Queue.GetUsageAsync()).Outgoing.All(one => one.Waiting == 0));
-        await successor.StopAsync();
-        unused.Review();
-        unused.Review();
-        Assert.Equal(2, reports.Count);
+        Assert.Equal(former, successor.PeerId);
+        Assert.Contains(await successor.Queue.ListAsync(), message => message is { Topic: "unhandled", State: QueueState.Waiting });
     }
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Scaling_down_is_a_problem_of_the_remaining_replica()
+    public async Task Failed_message_in_a_drained_directory_is_a_problem_of_the_remaining_replica()
     {
         await using HostedNetwork network = await HostedNetwork.StartAsync();
-        IPeerPigeonMesh survivor = HostedNetwork.Of(await network.HostAsync(Share));
+        IHost survivor = await network.HostAsync(Share);
+        IPeerPigeonMesh mesh = HostedNetwork.Of(survivor);
+        await LeaveMessagesAsync(network, "jobs");
+        mesh.Handle<int, bool>("jobs", (_, _) => throw new IOException("jam"), new() { MaxAttempts = 1 });
 
-        await LeaveMessageAsync(network);
+        await HostedNetwork.UntilAsync(() =>
+        {
+            ReviewUnusedDirectories(survivor);
+            return Task.FromResult(mesh.GetProblems().Any(problem => problem.Detail.Contains("they have failed", StringComparison.Ordinal)));
+        });
 
-        using CancellationTokenSource hang = new((2 * UnusedStateDirectories.Interval) + HostedNetwork.HangGuard);
-        while (!survivor.GetProblems().Any(problem => problem.Detail.Contains(Folder.PathOf(2), StringComparison.Ordinal)))
-            await Task.Delay(200, hang.Token);
-        Assert.Equal(MeshStatus.Problem.Messages, Assert.Single(survivor.GetProblems()).Code);
+        Assert.Contains(Folder.PathOf(2), Assert.Single(mesh.GetProblems()).Detail, StringComparison.Ordinal);
+        Assert.False(Folder.IsInUse(2));
     }
 
     [Fact]
@@ -185,6 +179,14 @@ public sealed class SharedStatePathTests : IDisposable
     private static Task<T> OnOwnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>Takes the place of 30 seconds.</summary>
+    private static void ReviewUnusedDirectories(IHost replica)
+    {
+        MeshHost mesh = Assert.Single(replica.Services.GetRequiredService<OwnedMeshes>().Hosts);
+        for (var review = 0; review < UnusedStateDirectories.UnusedReviews; review++)
+            mesh.UnusedDirectories!.Review();
+    }
+
     private static (string? Name, PeerId? Id) IdentityOf(IHost host) => (HostedNetwork.Of(host).GetStatus().Name, HostedNetwork.Of(host).PeerId);
 
     private PeerId? KeyIdIn(string directory) => PeerState.FindKeyId(Path.Combine(_root, directory));
@@ -195,11 +197,12 @@ public sealed class SharedStatePathTests : IDisposable
         options.ShareStatePath = true;
     }
 
-    /// <summary>Starts a replica, enqueues a job that no member handles, and stops it.</summary>
-    private async Task<PeerId> LeaveMessageAsync(HostedNetwork network)
+    /// <summary>Starts a replica, enqueues jobs that no member handles, and stops it.</summary>
+    private async Task<PeerId> LeaveMessagesAsync(HostedNetwork network, params string[] topics)
     {
         IHost host = await network.HostAsync(Share);
-        await HostedNetwork.Of(host).EnqueueAsync(To.Any, "jobs", 1, Day);
+        foreach (string topic in topics)
+            await HostedNetwork.Of(host).EnqueueAsync(To.Any, topic, 1, Day);
         await host.StopAsync();
         return HostedNetwork.Of(host).PeerId;
     }

@@ -62,10 +62,14 @@ public static class MeshLog
     public static readonly LogLine StateDirectoryTaken = new(
         new EventId(1030, nameof(StateDirectoryTaken)), LogLevel.InfoLevel, "This replica uses the state directory '{Directory}'");
 
-    /// <summary>With ShareStatePath, a state directory that no replica uses has durable messages, or cannot be read.</summary>
-    /// <remarks>Run more replicas until the messages have finished, or delete the directory to discard them.</remarks>
+    /// <summary>With ShareStatePath, a state directory that no replica uses has durable messages that draining does not deliver.</summary>
+    /// <remarks>The message names the remedy.</remarks>
     public static readonly LogLine MessagesStranded = new(
         new EventId(1031, nameof(MessagesStranded)), LogLevel.WarningLevel, "Durable messages may be stranded: {Problem}");
+
+    /// <summary>With ShareStatePath, this replica delivers the durable messages of a directory that was unused for 30 seconds.</summary>
+    public static readonly LogLine StateDirectoryDrained = new(
+        new EventId(1039, nameof(StateDirectoryDrained)), LogLevel.InfoLevel, "This replica drains the unused state directory '{Directory}'");
 
     /// <summary>A room has closed.</summary>
     /// <remarks>None.</remarks>
@@ -594,7 +598,7 @@ public static class MeshLog
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
-        RoomInGlobal, NetworkNameNull, StateDirectoryTaken, MessagesStranded,
+        RoomInGlobal, NetworkNameNull, StateDirectoryTaken, MessagesStranded, StateDirectoryDrained,
         RoomSourceFailed, RoomSourceRecovered, RoomNotOpened, RoomRecovered, RoomOptionsRefused, RoomKeyRotated, RoomsNotReady,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors.Internal.Base.State;
 /// <remarks>
 /// Each directory's own lock keeps it to one replica. The <em>folder lock</em> is held while a replica chooses a directory or looks into an unused
 /// one. Otherwise, a starting replica could find its predecessor's directory locked by an onlooker, and leave the messages in it behind.
+/// A replica that drains an unused directory puts a <em>drain mark</em> into it. A starting replica deletes the mark to get the directory back.
 /// </remarks>
 internal sealed class SharedStatePath(string root)
 {
@@ -17,8 +18,11 @@ internal sealed class SharedStatePath(string root)
     /// <summary>The number of the folder itself, which counts if a peer has used it as its state directory.</summary>
     public const int RootNumber = 0;
 
-    private const string Prefix = "replica-", LockFileName = "replicas.lock";
+    private const string Prefix = "replica-", LockFileName = "replicas.lock", DrainMarkName = "draining";
     private const int RetryMilliseconds = 20, MaxLockAttempts = 500;
+
+    // It ends before the other starting replicas give up the folder lock.
+    private const int MaxReclaimAttempts = 400;
 
     private string LockFile => Path.Combine(root, LockFileName);
 
@@ -37,7 +41,7 @@ internal sealed class SharedStatePath(string root)
         return [.. (isRootUsed ? numbered.Append(RootNumber) : numbered).Order()];
     }
 
-    /// <summary>Locks the first free directory that exists, or else creates one.</summary>
+    /// <summary>Locks the first directory that exists and is free or only being drained, or else creates one.</summary>
     /// <exception cref="IOException">All are in use, or the file system has no locks.</exception>
     public (int Number, PeerState State) TakeFirstFree()
     {
@@ -51,7 +55,7 @@ internal sealed class SharedStatePath(string root)
             File.SetLastWriteTimeUtc(folderLock.SafeFileHandle, MeshClock.SystemUtcNow.UtcDateTime);
         }
 
-        foreach (int number in ListNumbers().Union(Enumerable.Range(1, MaxReplicas)).Where(number => !IsInUse(number)))
+        foreach (int number in ListNumbers().Union(Enumerable.Range(1, MaxReplicas)).Where(TryReclaim))
         {
             try
             {
@@ -74,6 +78,21 @@ internal sealed class SharedStatePath(string root)
             return false;
         using FileStream? probe = TryLock(file, FileMode.Open);
         return probe is null;
+    }
+
+    public bool HasDrainMark(int number) => File.Exists(DrainMarkOf(number));
+
+    /// <summary>Marks a directory that the caller is about to drain. The caller holds the folder lock.</summary>
+    public void AddDrainMark(int number)
+    {
+        RemoveDrainMark(number);
+        File.Open(DrainMarkOf(number), FileMode.CreateNew).Dispose();
+    }
+
+    public void RemoveDrainMark(int number)
+    {
+        if (HasDrainMark(number))
+            File.Delete(DrainMarkOf(number));
     }
 
     /// <summary>When a replica last took a directory. Until the next one does, the unused directories stay as they are.</summary>
@@ -103,7 +122,7 @@ internal sealed class SharedStatePath(string root)
         {
             using (WaitForLock())
             {
-                foreach (int number in ListNumbers())
+                foreach (int number in ListNumbers().Where(TryReclaim))
                     hasDeleted |= TryDelete(PathOf(number));
             }
 
@@ -143,6 +162,20 @@ internal sealed class SharedStatePath(string root)
         {
             return false;
         }
+    }
+
+    private string DrainMarkOf(int number) => Path.Combine(PathOf(number), DrainMarkName);
+
+    /// <summary>Ends the drain of a directory, if there is one.</summary>
+    /// <returns>Whether the directory is free.</returns>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "No actor and no simulation gets here, and a file lock has no wait.")]
+    private bool TryReclaim(int number)
+    {
+        int attempts = HasDrainMark(number) ? MaxReclaimAttempts : 0;
+        RemoveDrainMark(number);
+        for (; attempts > 0 && IsInUse(number); attempts--)
+            Thread.Sleep(RetryMilliseconds);
+        return !IsInUse(number);
     }
 
     private int? ParseNumber(string directory)

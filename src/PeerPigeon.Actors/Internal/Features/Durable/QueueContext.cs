@@ -70,6 +70,9 @@ internal sealed class QueueContext
 
     public required EndpointRegistry Endpoints { get; init; }
 
+    /// <summary>The endpoints that get the messages: this peer's own, unless it only drains its directory for a replica.</summary>
+    public EndpointRegistry ReceivingEndpoints => Queue.Replica?.Endpoints ?? Endpoints;
+
     public ILoggingAdapter Log => Actor.Log;
 
     public DurableSettings Settings => Mesh.Settings.Durable;

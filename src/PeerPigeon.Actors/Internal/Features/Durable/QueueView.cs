@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -12,6 +13,9 @@ internal sealed class QueueView
 
     /// <summary>The problems of messages in the state directories of replicas that no longer run.</summary>
     internal volatile string[] UnusedDirectories = [];
+
+    /// <summary>If this mesh drains an unused state directory, the replica whose handlers get its messages. It is set before the start.</summary>
+    internal volatile MessagingView? Replica;
 
     /// <summary>Replaced whenever a home network is loaded.</summary>
     internal volatile OtherNetworkQueues OtherNetworks = new();

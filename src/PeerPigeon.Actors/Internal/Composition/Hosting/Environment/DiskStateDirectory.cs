@@ -1,7 +1,5 @@
-using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Storage;
@@ -16,23 +14,17 @@ internal sealed class DiskStateDirectory : IStateDirectory
     private readonly bool _isRoom;
     private readonly PeerState _state;
     private readonly RosterFiles _roster;
-    private readonly TimeProvider _timers;
-
-    // Set only if replicas share the configured path.
-    private readonly SharedStatePath? _shared;
-    private readonly int _number;
-    private UnusedStateDirectories? _unused;
+    private string? _sharedName;
 
     /// <param name="isShared">Whether to take a numbered directory below the path.</param>
-    public DiskStateDirectory(string path, bool isRoom, bool isShared, TimeProvider timers)
+    public DiskStateDirectory(string path, bool isRoom, bool isShared)
     {
         _isRoom = isRoom;
-        _timers = timers;
         if (isShared)
         {
-            _shared = new SharedStatePath(path);
-            (_number, _state) = _shared.TakeFirstFree();
-            _path = _shared.PathOf(_number);
+            Shared = new SharedStatePath(path);
+            (Number, _state) = Shared.TakeFirstFree();
+            _path = Shared.PathOf(Number);
         }
         else
         {
@@ -43,6 +35,12 @@ internal sealed class DiskStateDirectory : IStateDirectory
         _roster = new RosterFiles(_path);
     }
 
+    /// <summary>Null unless replicas share the configured path.</summary>
+    public SharedStatePath? Shared { get; }
+
+    /// <summary>Its number in <see cref="Shared"/>.</summary>
+    public int Number { get; }
+
     public IPeerKey Key => _state.Key;
 
     public IPreferenceStore Preferences => _state;
@@ -50,23 +48,30 @@ internal sealed class DiskStateDirectory : IStateDirectory
     public IRosterStore Roster => _roster;
 
     // Whether it is one of the UnstartedStateDirectories until its mesh starts. A room starts at once, and a replica takes another one.
-    private bool MayBeTakenOver => !_isRoom && _shared is null;
+    private bool MayBeTakenOver => !_isRoom && Shared is null;
 
     public MeshOptions ApplyTo(MeshOptions options)
     {
-        if (_shared is null)
+        if (Shared is null)
             return options;
-        MeshOptions own = options.Copy();
-        own.StatePath = _path;
-        own.Name = options.Name is { } name ? SharedStatePath.NameOf(name, _number) : null;
-        return own;
+        _sharedName = options.Name;
+        return OptionsOf(Number, options);
+    }
+
+    /// <summary>A copy of the options, with the path and the name of one of the shared directories.</summary>
+    public MeshOptions OptionsOf(int number, MeshOptions options)
+    {
+        MeshOptions copy = options.Copy();
+        copy.StatePath = Shared!.PathOf(number);
+        copy.Name = _sharedName is null ? null : SharedStatePath.NameOf(_sharedName, number);
+        return copy;
     }
 
     public void OnStarting(ILoggingAdapter log)
     {
         if (MayBeTakenOver)
             UnstartedStateDirectories.Start(_path, _state);
-        if (_shared is not null)
+        if (Shared is not null)
             MeshLog.StateDirectoryTaken.To(log, _path);
         if (_state.Warning is not null)
             MeshLog.StateDamaged.To(log, _state.Warning);
@@ -86,8 +91,6 @@ internal sealed class DiskStateDirectory : IStateDirectory
             DiskStores stores = new(_path, records, documents, backup, usesLan: settings.Lan is not null, log);
             foreach (string loss in stores.Losses)
                 MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
-            if (_shared is not null)
-                WatchUnusedDirectories(_shared, view, log);
             return stores;
         }
         catch
@@ -108,11 +111,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
         return cipher;
     }
 
-    public void Dispose()
-    {
-        _unused?.Dispose();
-        _state.Dispose();
-    }
+    public void Dispose() => _state.Dispose();
 
     private PeerState OpenExclusive()
     {
@@ -123,20 +122,6 @@ internal sealed class DiskStateDirectory : IStateDirectory
         catch (IOException error) when (PeerState.IsInUse(error))
         {
             throw new IOException($"{error.Message}, or set MeshOptions.ShareStatePath if both are replicas of a service", error);
-        }
-    }
-
-    private void WatchUnusedDirectories(SharedStatePath shared, MeshView view, ILoggingAdapter log)
-    {
-        _unused = new UnusedStateDirectories(shared, _number, Report, damage => MeshLog.RecordsDamaged.To(log, damage));
-        _unused.Start(_timers);
-
-        void Report(string[] problems)
-        {
-            foreach (string problem in problems.Except(view.Queue.UnusedDirectories, StringComparer.Ordinal))
-                MeshLog.MessagesStranded.To(log, problem);
-            view.Queue.UnusedDirectories = problems;
-            view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
         }
     }
 

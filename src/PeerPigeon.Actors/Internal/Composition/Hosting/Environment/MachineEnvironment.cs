@@ -54,7 +54,7 @@ internal class MachineEnvironment : MeshEnvironment
     public sealed override bool HasPendingRestore(string statePath) => StateRestore.IsPendingIn(statePath);
 
     public sealed override IStateDirectory? OpenState(MeshOptions options, bool isRoom) =>
-        options.StatePath is { } path ? new DiskStateDirectory(path, isRoom, options.HasSharedStatePath, Timers) : null;
+        options.StatePath is { } path ? new DiskStateDirectory(path, isRoom, options.HasSharedStatePath) : null;
 
     public override async Task<MeshConnectors> OpenConnectorsAsync(
         ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)

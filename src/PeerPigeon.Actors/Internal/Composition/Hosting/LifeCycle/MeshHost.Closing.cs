@@ -119,6 +119,8 @@ internal sealed partial class MeshHost
 
     private async Task CloseStateAsync()
     {
+        if (UnusedDirectories is not null)
+            await UnusedDirectories.DisposeAsync();
         _tracer.Dispose();
         if (_preferences is not null)
             await _preferences.CloseAsync();

@@ -132,11 +132,12 @@ internal sealed partial class MeshHost
             PubSub = new MeshPubSub(system, Mesh, _room is null ? $"pigeon-mediator-{Mesh.PeerId}" : null, _room);
             _context = await OpenResourcesAsync(system, settings);
             _actor = await StartActorAsync(supervisor, _context);
-            if (_environment.ReportsMetrics)
+            if (_environment.ReportsMetrics && !Options.IsDrain)
                 ReportMetrics(system, settings);
-            if (_environment.LabStatusDirectory is { Length: > 0 } directory)
+            if (_environment.LabStatusDirectory is { Length: > 0 } directory && !Options.IsDrain)
                 ReportToLab(directory);
             await AcceptCallsAsync(_actor, settings);
+            WatchUnusedDirectories(system, supervisor);
             _started.SetResult(true);
         }
         catch (Exception error)

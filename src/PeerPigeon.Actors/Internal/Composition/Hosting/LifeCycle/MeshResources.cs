@@ -30,7 +30,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     {
         if (room is not null)
             _memory = environment.SharedMemory?.Open(room);
-        if (environment.ForwardsPorts)
+        if (environment.ForwardsPorts && !peer.Options.IsDrain)
             BindForwardedPorts(settings);
         _connectors = await environment.OpenConnectorsAsync(system, mesh, peer.Options, settings);
         if (peer.Key is not null)

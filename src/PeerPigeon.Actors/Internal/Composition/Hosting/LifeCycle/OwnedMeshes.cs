@@ -5,6 +5,8 @@ internal sealed class OwnedMeshes : IDisposable
 {
     private readonly List<MeshHost> _hosts = [];
 
+    public IReadOnlyList<MeshHost> Hosts => _hosts;
+
     public void Add(MeshHost host)
     {
         lock (_hosts)

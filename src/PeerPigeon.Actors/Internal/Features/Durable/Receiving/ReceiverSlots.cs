@@ -25,7 +25,7 @@ internal sealed class ReceiverSlots(QueueContext context)
     {
         if (IsFull(endpoint))
             return false;
-        bool isOnHold = endpoint is RequestHandler && sender != context.Self && context.Endpoints.Hold is { IsCompleted: false };
+        bool isOnHold = endpoint is RequestHandler && sender != context.Self && context.ReceivingEndpoints.Hold is { IsCompleted: false };
         return !isOnHold && Turns.TryGet(endpoint);
     }
 
@@ -38,7 +38,7 @@ internal sealed class ReceiverSlots(QueueContext context)
     {
         if (!Of(endpoint).Waiting.Contains(then))
             Of(endpoint).Waiting.Add(then);
-        if (!_awaitsHost && context.Endpoints.Hold is { IsCompleted: false } hold)
+        if (!_awaitsHost && context.ReceivingEndpoints.Hold is { IsCompleted: false } hold)
             _ = WakeWhenReleasedAsync(hold);
     }
 

@@ -13,7 +13,7 @@ internal sealed class ReceiverTurns(QueueContext context, Action<Endpoint> onGra
     /// <summary>Whether the receiver has a turn to take, or needs none. If not, it joins the host's line.</summary>
     public bool TryGet(Endpoint endpoint)
     {
-        if (context.Endpoints.Turns is not { } turns || !endpoint.TakesTurns || _ready.ContainsKey(endpoint))
+        if (context.ReceivingEndpoints.Turns is not { } turns || !endpoint.TakesTurns || _ready.ContainsKey(endpoint))
             return true;
         if (_awaiting.Contains(endpoint))
             return false;

@@ -18,7 +18,7 @@ internal sealed class Receivers
         Slots = new(context);
         Changed += OnBlocksChanged;
         Slots.LongRunsChanged += OnBlocksChanged;
-        context.Endpoints.Changed += OnChanged;
+        Registry.Changed += OnChanged;
     }
 
     /// <summary>Raised when a topic may have gained a receiver.</summary>
@@ -35,7 +35,9 @@ internal sealed class Receivers
         Waiting = 1, OldestAge = _context.Clock.Now - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
     });
 
-    private EndpointRegistry Registry => _context.Endpoints;
+    private EndpointRegistry Registry => _context.ReceivingEndpoints;
+
+    private NetworkName HomeOfHandlers => (_context.Queue.Replica?.Overlay ?? _context.View).Status.OriginalNetworkName;
 
     /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
     /// <param name="subscriber">For an event, the subscriber whose handler must get it.</param>
@@ -44,7 +46,7 @@ internal sealed class Receivers
         _isUsed = true;
 
         // After a switch, whatever a handler stored or sent would go to the new network.
-        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName)
+        if (Registry.IsStopping || _context.Endpoints.IsStopping || _context.Network != HomeOfHandlers)
             return null;
         if (isWork && Registry.Current.IsDraining)
             return null;
