@@ -49,6 +49,17 @@ public sealed class DurableMetadataTests : DurableSpec
         Assert.Null(MessageMetadata.CreationOf(new("work", default) { Headers = MessageHeaders.None.Add("peerpigeon-created-at", text) }));
 
     [Fact]
+    public void Option_that_does_not_fit_beside_the_headers_fails_the_call()
+    {
+        CallOptions full = new() { Headers = MessageHeaders.None.Add("a", new string('x', MessageHeaders.MaxBytes - 1)) };
+
+        Fails(MeshErrors.TooLarge, () => Enqueue(1, options: full with { DeduplicationKey = "sale-1" }));
+        Fails(MeshErrors.TooLarge, () => Enqueue(1, options: full with { WorkTimeout = TimeSpan.FromMinutes(1) }));
+        Fails(MeshErrors.TooLarge, () => Enqueue(1, options: full with { NotBefore = World.Time.GetUtcNow().AddMinutes(1) }));
+        Assert.Empty(UsageOf(Office).Outgoing);
+    }
+
+    [Fact]
     public void Message_that_was_saved_for_another_network_is_refused()
     {
         MeshException error = Assert.Throws<MeshException>(() => Enqueue(1, to: To.Any, options: new() { Network = NetworkName.Parse("other") }));

@@ -89,18 +89,6 @@ public sealed class MessagingTelemetryTests : DurableSpec
     }
 
     [Fact]
-    public void Message_whose_headers_leave_no_room_for_metadata_is_delivered_without_it()
-    {
-        List<TopicMessage<int>> received = Subscribe<int>(Edge, "work");
-        Dictionary<string, string> full = new(StringComparer.Ordinal) { ["x"] = new('y', (16 * 1024) - 1) };
-
-        AwaitReceipt(Enqueue(1, options: new() { DeduplicationKey = "first", Headers = full }));
-        AwaitReceipt(Enqueue(2, options: new() { DeduplicationKey = "second" }));
-
-        Assert.Equal([(null, 1), ("second", 0)], received.Select(message => (message.DeduplicationKey, message.Headers.Count)));
-    }
-
-    [Fact]
     public void Span_of_an_actor_continues_the_trace_of_the_caller()
     {
         using ActivitySource source = new(nameof(MessagingTelemetryTests));

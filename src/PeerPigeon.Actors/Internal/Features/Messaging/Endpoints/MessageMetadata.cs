@@ -19,20 +19,21 @@ internal static class MessageMetadata
     // The sizes that W3C Baggage requires a platform to propagate.
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
 
-    /// <summary>The headers of an outgoing message. Metadata that would exceed the limits of headers is left out.</summary>
+    /// <summary>The headers of an outgoing message. Baggage that would exceed their limits is left out.</summary>
     /// <param name="home">The sender's home network.</param>
     /// <param name="isDurable">Whether it is a durable message, which never leaves that network.</param>
+    /// <exception cref="MeshException">An option of a durable message does not fit beside the application's headers.</exception>
     public static ImmutableSortedDictionary<string, string> HeadersOf(CallOptions options, NetworkName home, bool isDurable)
     {
         ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
         if (isDurable)
         {
-            headers = AddIfValid(headers, KeyHeader, options.ReceiverKey ?? options.DeduplicationKey);
-            headers = AddIfValid(headers, CreatedHeader, Format(options.CreatedAt));
+            headers = AddRequired(headers, KeyHeader, options.ReceiverKey ?? options.DeduplicationKey);
+            headers = AddRequired(headers, CreatedHeader, Format(options.CreatedAt));
         }
 
         if (isDurable && options.TimeLimit is { } limit)
-            headers = AddIfValid(headers, TimeLimitHeader, Math.Ceiling(limit.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
+            headers = AddRequired(headers, TimeLimitHeader, Math.Ceiling(limit.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
 
         // Baggage often identifies users or tenants, and anyone can subscribe in "global".
         bool mayReachStrangers = home.IsGlobal || (options.InGlobal && !isDurable);
@@ -64,7 +65,7 @@ internal static class MessageMetadata
 
     /// <summary>Dates a scheduled message by its due time, or a receiver would take it for older than the keys that it has deleted.</summary>
     public static TopicPayload CreatedAt(TopicPayload payload, DateTimeOffset time) =>
-        payload with { Headers = AddIfValid(payload.Headers.Remove(CreatedHeader), CreatedHeader, Format(time)) };
+        payload with { Headers = AddRequired(payload.Headers.Remove(CreatedHeader), CreatedHeader, Format(time)) };
 
     /// <summary>The encoded baggage of a message. In "global" it is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
@@ -101,6 +102,18 @@ internal static class MessageMetadata
         }
 
         return text.Length > 0 ? text.ToString() : null;
+    }
+
+    private static ImmutableSortedDictionary<string, string> AddRequired(
+        ImmutableSortedDictionary<string, string> headers, string name, string? value)
+    {
+        if (value is null)
+            return headers;
+
+        ImmutableSortedDictionary<string, string> added = headers.Add(name, value);
+        return MessageHeaders.Validate(added) is { } error
+            ? throw new MeshException(MeshErrors.TooLarge, $"an option travels as the header '{name}', and with it {error}")
+            : added;
     }
 
     private static ImmutableSortedDictionary<string, string> AddIfValid(ImmutableSortedDictionary<string, string> headers, string name, string? value)
