@@ -45,7 +45,7 @@ public sealed class HoconSettings(HoconValue root)
     public double GetDouble(string path, double otherwise = 0) => Find(path) is { } value ? HoconScalar.Real<double>(value, path) : otherwise;
 
     /// <summary>
-    /// A duration: a number that is not negative and one of ns, us, ms, s, m, h, d or their long names; without a unit, milliseconds.
+    /// A duration: a non-negative number and one of ns, us, ms, s, m, h, d or their long names, or <c>"00:01:00"</c>. Only 0 needs no unit.
     /// </summary>
     /// <param name="path">The setting's path.</param>
     /// <param name="otherwise">The default for a missing path.</param>

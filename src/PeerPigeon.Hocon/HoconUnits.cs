@@ -10,6 +10,9 @@ internal static class HoconUnits
 {
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
 
+    // TimeSpan.Parse would also read "60" and "24:00:00" as that many days, and "01:30" as hours and minutes.
+    private static readonly string[] ClockFormats = [@"h\:mm\:ss", @"h\:mm\:ss\.FFFFFFF", @"d\.h\:mm\:ss", @"d\.h\:mm\:ss\.FFFFFFF"];
+
     private static readonly FrozenDictionary<string, decimal> TicksPerUnit = Table(
         (0.01m, "ns nano nanos nanosecond nanoseconds"),
         (10m, "us micro micros microsecond microseconds"),
@@ -39,9 +42,15 @@ internal static class HoconUnits
         var text = value.GetString()?.Trim();
         if (allowInfinite && string.Equals(text, "infinite", StringComparison.OrdinalIgnoreCase))
             return Timeout.InfiniteTimeSpan;
-        var expected = "a duration such as 500ms, 10s or 5m (units ns, us, ms, s, m, h, d; none means ms" +
-            (allowInfinite ? "), or infinite" : ")");
-        return TimeSpan.FromTicks(Scaled(value, where, text, TicksPerUnit, TimeSpan.TicksPerMillisecond, TimeSpan.MaxValue.Ticks, expected));
+        if (TimeSpan.TryParseExact(text, ClockFormats, CultureInfo.InvariantCulture, out TimeSpan time))
+            return time;
+
+        var expected = "a duration with a unit, such as 500ms, 10s or 5m (ns, us, ms, s, m, h, d), or \"00:05:00\"" +
+            (allowInfinite ? ", or infinite" : "");
+        bool isBareNumber = decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal number);
+        if (isBareNumber && number != 0)
+            throw new ConfigurationException(HoconScalar.Fault(value, where, expected));
+        return TimeSpan.FromTicks(Scaled(value, where, text, TicksPerUnit, TimeSpan.MaxValue.Ticks, expected));
     }
 
     public static long? ByteSize(HoconValue value, string where)
@@ -50,12 +59,12 @@ internal static class HoconUnits
         if (text is { Length: 0 })
             return null;
         const string Expected = "a size such as 512, 64KiB or 1MB (units B, kB, MB, GB, KiB, MiB, GiB and so on; none means bytes)";
-        return Scaled(value, where, text, BytesPerUnit, factor: 1m, long.MaxValue, Expected);
+        return Scaled(value, where, text, BytesPerUnit, long.MaxValue, Expected);
     }
 
-    private static long Scaled(
-        HoconValue value, string where, string? text, FrozenDictionary<string, decimal> units, decimal factor, long max, string expected)
+    private static long Scaled(HoconValue value, string where, string? text, FrozenDictionary<string, decimal> units, long max, string expected)
     {
+        var factor = 1m;
         var digits = text is null ? 0 : text.AsSpan().IndexOfAnyExcept(Digits);
         var number = digits < 0 ? text : text?[..digits];
         var unit = digits < 0 ? "" : text?[digits..].TrimStart();

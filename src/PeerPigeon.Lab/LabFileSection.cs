@@ -97,12 +97,9 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
     public TimeSpan Time(string name, TimeSpan whenAbsent, TimeSpan least, TimeSpan most)
     {
         TimeSpan time = Read(fields => fields.GetTimeSpan(name, whenAbsent, allowInfinite: false));
-        if (time >= least && time <= most)
-            return time;
-
-        string text = Format(name);
-        string remedy = text is [.., >= '0' and <= '9'] ? "; add a unit, because a number without one means milliseconds" : "";
-        throw Fault(name, $"'{Printable.Input(text)}' must be from {Format(least)} to {Format(most)}{remedy}");
+        return time >= least && time <= most
+            ? time
+            : throw Fault(name, $"'{Printable.Input(Format(name))}' must be from {Format(least)} to {Format(most)}");
     }
 
     /// <summary>A share, 0 to 1, written as <c>1 %</c>.</summary>

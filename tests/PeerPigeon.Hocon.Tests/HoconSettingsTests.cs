@@ -11,7 +11,9 @@ public sealed class HoconSettingsTests
     [InlineData("100ns", 1)]
     [InlineData("5us", 50)]
     [InlineData("5 microseconds", 50)]
-    [InlineData("250", 2_500_000)]
+    [InlineData("0", 0)]
+    [InlineData("\"00:01:00\"", 600_000_000)]
+    [InlineData("\"1.00:00:00.5\"", 864_005_000_000)]
     [InlineData("1.5ms", 15_000)]
     [InlineData("10s", 100_000_000)]
     [InlineData("10 seconds", 100_000_000)]
@@ -101,7 +103,10 @@ public sealed class HoconSettingsTests
         { "{}", c => c.GetInt("p.x"), "p.x is an object; expected a whole number" },
         { "much", c => c.GetDouble("p.x"), "p.x is \"much\"; expected a number such as 12 or 0.5" },
         { "maybe", c => c.GetBoolean("p.x"), "p.x is \"maybe\"; expected true, on, yes, false, off or no" },
-        { "10 parsecs", c => c.GetTimeSpan("p.x"), "p.x is \"10 parsecs\"; expected a duration such as 500ms, 10s or 5m (units ns, us, ms, s, m, h, d; none means ms), or infinite" },
+        { "10 parsecs", c => c.GetTimeSpan("p.x"), "p.x is \"10 parsecs\"; expected a duration with a unit, such as 500ms, 10s or 5m" },
+        { "60", c => c.GetTimeSpan("p.x"), "expected a duration with a unit" },
+        { "\"01:30\"", c => c.GetTimeSpan("p.x"), "expected a duration with a unit" },
+        { "\"24:00:00\"", c => c.GetTimeSpan("p.x"), "expected a duration with a unit" },
         { "-5s", c => c.GetTimeSpan("p.x"), "p.x is \"-5s\"; expected a duration" },
         { "s", c => c.GetTimeSpan("p.x"), "p.x is \"s\"; expected a duration" },
         { "99999999999 d", c => c.GetTimeSpan("p.x"), "p.x is \"99999999999 d\"; expected a duration" },

@@ -23,7 +23,7 @@ internal static class SettingsPage
             }
             ```
 
-            Durations take `ms`, `s`, `minutes` or `h`. Sizes take `KiB`, `MiB` or `GiB`. Switches are `on` or `off`.
+            Durations need `ms`, `s`, `minutes`, `h` or the form `"00:01:00"`. Sizes take `KiB`, `MiB` or `GiB`. Switches are `on` or `off`.
             """);
         foreach ((string title, string source) in Files)
         {
