@@ -120,7 +120,7 @@ public sealed record DhtValue(
 
     /// <summary>Deserializes the value to <typeparamref name="T"/> with the serializer of the mesh.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
-    public T? GetValue<T>() => ApplicationJson.Read<T>(Json.Raw);
+    public T? GetValue<T>() => EnumValues.ReadStored<T>(Json.Raw);
 
     internal static DhtValue? From(ProvenRecord? found) => found is not { Record: { IsTombstone: false } record } ? null : new(
         record.Key.Name, RawTokens.Of(record.Value), record.Publisher, record.Written, record.Network, found.Proof.Level == ProofLevel.Verified,

@@ -48,10 +48,11 @@ public interface IMeshDht
     /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>
     Task<DhtValue?> GetAsync(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a record as a <typeparamref name="T"/>, or returns the default value if there is none.</summary>
+    /// <summary>Reads a record as a <typeparamref name="T"/>, or returns null if there is none.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: there is none, and the type is a value type without null.</exception>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
     async Task<T?> GetAsync<T>(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default) =>
-        await GetAsync(key, options, cancellationToken) is { } found ? found.GetValue<T>() : default;
+        await GetAsync(key, options, cancellationToken) is { } found ? found.GetValue<T>() : ApplicationJson.Missing<T>("record", key);
 
     /// <summary>Deletes a value. A tombstone replaces it for 24 hours, so that stale replicas cannot restore it.</summary>
     /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>

@@ -92,11 +92,11 @@ public interface IMeshStorage
     Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads a document and deserializes its value to <typeparamref name="T"/>.</summary>
-    /// <returns>The value, or the default of the type if the document does not exist.</returns>
+    /// <returns>The value, or null if the document does not exist. A value type without null fails with <c>not_found</c> then.</returns>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
     /// <exception cref="MeshException">See <see cref="GetAsync(string, DocumentOptions?, CancellationToken)"/> for the error codes.</exception>
     async Task<T?> GetAsync<T>(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default) =>
-        await GetAsync(name, options, cancellationToken) is { } found ? found.GetValue<T>() : default;
+        await GetAsync(name, options, cancellationToken) is { } found ? found.GetValue<T>() : ApplicationJson.Missing<T>("document", name);
 
     /// <summary>Reads, modifies and writes a document with optimistic concurrency, checked against the local replica.</summary>
     /// <remarks>

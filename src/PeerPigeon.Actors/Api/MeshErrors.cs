@@ -215,15 +215,23 @@ public sealed class MeshException : Exception
 
     internal MeshException(string code, IOException cause) : base(cause.Message, cause) => Code = code;
 
+    internal MeshException(string code, string message, Exception cause) : base(message, cause) => Code = code;
+
     private MeshException(string message, MeshException cause) : base(message, cause) => Code = cause.Code;
 
     /// <summary>The error code: one of the constants in <see cref="MeshErrors"/>.</summary>
     public string Code { get; }
 
-    /// <summary>For <see cref="MeshErrors.HandlerFailed"/>, the full name of the exception type that the handler threw; otherwise null.</summary>
+    /// <summary>
+    /// For <see cref="MeshErrors.HandlerFailed"/>, the full name of the exception type that the handler threw, if its mesh has
+    /// <see cref="MeshOptions.EnableDetailedErrors"/>; otherwise null.
+    /// </summary>
     public string? RemoteType { get; init; }
 
-    /// <summary>For <see cref="MeshErrors.HandlerFailed"/>, the message of that exception; otherwise null.</summary>
+    /// <summary>
+    /// For <see cref="MeshErrors.HandlerFailed"/>, the handler's reason for a rejection, the message of that exception, or a sentence with its id in
+    /// the handler's log; otherwise null.
+    /// </summary>
     public string? RemoteMessage { get; init; }
 
     /// <summary>

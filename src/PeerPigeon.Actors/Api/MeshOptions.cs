@@ -158,10 +158,10 @@ public sealed class MeshOptions
     public PayloadSerializer? Serializer { get; set; }
 
     /// <summary>
-    /// Whether the mesh reads back the first value of each type that it sends, and warns if the copy differs. That runs the type's constructors and
-    /// setters. If null (the default), it does so only in a host whose environment is Development.
+    /// Whether the type and message of a handler's exception are sent to the caller, or to the sender of a durable message. They can reveal private
+    /// data. If null (the default), they are sent only in a host whose environment is Development, and otherwise an id of the log entry is.
     /// </summary>
-    public bool? CheckSerialization { get; set; }
+    public bool? EnableDetailedErrors { get; set; }
 
     /// <summary>
     /// Whether this peer is a server, a leaf or an ordinary member. If null (the default), the HOCON setting <c>peerpigeon.node-type</c> applies,

@@ -133,7 +133,7 @@ public sealed record Document(
 
     /// <summary>Deserializes the value to <typeparamref name="T"/> with the serializer of the mesh.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
-    public T? GetValue<T>() => ApplicationJson.Read<T>(Json.Raw);
+    public T? GetValue<T>() => EnumValues.ReadStored<T>(Json.Raw);
 }
 
 /// <summary>The result of updating a document.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Cli.Commands;
@@ -52,7 +53,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         _stopping.Dispose();
     }
 
-    private static InvalidOperationException Abandoned() => new("the peer stopped before its script had answered");
+    private static AddressedException Abandoned() => new("the peer stopped before its script had answered");
 
     private static ReceiveOptions WithDurable(ReceiveOptions options, CommandFields fields) => options with
     {
@@ -158,7 +159,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
             throw new MeshException(MeshErrors.BadCommand, "give only one of 'error', 'reject' and 'retryAfterMs'");
         if (fields.OptionalText("error") is { } error)
         {
-            Take(id).Answer.TrySetException(new InvalidOperationException(error));
+            Take(id).Answer.TrySetException(new AddressedException(error));
         }
         else if (fields.OptionalText("reject") is { } reason)
         {

@@ -21,6 +21,7 @@ public abstract class DurableSpec : MessagingSpec
     protected TestPeer AddWithDisk(string name, Action<MeshOptions>? configure = null) => Add(name, mesh =>
     {
         mesh.StatePath = name;
+        mesh.EnableDetailedErrors = true;
         configure?.Invoke(mesh);
     });
 

@@ -10,8 +10,6 @@ namespace PeerPigeon.Actors.Tests;
 [Trait("Tier", "Commit")]
 public sealed class HostDefaultsTests
 {
-    private static int _invoices;
-
     [Theory]
     [InlineData("""{ "NetworkName": null, "AllowGlobalFallback": false }""", 1)]
     [InlineData("""{ "AllowGlobalFallback": false }""", 0)]
@@ -31,18 +29,13 @@ public sealed class HostDefaultsTests
     [InlineData("Production", true, true)]
     [InlineData("Development", null, true)]
     [InlineData("Development", false, false)]
-    public async Task Sent_value_is_read_back_only_in_Development_or_on_request(string environment, bool? option, bool isReadBack)
+    public void Errors_are_detailed_only_in_Development_or_on_request(string environment, bool? option, bool isDetailed)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
-        builder.Services.AddPeerPigeon(mesh => mesh.CheckSerialization = option);
-        using IHost host = builder.Build();
-        await host.StartAsync();
-        Invoice first = new();
+        using IHost host = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment }).Build();
 
-        await host.Services.GetRequiredService<IPeerPigeonMesh>().Storage.StoreAsync("invoice", first);
-        await host.StopAsync();
+        var mesh = MeshHost.Create(new MeshOptions { EnableDetailedErrors = option }, host.Services);
 
-        Assert.Equal(isReadBack, _invoices > first.Number);
+        Assert.Equal(isDetailed, mesh.Mesh.View.Messaging.Errors.AreDetailed);
     }
 
     [Fact]
@@ -53,10 +46,5 @@ public sealed class HostDefaultsTests
         services.AddPeerPigeon(mesh => mesh.NetworkName = "chain");
 
         Assert.Single(services, service => service.ServiceType == typeof(ActorSystem));
-    }
-
-    private sealed class Invoice
-    {
-        public int Number { get; set; } = Interlocked.Increment(ref _invoices);
     }
 }

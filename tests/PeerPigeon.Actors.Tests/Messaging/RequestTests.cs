@@ -47,9 +47,11 @@ public sealed class RequestTests : MessagingSpec
     }
 
     [Fact]
-    public void Exception_comes_back_with_its_type_and_without_its_stack_trace()
+    public void Detailed_error_comes_back_with_its_type_and_without_its_stack_trace()
     {
-        _one.Mesh.Handle<int, string>("work", (_, _) => throw new InvalidOperationException("no stock"));
+        TestPeer detailed = Add("edge-3", mesh => mesh.EnableDetailedErrors = true);
+        detailed.Mesh.Handle<int, string>("work", (_, _) => throw new InvalidOperationException("no stock"));
+        Pass(20);
 
         MeshException error = Fails(MeshErrors.HandlerFailed, () => Ask(_office, To.Any));
         Assert.Equal(("System.InvalidOperationException", "no stock"), (error.RemoteType, error.RemoteMessage));

@@ -19,7 +19,7 @@ public sealed class MediatorTests : MessagingSpec
     public MediatorTests() : base("akka.loglevel = WARNING")
     {
         _office = Add("office", mesh => mesh.StatePath = "disk");
-        _edge = Add("edge", mesh => (mesh.StatePath, mesh.AllowGlobalFallback) = ("disk", true));
+        _edge = Add("edge", mesh => (mesh.StatePath, mesh.AllowGlobalFallback, mesh.EnableDetailedErrors) = ("disk", true, true));
         _actor = World.System.ActorOf(Props.Create(() => new Doubler(_received)));
         Pass(5);
     }

@@ -20,7 +20,7 @@ public sealed class RoomOptionsTests
             NetworkName = "n", AllowGlobalFallback = false, NetworkSecret = "s", NetworkKey = "k", Invitation = "i", Unlisted = true,
             SignalingUrl = Hub, SignalingUrls = [OtherHub], HubToken = "t", HubTokenProvider = _ => default, LanDiscovery = true, IsTemporary = true,
             AutoConnect = false, PeerId = "p", StatePath = "d", Name = "a", Tags = { ["x"] = "y" }, Serializer = PayloadSerializer.NewtonsoftJson,
-            NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8, RequireManagedNetwork = true, CheckSerialization = true,
+            NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8, RequireManagedNetwork = true, EnableDetailedErrors = true,
             ShareStatePath = true,
         };
         MeshOptions copy = new();

@@ -104,8 +104,8 @@ public sealed class SimulatedRoomTests
 
         Assert.All(rooms, room => Assert.Equal(room.Name, room.Mesh.NetworkName.Value));
         Assert.Equal(["a got a", "b got b"], handled);
-        Assert.Equal([1, 0], rooms.Select(room => world.Run(() => inA.Mesh.Storage.GetAsync<int>(room.Name))));
-        Assert.Equal([0, 1], rooms.Select(room => world.Run(() => inB.Mesh.Storage.GetAsync<int>(room.Name))));
+        Assert.Equal([1, null], rooms.Select(room => world.Run(() => inA.Mesh.Storage.GetAsync<int?>(room.Name))));
+        Assert.Equal([null, 1], rooms.Select(room => world.Run(() => inB.Mesh.Storage.GetAsync<int?>(room.Name))));
     }
 
     [Fact]

@@ -96,22 +96,36 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.DoesNotContain(warnings, warning => warning.Contains(nameof(Annotated), StringComparison.Ordinal));
     }
 
-    [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("plain")]
-    public void Type_that_changes_or_cannot_be_read_is_sent_and_reported_once(string serializer)
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Value_that_would_arrive_changed_is_refused_by_every_api(string serializer)
     {
-        Start(serializer, checksValues: true);
-        List<string> warnings = [];
-        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
+        Start(serializer);
 
-        object[] intact = [new Price(2), Sample, Sample.Lines.Select(line => line.ItemName), new { Count = 1 }, new Box(Guid.Empty), new byte[1]];
+        Assert.Contains("Till.Total", Assert.ThrowsAny<JsonException>(() => ThroughJsonApis<Till>(new Till().Add(1))).Message);
+        Fails(MeshErrors.BadContent, () => ThroughAllApis<Till>(new Till().Add(1)));
+        Assert.All(ThroughAllApis<Price>(new Price(2)), copy => Assert.Equal("paid", copy!.Label));
+    }
 
-        foreach (object value in (object[])[new Till().Add(1), new Till().Add(2), new IRated[] { new Tax() }, .. intact])
-            World.Run(() => Sender.Mesh.Storage.StoreAsync("value", value));
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Stored_number_of_an_enum_is_read_even_if_it_is_undefined(string serializer)
+    {
+        Start(serializer);
+        World.Run(() => Sender.Mesh.Storage.StoreAsync("days", new JArray(5, 42)));
+        World.Run(() => Sender.Mesh.Dht.PutAsync("day", 42));
 
-        Assert.Collection(
-            warnings.Where(one => one.Contains("does not arrive", StringComparison.Ordinal)),
-            changed => Assert.Contains("$.Total has another value", changed, StringComparison.OrdinalIgnoreCase),
-            unreadable => Assert.Contains("cannot be read", unreadable, StringComparison.Ordinal));
+        Assert.Equal([DayOfWeek.Friday, (DayOfWeek)42], World.Run(() => Sender.Mesh.Storage.GetAsync<List<DayOfWeek>>("days")));
+        Assert.Equal((DayOfWeek)42, World.Run(() => Sender.Mesh.Dht.GetAsync<DayOfWeek>("day")));
+    }
+
+    [Fact]
+    public void Missing_value_of_a_type_without_null_is_not_found()
+    {
+        Start("newtonsoft");
+
+        Fails(MeshErrors.NotFound, () => World.Run(() => Sender.Mesh.Storage.GetAsync<int>("price")));
+        Fails(MeshErrors.NotFound, () => World.Run(() => Sender.Mesh.Dht.GetAsync<int>("price")));
+        Assert.Null(World.Run(() => Sender.Mesh.Storage.GetAsync<int?>("price")));
+        Assert.Null(World.Run(() => Sender.Mesh.Dht.GetAsync<Line>("price")));
     }
 
     [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("plain")]
@@ -168,12 +182,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.Equal(["all"], new Tariff<int>().Zones);
     }
 
-    private interface IRated
-    {
-        IReadOnlyList<int> Rates { get; }
-    }
-
-    private sealed class Tax : IRated
+    private sealed class Tax
     {
         private static readonly List<int> All = [7, 19];
 

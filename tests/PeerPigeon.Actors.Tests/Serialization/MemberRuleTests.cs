@@ -50,10 +50,11 @@ public sealed class MemberRuleTests
     public void Shared_collections_are_never_written() => Assert.All(Both, serializer =>
     {
         const string Guest = """{"Role":"guest","Rights":["look"],"Initial":["look"]}""";
-        const string Clerk = """{"Role":"clerk","Rights":["refund"],"Initial":["refund"]}""";
+        const string Clerk = """{"Role":"clerk","Rights":["sell"],"Initial":["refund"]}""";
 
         Assert.Equal(["look"], Read<Cashier>(Guest, serializer).Rights);
         Cashier[] cashiers = Read<Cashier[]>($"[{Guest},{Clerk}]", serializer);
+        Assert.ThrowsAny<Exception>(() => Read<Cashier>("""{"Role":"clerk","Rights":["refund"]}""", serializer));
 
         Assert.Equal(["sell"], Cashier.RightsOf["clerk"]);
         Assert.Equal(["refund"], cashiers[1].Initial);
@@ -91,8 +92,8 @@ public sealed class MemberRuleTests
     [Fact]
     public void Optional_argument_is_converted_like_any_other()
     {
-        Assert.Equal("1.10", Read<Sale>("""{"Currency":1.10}""", Default).Currency);
-        Assert.ThrowsAny<Exception>(() => Read<Sale>("""{"Quantity":null}""", Default));
+        Assert.Equal("1.10", Read<Sale>("""{"Receipt":7,"Currency":1.10}""", Default).Currency);
+        Assert.ThrowsAny<Exception>(() => Read<Sale>("""{"Receipt":7,"Quantity":null}""", Default));
         Assert.ThrowsAny<Exception>(() => Read<Renamed>("""{"n":2.6}""", Default));
     }
 

@@ -26,14 +26,9 @@ public abstract class SerializationSpec(string settings = "") : MessagingSpec(se
         _ => new CustomSerializer(prefix: name == "binary" ? "\u0001" : ""),
     };
 
-    protected void Start(string serializer, bool? checksValues = null)
+    protected void Start(string serializer)
     {
-        Sender = Add("sender", mesh =>
-        {
-            mesh.StatePath = "disk";
-            mesh.Serializer = Named(serializer);
-            mesh.CheckSerialization = checksValues;
-        });
+        Sender = Add("sender", mesh => (mesh.StatePath, mesh.Serializer) = ("disk", Named(serializer)));
         Receiver = Add("receiver", mesh => (mesh.StatePath, mesh.Serializer) = ("disk", Named(serializer)));
         Pass(5);
     }

@@ -77,6 +77,7 @@ internal sealed class DashboardRig : IAsyncDisposable
         if (name is not null)
             (mesh.Name, mesh.Tags["role"]) = (name, "player");
         mesh.SignalingUrl = SocketOf(HubUrl);
+        mesh.EnableDetailedErrors = true;
     });
 
     public async Task<JoinedPeer> JoinAsync(Action<MeshOptions> configure)

@@ -43,6 +43,7 @@ public sealed class Site(TestMachine machine, Database database)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         machine.Attach(builder);
+        builder.Configuration["PeerPigeon:EnableDetailedErrors"] = "true";
         builder.Logging.AddProvider(Warnings);
         builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddScoped(_ => database.Open())
             .AddMeshInbox<Store>(inbox => inbox.ConsumerName = "bookkeeping")

@@ -38,6 +38,7 @@ internal sealed class TwoPeers : IAsyncDisposable
                     .WithPeerPigeon("second", mesh =>
                     {
                         mesh.NetworkName = "gaming";
+                        mesh.EnableDetailedErrors = true;
                         second?.Invoke(mesh);
                     }));
                 services?.Invoke(all);

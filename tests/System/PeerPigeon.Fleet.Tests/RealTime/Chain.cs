@@ -131,6 +131,7 @@ internal sealed class Chain : IAsyncDisposable
             machine.Settings[key] = value;
         machine.Settings["Fleet:Role"] = role;
         machine.Settings["PeerPigeon:Name"] = name;
+        machine.Settings["PeerPigeon:EnableDetailedErrors"] = "true";
         machine.Settings["PeerPigeon:NodeType"] = HasLeaves ? nodeType : "Member";
         return machine;
     }

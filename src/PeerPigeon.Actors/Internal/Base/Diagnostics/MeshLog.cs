@@ -398,7 +398,7 @@ public static class MeshLog
     /// <remarks>Fix the handler; the event includes its exception.</remarks>
     public static readonly LogLine RequestHandlerThrew = new(
         new EventId(1703, nameof(RequestHandlerThrew)), LogLevel.WarningLevel,
-        "The handler of '{Topic}' threw while it served {Peer}");
+        "The handler of '{Topic}' threw while it served {Peer} (error id {ErrorId})");
 
     /// <summary>A request handler can be called by any peer, because the network has no key.</summary>
     /// <remarks>Set <c>NetworkKey</c> to make the network private.</remarks>
@@ -502,14 +502,6 @@ public static class MeshLog
         new EventId(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
-    /// <summary>
-    /// The first value of a type changed or failed when its sender read it back; logged once for each type, and by default only in Development.
-    /// </summary>
-    /// <remarks>The value is sent all the same. If the receiver does not need the member, mark it with JsonIgnore.</remarks>
-    public static readonly LogLine FieldNotSent = new(
-        new EventId(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
-        "Type {Type} does not arrive as it was sent: {Problem}; add a setter, a constructor parameter or a converter");
-
     /// <summary>Members are not sent, because the JSON library that is not in use ignores them; logged once for each type.</summary>
     /// <remarks>Versions up to 0.4.0 sent them. To keep that, add JsonProperty (Newtonsoft.Json) or JsonInclude (System.Text.Json).</remarks>
     public static readonly LogLine MemberOmitted = new(
@@ -612,7 +604,7 @@ public static class MeshLog
         DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
-        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
+        AttributeIgnored, SerializerNotJson, MemberOmitted,
         WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted, EventsDiscarded,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
         ConnectionFailed, ExposedWithoutState,

@@ -46,6 +46,7 @@ internal static class ApplicationJson
     /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
     public static RawJson Write(JToken content)
     {
+        PayloadBuffer.CheckText(content, DocumentEntry.MaxDocumentBytes);
         try
         {
             return RawTokens.ToJson(content);
@@ -83,6 +84,11 @@ internal static class ApplicationJson
             throw new JsonSerializationException(Payloads.DescribeUnreadable(typeof(T), error), error);
         }
     }
+
+    /// <summary>The value of a document or record that does not exist.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: the type has no null, and its default would pass for a value.</exception>
+    public static T? Missing<T>(string kind, string name) => default(T) is null ? default : throw new MeshException(
+        MeshErrors.NotFound, $"the {kind} {Labels.Quote(name)} does not exist; to get null in that case, read it as {typeof(T).Name}?");
 
     private static bool CanRead(PayloadSerializer custom, JToken value) =>
         custom != PayloadSerializer.Raw && (value is JContainer or JRaw || IsJson(custom));

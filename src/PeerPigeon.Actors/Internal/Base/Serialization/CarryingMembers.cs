@@ -37,8 +37,8 @@ internal sealed class CarryingMembers(Type owner)
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : type.GetFields(MemberSetters.Instance | BindingFlags.DeclaredOnly).Concat(FieldsOf(type.BaseType));
 
-    // Only the declaring type sees a private setter.
-    private static bool HasSetter(MemberInfo member) =>
+    /// <summary>Whether a property has a setter. Only the declaring type sees a private one.</summary>
+    public static bool HasSetter(MemberInfo member) =>
         member.DeclaringType!.GetProperty(member.Name, MemberSetters.Instance | BindingFlags.DeclaredOnly) is { CanWrite: true };
 
     private static bool HasItems(object? collection) => collection is IEnumerable items && items.Cast<object?>().Any();

@@ -15,6 +15,9 @@ internal sealed class CollectionOwnership
 
     private volatile bool _hasOwnedField;
 
+    /// <summary>Whether this thread is reading a payload.</summary>
+    public static bool IsReading => _isReading;
+
     /// <summary>Reads a payload, and repeats that if the ownership of a collection was unknown.</summary>
     public static T Read<TState, T>(TState state, Func<TState, T> read)
     {
@@ -41,6 +44,7 @@ internal sealed class CollectionOwnership
                 }
 
                 _sightings.BeginPass();
+                ReadBack.Reset();
             }
         }
         finally

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
@@ -10,7 +11,11 @@ namespace PeerPigeon.Actors.Internal.Base.Serialization;
 /// <param name="remedy">How derived types are registered with the library.</param>
 internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string remedy)
 {
-    private readonly ConcurrentDictionary<Type, Action<object?>?> _checks = [];
+    private readonly ConcurrentDictionary<Type, Check?> _checks = [];
+
+    /// <summary>Throws if a value would lose data.</summary>
+    /// <returns>The value to write. A lazy sequence is replaced by one that checks its items while it is written.</returns>
+    public delegate object? Check(object? value);
 
     /// <summary>Why no value of a type can be sent; null if one can.</summary>
     public static string? Refusal(Type type) =>
@@ -30,11 +35,14 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
         MemberInfo? lost = type.GetMembers(BindingFlags.Instance | BindingFlags.Public)
             .Where(member => member is FieldInfo or PropertyInfo && !MemberSetters.IsFramework(member.DeclaringType!))
             .Where(MemberSetters.HasField)
-            .FirstOrDefault(member => !member.CustomAttributes.Any(data => data.AttributeType.Name == "JsonIgnoreAttribute"));
+            .FirstOrDefault(member => !IsIgnored(member));
         return lost is null
             ? null
             : $"{type.Name} is written as its items, without {lost.Name}; put the items in a property, or mark {lost.Name} with [JsonIgnore]";
     }
+
+    /// <summary>Whether a member has the <c>[JsonIgnore]</c> of either library.</summary>
+    public static bool IsIgnored(MemberInfo member) => member.CustomAttributes.Any(data => data.AttributeType.Name == "JsonIgnoreAttribute");
 
     /// <summary>Whether the instances of a type hold data.</summary>
     public static bool HasState(Type? type) =>
@@ -53,35 +61,53 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
     /// <summary>
     /// Returns a check that throws if a value of the declared type, or an item in it, is of a derived type; null if there is nothing to check.
     /// </summary>
-    public Action<object?>? CheckFor(Type declared) =>
-        _checks.TryGetValue(declared, out Action<object?>? check) ? check : _checks.GetOrAdd(declared, Create(declared, depth: 0));
+    public Check? CheckFor(Type declared) =>
+        _checks.TryGetValue(declared, out Check? check) ? check : _checks.GetOrAdd(declared, Create(declared, depth: 0));
 
     // The depth ends the search in a type that is a collection of itself.
-    private Action<object?>? Create(Type declared, int depth)
+    private Check? Create(Type declared, int depth)
     {
         if (!CollectionTypes.IsCollection(declared))
             return declared is { IsClass: true, IsSealed: false, IsAbstract: false } && !MemberSetters.IsFramework(declared) ? Exact(declared) : null;
         Type? item = CollectionTypes.ArgumentOf(declared, typeof(IEnumerable<>));
         bool isMap = item is { IsGenericType: true } && item.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
-        if (item is null || depth > 8 || Create(isMap ? item.GenericTypeArguments[1] : item, depth + 1) is not { } check)
+        PropertyInfo? mapValue = isMap ? item!.GetProperty("Value") : null;
+        if (item is null || depth > 8 || Create(mapValue?.PropertyType ?? item, depth + 1) is not { } check)
             return null;
+
+        Check ofItem = mapValue is null ? check : pair => check(mapValue.GetValue(pair));
+        MethodInfo items = new Func<Type, Check, Check>(Items<object>).Method.GetGenericMethodDefinition();
+        return (Check?)items.MakeGenericMethod(item).Invoke(this, [declared, ofItem]);
+    }
+
+    private Check Items<T>(Type declared, Check check)
+    {
+        bool isIterator = declared.Namespace == "System.Linq" || declared.IsDefined(typeof(CompilerGeneratedAttribute));
+        Type written = isIterator && !declared.IsInterface ? typeof(IEnumerable<T>) : declared;
+        bool isImmutable = declared.Namespace == "System.Collections.Immutable";
         return value =>
         {
+            if (value is not IEnumerable<T> items || !losesDerivedTypes(written))
+                return value;
+
             // Any other sequence may be lazy, and must be enumerated only once.
-            if ((isMap ? (value as IDictionary)?.Values : value as ICollection) is { } items && losesDerivedTypes(declared))
-            {
-                foreach (object? each in items)
-                    check(each);
-            }
+            if (!isImmutable && items is not (ICollection or ICollection<T> or IReadOnlyCollection<T>))
+                return written == typeof(IEnumerable<T>) ? items.Select(Checked) : value;
+            foreach (T item in items)
+                check(item);
+            return value;
         };
+
+        T Checked(T item)
+        {
+            check(item);
+            return item;
+        }
     }
 
     // A run-time proxy, such as Entity Framework's, stands for its base type.
-    private Action<object?> Exact(Type declared) => value =>
-    {
-        if (value?.GetType() is not { } type || type == declared)
-            return;
-        if (!type.Assembly.IsDynamic && losesDerivedTypes(declared))
-            throw new NotSupportedException($"a {type.Name} would arrive as its base type {declared.Name}; declare the derived type, or {remedy}");
-    };
+    private Check Exact(Type declared) => value =>
+        value?.GetType() is { } type && type != declared && !type.Assembly.IsDynamic && losesDerivedTypes(declared)
+            ? throw new NotSupportedException($"a {type.Name} would arrive as its base type {declared.Name}; declare the derived type, or {remedy}")
+            : value;
 }

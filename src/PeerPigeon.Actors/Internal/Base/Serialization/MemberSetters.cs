@@ -43,6 +43,16 @@ internal static class MemberSetters
         ? property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Instance)
         : null;
 
+    /// <summary>The field that a member is or returns, or of which a collection is a view.</summary>
+    public static FieldInfo? FieldOf(MemberInfo member, bool isCollection)
+    {
+        if (member is not PropertyInfo property)
+            return (FieldInfo)member;
+        if (IsFramework(property.DeclaringType!))
+            return null;
+        return BackingField(property) ?? ReturnedField(property) ?? (isCollection ? NamedCollection(property) : null);
+    }
+
     /// <summary>Whether a member is backed by a field, and is not computed.</summary>
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
 
@@ -85,15 +95,6 @@ internal static class MemberSetters
                 return;
             field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
         };
-    }
-
-    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection)
-    {
-        if (member is not PropertyInfo property)
-            return (FieldInfo)member;
-        if (IsFramework(property.DeclaringType!))
-            return null;
-        return BackingField(property) ?? ReturnedField(property) ?? (isCollection ? NamedCollection(property) : null);
     }
 
     // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.

@@ -3,21 +3,21 @@ using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
-/// <summary>A serializer in use by one mesh. It warns once about each type that does not arrive intact, or has ignored attributes.</summary>
+/// <summary>A serializer in use by one mesh. It warns once about each type that has ignored attributes.</summary>
 internal sealed class MeshSerializer : PayloadSerializer
 {
     [ThreadStatic]
     private static MeshSerializer? _current;
 
     private readonly Warnings _warnings;
-    private readonly CheckedTypes? _checked;
+    private readonly ConcurrentDictionary<Type, bool>? _inspected;
     private MeshSerializer? _lastOther;      // callers usually choose the same one for every message
 
     private MeshSerializer(PayloadSerializer chosen, Warnings warnings)
     {
         Chosen = chosen;
         _warnings = warnings;
-        _checked = chosen.Library is { } library ? warnings.Checked.GetOrAdd(library, static _ => new CheckedTypes()) : null;
+        _inspected = chosen.Library is { } library ? warnings.Inspected.GetOrAdd(library, static _ => []) : null;
     }
 
     /// <summary>The default serializer for values that belong to no mesh. It has no log, and is shared so that it checks each type once.</summary>
@@ -29,10 +29,6 @@ internal sealed class MeshSerializer : PayloadSerializer
     public PayloadSerializer Chosen { get; }
 
     public DeferredLog Log => _warnings.Log;
-
-    /// <summary>Creates the serializer of a mesh.</summary>
-    public static MeshSerializer For(MeshOptions options) =>
-        new(options.Serializer ?? NewtonsoftJson, new Warnings { ReadsBack = options.CheckSerialization == true });
 
     /// <summary>Wraps a serializer, or the default one for null.</summary>
     public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new Warnings());
@@ -60,10 +56,7 @@ internal sealed class MeshSerializer : PayloadSerializer
         _current = this;
         try
         {
-            ReadOnlyMemory<byte> payload = Chosen.SerializeWithin(value, maxBytes);
-            if (value is not null && _warnings.ReadsBack)
-                ReadBackOnce(value.GetType(), payload);
-            return payload;
+            return Chosen.SerializeWithin(value, maxBytes);
         }
         finally
         {
@@ -80,12 +73,12 @@ internal sealed class MeshSerializer : PayloadSerializer
     /// <summary>Checks a type and the types of its members, unless that has been done.</summary>
     public void Inspect(Type root)
     {
-        if (_checked is null || _checked.Inspected.ContainsKey(root))
+        if (_inspected is null || _inspected.ContainsKey(root))
             return;
         JsonLibrary library = Chosen.Library!;
         foreach (Type type in TypeGraph.From(root))
         {
-            if (!_checked.Inspected.TryAdd(type, true))
+            if (!_inspected.TryAdd(type, true))
                 continue;
             if (ForeignAttributes.FindOmitted(type, library) is [_, ..] omitted)
                 Log.Add(MeshLog.MemberOmitted, type.ToString(), string.Join(", ", omitted), library.Other.Name, library.Name);
@@ -101,33 +94,13 @@ internal sealed class MeshSerializer : PayloadSerializer
             Log.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
     }
 
-    private void ReadBackOnce(Type type, ReadOnlyMemory<byte> payload)
-    {
-        if (_checked is null || payload.Length > ReadBack.MaxBytes || _checked.Sent.ContainsKey(type))
-            return;
-        bool isFirst = _checked.Sent.TryAdd(type, true);
-        if (isFirst && ReadBack.FindProblem(type, payload, Chosen) is { } problem)
-            Log.Add(MeshLog.FieldNotSent, type.ToString(), problem);
-    }
-
-    /// <summary>The types that have been checked for one library.</summary>
-    private sealed class CheckedTypes
-    {
-        public ConcurrentDictionary<Type, bool> Inspected { get; } = [];
-
-        public ConcurrentDictionary<Type, bool> Sent { get; } = [];
-    }
-
     /// <summary>The warnings that one mesh has already logged.</summary>
     private sealed class Warnings
     {
         public DeferredLog Log { get; } = new();
 
-        /// <inheritdoc cref="MeshOptions.CheckSerialization" />
-        public bool ReadsBack { get; init; }
-
         public ConcurrentDictionary<Type, bool> NotJson { get; } = [];
 
-        public ConcurrentDictionary<JsonLibrary, CheckedTypes> Checked { get; } = new(ReferenceEqualityComparer.Instance);
+        public ConcurrentDictionary<JsonLibrary, ConcurrentDictionary<Type, bool>> Inspected { get; } = new(ReferenceEqualityComparer.Instance);
     }
 }

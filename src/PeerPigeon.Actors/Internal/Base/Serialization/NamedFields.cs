@@ -13,8 +13,8 @@ internal sealed class NamedFields(Type owner)
 
     private readonly ConditionalWeakTable<object, List<(PropertyInfo, FieldInfo, object?)>> _received = [];
 
-    /// <summary>The number of such properties.</summary>
-    public int Count { get; private set; }
+    /// <summary>Whether the type has such a property.</summary>
+    public bool HasAny { get; private set; }
 
     /// <summary>Creates a setter that keeps its value for <see cref="Restore"/>; null if the member has no such field.</summary>
     public Action<object, object?>? AddSetter(MemberInfo member)
@@ -23,13 +23,12 @@ internal sealed class NamedFields(Type owner)
             return null;
         if (Find(property) is not { } field || !IsReadable(property, field))
             return null;
-        Count++;
+        HasAny = true;
         return (target, value) => _received.GetOrCreateValue(target).Add((property, field, value));
     }
 
     /// <summary>Sets the fields of a value whose other members have been read.</summary>
-    /// <param name="isAllData">Whether the type has no other way to receive data, so that a failure refuses the value.</param>
-    public void Restore(object target, bool isAllData)
+    public void Restore(object target)
     {
         if (!_received.Remove(target, out List<(PropertyInfo, FieldInfo, object?)>? received))
             return;
@@ -39,17 +38,15 @@ internal sealed class NamedFields(Type owner)
                 continue;
             object? initial = field.GetValue(target);
             field.SetValue(target, value);
-            if (Equals(Get(property, target), value))
-                continue;
-            field.SetValue(target, initial);
-            if (isAllData)
-                throw new NotSupportedException(LossyValues.HiddenState(owner));
+            if (!Equals(Get(property, target), value))
+                field.SetValue(target, initial);
         }
     }
 
-    // The last three are the compilers' names for the field keyword, a primary constructor's parameter, and an F# property.
-    private static FieldInfo? Find(PropertyInfo property)
+    /// <summary>The field that has the name and the type of a property.</summary>
+    public static FieldInfo? Find(PropertyInfo property)
     {
+        // The last three are the compilers' names for the field keyword, a primary constructor's parameter, and an F# property.
         string name = property.Name;
         string[] names = [$"_{name}", name, $"m_{name}", $"<{name}>k__BackingField", $"<{name}>P", $"{name}@"];
         return Array.Find(

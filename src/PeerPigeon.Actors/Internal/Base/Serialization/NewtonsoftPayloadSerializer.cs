@@ -12,6 +12,7 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
 {
     private readonly ConcurrentDictionary<Type, JsonSerializer> _readers = [];
     private readonly JsonSerializer _json = Create(contracts, configure);
+    private readonly KnownFields _knownFields = new(contracts);
 
     internal override JsonLibrary Library => JsonLibrary.Newtonsoft;
 
@@ -19,11 +20,12 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
 
     internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
     {
+        PayloadBuffer.CheckText(value, maxBytes);
         switch (value)
         {
             case string text: return RawJson.FromString(text).Utf8;
             case JToken token: return JsonTreeConverter.ToJson(token).Utf8;
-            case System.Collections.ICollection: contracts.Lossy.CheckFor(value.GetType())?.Invoke(value); break;
+            case System.Collections.IEnumerable when contracts.Lossy.CheckFor(value.GetType()) is { } check: value = check(value); break;
         }
 
         using var buffer = new PayloadBuffer(maxBytes);
@@ -38,11 +40,14 @@ internal sealed class NewtonsoftPayloadSerializer(PayloadContracts contracts, Ac
         if (typeof(T) == typeof(string) && json.TryGetString(out string? text))
             return (T)(object)text;
         JsonSerializer serializer = _readers.GetOrAdd(typeof(T), static (type, self) => self.ReaderOf(type), this);
-        return CollectionOwnership.Read((serializer, json), static state =>
+        using ReadBack.Scope scope = ReadBack.Begin();
+        T value = CollectionOwnership.Read((serializer, json), static state =>
         {
             using var reader = new PayloadReader(state.json);
             return state.serializer.Deserialize<T>(reader)!;
         });
+        string? problem = ReadBack.FindProblem(this) ?? _knownFields.FindProblem(typeof(T), json.Utf8.Span);
+        return problem is null ? value : throw new JsonSerializationException(problem);
     }
 
     private static JsonSerializer Create(PayloadContracts contracts, Action<JsonSerializer>? configure)

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Reads a number, an enum or a boolean from its digits, and refuses one that does not fit. Newtonsoft.Json itself reads 2.6 as the
-/// <c>long</c> 3, and 1e300 as an infinite <c>float</c>.
+/// <c>long</c> 3, and 1e300 as an infinite <c>float</c>. An enum is written as its name.
 /// </summary>
 internal sealed class NumberConverter : ReadingConverter
 {
@@ -51,9 +51,14 @@ internal sealed class NumberConverter : ReadingConverter
     /// <returns>The value, or null if the type cannot hold it.</returns>
     private delegate object? Parser(ReadOnlySpan<byte> text);
 
+    public override bool CanWrite => _isEnum;
+
     /// <summary>The converter for a type that is not nullable; null if it is not a number.</summary>
     public static NumberConverter? For(Type type) =>
         Parsers.TryGetValue(type.IsEnum ? Enum.GetUnderlyingType(type) : type, out Parser? parse) ? new(type, parse) : null;
+
+    public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer) =>
+        EnumNames.WriteJson(writer, CheckEnum(value), serializer);
 
     public override object? ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
     {
@@ -68,7 +73,7 @@ internal sealed class NumberConverter : ReadingConverter
             case JsonToken.Null or JsonToken.String when objectType != _type && reader.Value is null or "":
                 return null;
             case JsonToken.String when _isEnum:
-                return EnumNames.ReadJson(reader, objectType, existingValue, serializer);
+                return CheckEnum(EnumNames.ReadJson(reader, objectType, existingValue, serializer));
             case JsonToken.String:
                 text = Encoding.UTF8.GetBytes((string)reader.Value!);
                 break;
@@ -80,8 +85,11 @@ internal sealed class NumberConverter : ReadingConverter
         object value = _parse(text) ?? throw new JsonSerializationException(
             $"{_type.Name} cannot hold the value {Labels.Escape(Encoding.UTF8.GetString(text), 40)}"
             + $"{(reader.Path.Length > 0 ? $" of '{reader.Path}'" : "")}; declare a type that can");
-        return _isEnum ? Enum.ToObject(_type, value) : value;
+        return _isEnum ? CheckEnum(Enum.ToObject(_type, value)) : value;
     }
+
+    private static object? CheckEnum(object? value) =>
+        value is Enum member && !EnumValues.IsAllowed(member) ? throw new JsonSerializationException(EnumValues.Refusal(member)) : value;
 
     private static object? Integer<T>(ReadOnlySpan<byte> text) where T : IBinaryInteger<T> =>
         T.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out T? value)

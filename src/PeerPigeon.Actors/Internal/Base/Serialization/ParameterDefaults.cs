@@ -4,7 +4,7 @@ using Newtonsoft.Json.Serialization;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
-/// <summary>Gives a constructor's parameter its declared default if the payload lacks it.</summary>
+/// <summary>Gives a constructor's parameter its declared default if the payload lacks it, and decides which parameters are required.</summary>
 internal static class ParameterDefaults
 {
     // Newtonsoft.Json passes null for a missing argument, so a received null needs another representation.
@@ -29,14 +29,35 @@ internal static class ParameterDefaults
         };
     }
 
-    /// <summary>Both libraries create a record struct without its constructor. Returns an action that gives a member its default, or null.</summary>
+    /// <summary>Whether a payload must have the argument: it has no default, and is not nullable.</summary>
+    public static bool IsRequired(ParameterInfo? parameter) =>
+        parameter is { IsOptional: false } && new NullabilityInfoContext().Create(parameter).WriteState == NullabilityState.NotNull;
+
+    /// <summary>Whether the declaration of a member, or of its parameter, says what it is without a value.</summary>
+    public static bool IsOptional(MemberInfo member, ParameterInfo? parameter)
+    {
+        NullabilityInfoContext context = new();
+        NullabilityInfo nullability = member is PropertyInfo property ? context.Create(property) : context.Create((FieldInfo)member);
+        return parameter is null ? nullability.ReadState != NullabilityState.NotNull : !IsRequired(parameter);
+    }
+
+    /// <summary>The parameter that stands for a member of a struct. Both libraries create a record struct without its constructor.</summary>
+    public static ParameterInfo? OfStruct(MemberInfo member) =>
+        member.DeclaringType is { IsValueType: true } type && type.GetConstructors() is [var constructor]
+            ? Array.Find(constructor.GetParameters(), one => IsSameName(one.Name, member.Name) && one.ParameterType == MemberSetters.TypeOf(member))
+            : null;
+
+    /// <summary>The argument that Newtonsoft.Json reads for a property, which an attribute may have renamed.</summary>
+    public static JsonProperty? ArgumentOf(JsonObjectContract contract, JsonProperty property) =>
+        contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!)
+        ?? contract.CreatorParameters.FirstOrDefault(one => IsSameName(one.PropertyName, property.UnderlyingName));
+
+    /// <summary>Returns an action that gives a member of a struct its default, or null.</summary>
     public static Action<object>? InitializerOf(MemberInfo member)
     {
-        if (member is not PropertyInfo { DeclaringType: { IsValueType: true } type } property || type.GetConstructors() is not [var constructor])
+        if (OfStruct(member) is not { HasDefaultValue: true, DefaultValue: { } declared })
             return null;
-        ParameterInfo? parameter = Array.Find(
-            constructor.GetParameters(), one => IsSameName(one.Name, member.Name) && one.ParameterType == property.PropertyType);
-        if (parameter is not { HasDefaultValue: true, DefaultValue: { } declared } || MemberSetters.BackingField(property) is not { } field)
+        if (member is not PropertyInfo property || MemberSetters.BackingField(property) is not { } field)
             return null;
         Type valueType = Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType;
         object value = valueType.IsEnum ? Enum.ToObject(valueType, declared) : declared;

@@ -25,8 +25,21 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
 
     public IEnumerable<JsonMember>? MembersOf(Type type) =>
         ResolveContract(type) is JsonObjectContract { Converter: null or { CanWrite: false } } contract
-            ? contract.Properties.Select(property => new JsonMember(((Accessor)property.ValueProvider!).Member, property.PropertyName!))
+            ? contract.Properties.Select(property => new JsonMember(MemberOf(property), property.PropertyName!))
             : null;
+
+    public JsonShape? ShapeOf(Type type) => ResolveContract(type) switch
+    {
+        { Converter: not null } or { InternalConverter: not null } or JsonContainerContract { ItemConverter: not null } => null,
+        JsonArrayContract list => new(list.CollectionItemType, []),
+        JsonDictionaryContract map => new(map.DictionaryValueType, []),
+        JsonObjectContract members => new(Item: null, [.. FieldsOf(members)])
+        {
+            IgnoresCase = true,
+            HasExtensionData = members.ExtensionDataSetter is not null,
+        },
+        _ => null,
+    };
 
     protected override JsonContract CreateContract(Type objectType)
     {
@@ -79,34 +92,81 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
             : NumberConverter.For(type);
     }
 
+    private static IEnumerable<JsonField> FieldsOf(JsonObjectContract contract)
+    {
+        foreach (JsonProperty property in contract.Properties)
+        {
+            JsonProperty? argument = ParameterDefaults.ArgumentOf(contract, property);
+            bool isRead = !property.Ignored && (property.Writable || argument is not null);
+            bool isOptional = MayBeOmitted(contract, property) || ParameterDefaults.IsOptional(MemberOf(property), ParameterOf(contract, property));
+            FieldNeed need = !isRead ? FieldNeed.Skipped
+                : property.Required is Required.AllowNull or Required.Always ? FieldNeed.Required
+                : isOptional ? FieldNeed.Optional
+                : FieldNeed.Expected;
+            bool isPlain = IsPlain(property, contract) && argument?.Converter is null;
+            yield return new(property.PropertyName!, isRead && isPlain ? property.PropertyType : null, need);
+        }
+
+        foreach (JsonProperty argument in contract.CreatorParameters)
+        {
+            if (contract.Properties.GetClosestMatchProperty(argument.PropertyName!) is null)
+                yield return new(argument.PropertyName!, Type: null, FieldNeed.Optional);
+        }
+    }
+
+    private static MemberInfo MemberOf(JsonProperty property) => ((Accessor)property.ValueProvider!).Member;
+
+    private static ParameterInfo? ParameterOf(JsonObjectContract contract, JsonProperty property) => contract.CreatorParameters.Count == 0
+        ? ParameterDefaults.OfStruct(MemberOf(property))
+        : (ParameterDefaults.ArgumentOf(contract, property)?.AttributeProvider as ParameterDefaults.Source)?.Parameter;
+
+    private static bool MayBeOmitted(JsonObjectContract contract, JsonProperty property)
+    {
+        bool isConditional = property.ShouldSerialize is not null || property.GetIsSpecified is not null;
+        bool omitsNull = (property.NullValueHandling ?? contract.ItemNullValueHandling) == NullValueHandling.Ignore;
+        return isConditional || omitsNull || property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Ignore) == true;
+    }
+
+    private bool IsRequired(JsonObjectContract contract, JsonProperty property, bool setsRequired)
+    {
+        MemberInfo member = MemberOf(property);
+        bool hasAttributeDefault = property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Populate) == true;
+        bool isByParameter = contract.ItemRequired is null && !hasAttributeDefault && ParameterDefaults.IsRequired(ParameterOf(contract, property));
+        bool isByKeyword = !setsRequired && member.IsDefined(typeof(RequiredMemberAttribute));
+        return isByParameter || isByKeyword || (FollowsSystemTextJson && member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
+    }
+
     private void Adjust(JsonObjectContract contract, Type type)
     {
         NamedFields named = new(type);
         CarryingMembers carriers = new(type);
+        HiddenState hidden = new(type, contract.Properties.Select(MemberOf));
+        List<JsonProperty> readBack = [];
         bool setsRequired = type.GetConstructors().Any(constructor => constructor.IsDefined(typeof(SetsRequiredMembersAttribute)));
         foreach (JsonProperty property in contract.Properties.Where(property => property is { Ignored: false, Readable: true }))
         {
-            var accessor = (Accessor)property.ValueProvider!;
-            bool isConditional = property.ShouldSerialize is not null || property.GetIsSpecified is not null;
-            bool omitsNull = (property.NullValueHandling ?? contract.ItemNullValueHandling) == NullValueHandling.Ignore;
-            bool omitsDefault = property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Ignore) == true;
-            bool mayBeOmitted = isConditional || omitsNull || omitsDefault;
-            bool isRequiredByKeyword = !setsRequired && accessor.Member.IsDefined(typeof(RequiredMemberAttribute));
-            bool isRequired = isRequiredByKeyword || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
-            if (isRequired && !mayBeOmitted && !property.IsRequiredSpecified)
+            MemberInfo member = MemberOf(property);
+            if (!property.IsRequiredSpecified && !MayBeOmitted(contract, property) && IsRequired(contract, property, setsRequired))
                 property.Required = Required.AllowNull;
-            if (!ForeignAttributes.IsOmitted(accessor.Member, JsonLibrary.Newtonsoft))
-                carriers.Add(accessor.Member, isParameter: contract.CreatorParameters.GetClosestMatchProperty(property.PropertyName!) is not null);
+            bool isOmitted = ForeignAttributes.IsOmitted(member, JsonLibrary.Newtonsoft);
+            bool isParameter = ParameterDefaults.ArgumentOf(contract, property) is not null;
+            bool isPopulated = property.ObjectCreationHandling is ObjectCreationHandling.Auto or ObjectCreationHandling.Reuse;
+            bool isReadByLibrary = property.Writable || isParameter || isPopulated;
+            if (!isOmitted)
+                carriers.Add(member, isParameter);
             Restore(property, named, carriers, IsPlain(property, contract));
-            if (contract.CreatorParameters.Count == 0 && ParameterDefaults.InitializerOf(accessor.Member) is { } initialize
+            if (!isOmitted && !isReadByLibrary && hidden.MayAffect(member, isRestored: property.Writable))
+                readBack.Add(property);
+            if (contract.CreatorParameters.Count == 0 && ParameterDefaults.InitializerOf(member) is { } initialize
                 && !ParameterDefaults.OmitsEmptyValue(contract, property))
                 contract.OnDeserializingCallbacks.Insert(0, (value, _) => initialize(value));
         }
 
-        bool hasNoSetter = contract is { CreatorParameters.Count: 0, ExtensionDataSetter: null }
-            && contract.Properties.Count(property => property.Writable || property.Ignored) == named.Count;
-        if (named.Count > 0)
-            contract.OnDeserializedCallbacks.Insert(0, (value, _) => named.Restore(value, isAllData: hasNoSetter));
+        bool restoresNothing = contract is { CreatorParameters.Count: 0, ExtensionDataSetter: null }
+            && !contract.Properties.Any(property => property.Writable || property.Ignored);
+        readBack.ForEach(Expect);
+        if (named.HasAny)
+            contract.OnDeserializedCallbacks.Insert(0, (value, _) => named.Restore(value));
 
         foreach (JsonProperty parameter in contract.CreatorParameters)
             parameter.Ignored |= FollowsSystemTextJson && contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.Ignored == true;
@@ -114,7 +174,6 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
         // Without the other library's discriminator, the fields of a derived type would be dropped.
         if (type.IsDefined(typeof(Stj.JsonDerivedTypeAttribute), inherit: false))
             contract.MissingMemberHandling ??= MissingMemberHandling.Error;
-        bool restoresNothing = hasNoSetter && named.Count == 0;
         if (restoresNothing && !type.IsAbstract && LossyValues.HasState(type))
         {
             contract.Converter = new RefusingConverter(
@@ -165,6 +224,18 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
             property.ObjectCreationHandling ??= ObjectCreationHandling.Replace;
     }
 
+    // Newtonsoft.Json asks for the current value while it reads. That must not run a getter too early, or fill a collection that is not the value's.
+    private static void Expect(JsonProperty property)
+    {
+        var accessor = (Accessor)property.ValueProvider!;
+        bool isCollection = CollectionTypes.IsCollection(property.PropertyType!);
+        Predicate<object>? mayFill = property.ShouldDeserialize;
+        accessor.Initial = target => isCollection && mayFill?.Invoke(target) != false ? accessor.Inner.GetValue(target) : null;
+        accessor.Set = ReadBack.Expect(accessor.Member, accessor.Inner.GetValue, accessor.Set);
+        property.ShouldDeserialize = null;
+        property.Writable = true;
+    }
+
     // When a collection without a setter is read. If only its owner can create it, Newtonsoft.Json fills it without our setter.
     private static Predicate<object>? ReadCondition(Accessor accessor, CarryingMembers carriers, bool onlyOwnerCreatesIt)
     {
@@ -190,7 +261,10 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
 
         public IValueProvider Inner => inner;
 
-        public Action<object?>? Check { get; set; }
+        public LossyValues.Check? Check { get; set; }
+
+        /// <summary>Replaces the getter while a payload is being read.</summary>
+        public Func<object, object?>? Initial { get; set; }
 
         public Action<object, object?>? Set { get; set; }
 
@@ -199,8 +273,9 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
 
         public object? GetValue(object target)
         {
-            object? value = inner.GetValue(target);
-            Check?.Invoke(value);
+            if (Initial is not null && CollectionOwnership.IsReading)
+                return Initial(target);
+            object? value = Check is null ? inner.GetValue(target) : Check(inner.GetValue(target));
             return Ownership?.MustReplace(value) == true ? null : value;
         }
 

@@ -231,6 +231,7 @@ internal sealed class PayloadWriter : JsonWriter
 
     private void AppendText(string text)
     {
+        _buffer.CheckText(text);
         Span<byte> room = _buffer.GetSpan((text.Length * 3) + 2);
         if (text.AsSpan().ContainsAny(Escapes)
             || Utf8.FromUtf16(text, room[1..], out _, out int written, replaceInvalidSequences: false) != OperationStatus.Done)

@@ -42,7 +42,7 @@ internal static class Payloads
         }
         catch (Exception error)
         {
-            throw new MeshException(MeshErrors.BadContent, DescribeUnreadable(typeof(T), error));
+            throw new MeshException(MeshErrors.BadContent, DescribeUnreadable(typeof(T), error), error);
         }
     }
 
@@ -50,6 +50,11 @@ internal static class Payloads
         ? tooLarge
         : new MeshException(MeshErrors.BadContent, $"the {value?.GetType().Name} cannot be serialized: {error.Message}");
 
-    public static string DescribeUnreadable(Type type, Exception error) =>
-        $"the payload cannot be read as {type.Name}: {Labels.Escape(error.Message, 300)}";
+    public static string DescribeUnreadable(Type type, Exception error)
+    {
+        // Both libraries name a missing field, but no remedy.
+        bool isFieldMissing = error.Message.Contains("required propert", StringComparison.OrdinalIgnoreCase);
+        string remedy = isFieldMissing ? " Send that field, or give it a default in the type." : "";
+        return $"the payload cannot be read as {type.Name}: {Labels.Escape(error.Message, 300)}{remedy}";
+    }
 }

@@ -11,6 +11,8 @@ internal static class ProtobufMessages
 {
     private const string Namespace = "Google.Protobuf";
 
+    private static readonly MethodInfo ReadMethod = typeof(PayloadSerializer).GetMethod(nameof(PayloadSerializer.Deserialize))!;
+
     [ThreadStatic]
     private static bool _isChecking;
 
@@ -50,7 +52,7 @@ internal static class ProtobufMessages
         _isChecking = true;
         try
         {
-            object? copy = ReadBack.Read(message.GetType(), serializer.Serialize(message), serializer);
+            object? copy = ReadMethod.MakeGenericMethod(message.GetType()).Invoke(serializer, [serializer.Serialize(message)]);
 
             // Equals compares the values of optional fields, and only the size shows whether they are set.
             return message.Equals(copy) && Equals(sizeOf.Invoke(message, null), sizeOf.Invoke(copy, null));

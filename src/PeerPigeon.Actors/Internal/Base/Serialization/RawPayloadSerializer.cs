@@ -17,6 +17,12 @@ internal sealed class RawPayloadSerializer : PayloadSerializer
         _ => throw Unsupported(value.GetType()),
     };
 
+    internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
+    {
+        PayloadBuffer.CheckText(value, maxBytes);
+        return Serialize(value);
+    }
+
     public override T Deserialize<T>(ReadOnlyMemory<byte> payload) =>
         typeof(T) == typeof(ReadOnlyMemory<byte>) ? (T)(object)payload
         : typeof(T) == typeof(byte[]) ? (T)(object)payload.ToArray()

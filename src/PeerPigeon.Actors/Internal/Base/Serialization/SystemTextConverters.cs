@@ -15,11 +15,12 @@ internal sealed class SystemTextConverters : JsonConverterFactory
     public override bool CanConvert(Type typeToConvert) => ConverterOf(typeToConvert) is not null;
 
     public override JsonConverter? CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
-        (JsonConverter?)Activator.CreateInstance(ConverterOf(typeToConvert)!);
+        (JsonConverter?)Activator.CreateInstance(ConverterOf(typeToConvert)!, typeToConvert.IsEnum ? [options] : []);
 
     private static Type? ConverterOf(Type type) =>
         type == typeof(string) ? typeof(TextConverter)
         : type == typeof(BigInteger) ? typeof(BigIntegerConverter)
+        : type.IsEnum && !type.IsDefined(typeof(JsonConverterAttribute), inherit: false) ? typeof(EnumConverter<>).MakeGenericType(type)
         : type.IsAssignableTo(typeof(JToken)) ? typeof(TokenConverter<>).MakeGenericType(type)
         : CollectionTypes.IsStack(type) ? typeof(TopFirstConverter<,>).MakeGenericType(type, type.GenericTypeArguments[0])
         : LossyValues.Refusal(type) is not null && !type.IsDefined(typeof(JsonConverterAttribute), inherit: false)
@@ -32,6 +33,8 @@ internal sealed class SystemTextConverters : JsonConverterFactory
     /// <summary>Refuses half a surrogate pair, which would be replaced by U+FFFD.</summary>
     private sealed class TextConverter : JsonConverter<string>
     {
+        private const int SegmentLength = 1 << 16;
+
         private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
         public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
@@ -40,8 +43,39 @@ internal sealed class SystemTextConverters : JsonConverterFactory
         {
             if (value.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF'))
                 _ = Strict.GetByteCount(value);
-            writer.WriteStringValue(value);
+            if (value.Length <= SegmentLength)
+            {
+                writer.WriteStringValue(value);
+                return;
+            }
+
+            // The writer would reserve many times the size of a whole text, before the buffer can refuse it.
+            for (var start = 0; start < value.Length; start += SegmentLength)
+            {
+                int length = Math.Min(SegmentLength, value.Length - start);
+                writer.WriteStringValueSegment(value.AsSpan(start, length), isFinalSegment: start + length == value.Length);
+            }
         }
+    }
+
+    /// <summary>Writes an enum as its name, and also reads its number.</summary>
+    private sealed class EnumConverter<T>(JsonSerializerOptions given) : JsonConverter<T> where T : struct, Enum
+    {
+        private readonly JsonConverter<T> _names = (JsonConverter<T>)new JsonStringEnumConverter<T>().CreateConverter(typeof(T), given)!;
+
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            Check(_names.Read(ref reader, typeToConvert, options));
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => _names.Write(writer, Check(value), options);
+
+        public override T ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            _names.ReadAsPropertyName(ref reader, typeToConvert, options);
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            _names.WriteAsPropertyName(writer, value, options);
+
+        private static T Check(T value) =>
+            Enum.IsDefined(value) || EnumValues.IsAllowed(value) ? value : throw new JsonException(EnumValues.Refusal(value));
     }
 
     /// <summary>Writes all digits, and not the properties of the type.</summary>

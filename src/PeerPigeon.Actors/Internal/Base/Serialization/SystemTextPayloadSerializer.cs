@@ -14,10 +14,12 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
 
     private readonly JsonSerializerOptions _given;
     private readonly LossyValues _lossy;
+    private readonly KnownFields _knownFields;
 
     private SystemTextPayloadSerializer(JsonSerializerOptions options)
     {
         _given = options;
+        _knownFields = new(this);
         _lossy = new(
             type => Options.GetTypeInfo(type) is { Kind: not JsonTypeInfoKind.None, PolymorphismOptions: null }, "list it in [JsonDerivedType]");
     }
@@ -38,18 +40,50 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
 
     internal override ReadOnlyMemory<byte> SerializeWithin(object? value, int maxBytes)
     {
-        if (value is System.Collections.ICollection)
-            _lossy.CheckFor(value.GetType())?.Invoke(value);
+        if (value is System.Collections.IEnumerable and not string && _lossy.CheckFor(value.GetType()) is { } check)
+            value = check(value);
         return PayloadBuffer.Serialize(value, Options, maxBytes);
     }
 
-    public override T Deserialize<T>(ReadOnlyMemory<byte> payload) =>
-        CollectionOwnership.Read((payload, Options), static state => JsonSerializer.Deserialize<T>(state.payload.Span, state.Options)!);
+    public override T Deserialize<T>(ReadOnlyMemory<byte> payload)
+    {
+        using ReadBack.Scope scope = ReadBack.Begin();
+        T value = CollectionOwnership.Read((payload, Options), static state => JsonSerializer.Deserialize<T>(state.payload.Span, state.Options)!);
+        string? problem = ReadBack.FindProblem(this) ?? _knownFields.FindProblem(typeof(T), payload.Span);
+        return problem is null ? value : throw new JsonException(problem);
+    }
 
     public IEnumerable<JsonMember>? MembersOf(Type type) => Options.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } contract
         ? contract.Properties.Where(property => property.AttributeProvider is MemberInfo)
             .Select(property => new JsonMember((MemberInfo)property.AttributeProvider!, property.Name))
         : null;
+
+    public JsonShape? ShapeOf(Type type) => Options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type) switch
+    {
+        { Kind: JsonTypeInfoKind.None } or { PolymorphismOptions: not null } => null,
+        { Kind: JsonTypeInfoKind.Object } members => new(Item: null, [.. members.Properties.Select(FieldOf)])
+        {
+            IgnoresCase = Options.PropertyNameCaseInsensitive,
+            HasExtensionData = members.Properties.Any(property => property.IsExtensionData),
+        },
+        var collection => new(collection.ElementType, []),
+    };
+
+    private static ParameterInfo? ParameterOf(JsonPropertyInfo property, MemberInfo member) => property.AssociatedParameter is { } parameter
+        ? parameter.IsMemberInitializer ? null : parameter.AttributeProvider as ParameterInfo
+        : ParameterDefaults.OfStruct(member);
+
+    private JsonField FieldOf(JsonPropertyInfo property)
+    {
+        bool isRead = property.Set is not null || property.AssociatedParameter is not null;
+        bool isOptional = MayBeOmitted(property) || property.AttributeProvider is not MemberInfo member
+            || ParameterDefaults.IsOptional(member, ParameterOf(property, member));
+        FieldNeed need = !isRead ? FieldNeed.Skipped
+            : property.IsRequired ? FieldNeed.Required
+            : isOptional ? FieldNeed.Optional
+            : FieldNeed.Expected;
+        return new(property.Name, isRead && property.CustomConverter is null ? property.PropertyType : null, need);
+    }
 
     private void Adjust(JsonTypeInfo contract)
     {
@@ -60,6 +94,8 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
             return;
         NamedFields named = new(type);
         CarryingMembers carriers = new(type);
+        HiddenState hidden = new(type, contract.Properties.Select(property => property.AttributeProvider).OfType<MemberInfo>());
+        List<Action> readBack = [];
         foreach (JsonPropertyInfo property in contract.Properties)
         {
             if (property is not { Get: { } get, AttributeProvider: MemberInfo member, IsExtensionData: false })
@@ -67,7 +103,8 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
             bool isAlwaysWritten = property.ShouldSerialize is null && !OmitsEmptyValue(property.PropertyType);
             if (isAlwaysWritten && contract.CreateObject is not null && ParameterDefaults.InitializerOf(member) is { } initialize)
                 contract.OnDeserializing = initialize + contract.OnDeserializing;
-            if (ForeignAttributes.IsOmitted(member, Library))
+            bool isOmitted = ForeignAttributes.IsOmitted(member, Library);
+            if (isOmitted)
             {
                 JsonMember omitted = new(member, property.Name);
                 property.ShouldSerialize = (_, _) => OmittedMembers.ShouldWrite(omitted, this);
@@ -78,32 +115,26 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
                 carriers.Add(member, isParameter: property.AssociatedParameter is not null);
             }
 
+            bool isReadByLibrary = property.Set is not null || property.AssociatedParameter is not null || IsPopulated(contract, property);
             if (property.AssociatedParameter is null && MayRestore(contract, property, member))
                 property.Set = MemberSetters.For(member, get, property.Set, carriers) ?? named.AddSetter(member);
+            if (!isOmitted && !isReadByLibrary && !IsSkipped(member) && hidden.MayAffect(member, isRestored: property.Set is not null))
+                readBack.Add(() => property.Set = ReadBack.Expect(member, get, property.Set));
+            RequireArgument(property, member);
             if (property.CustomConverter is null && _lossy.CheckFor(property.PropertyType) is { } check)
-            {
-                property.Get = target =>
-                {
-                    object? value = get(target);
-                    check(value);
-                    return value;
-                };
-            }
+                property.Get = target => check(get(target));
         }
 
-        int settable = contract.Properties.Count(property => property is not { Get: not null, Set: null, AssociatedParameter: null });
-        if (named.Count > 0)
-        {
-            bool isAllData = settable == named.Count && contract.PolymorphismOptions is null;
-            Action<object> restore = value => named.Restore(value, isAllData);
-            contract.OnDeserialized = restore + contract.OnDeserialized;
-        }
+        bool restoresNothing = contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null });
+        readBack.ForEach(expect => expect());
+        if (named.HasAny)
+            contract.OnDeserialized = named.Restore + contract.OnDeserialized;
 
         // These can have setters, but not for all of their content.
         bool isOpaque = type.IsAssignableTo(typeof(Exception)) || type == typeof(System.Text.StringBuilder)
             || LossyValues.IsTrimmedTuple(type, contract.Properties.Count);
         bool holdsData = !type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null;
-        if (isOpaque || (holdsData && settable == 0))
+        if (isOpaque || (holdsData && restoresNothing))
         {
             Action<object> refuse = _ => throw new NotSupportedException(LossyValues.HiddenState(type));
             contract.OnDeserialized += refuse;
@@ -116,6 +147,21 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
     }
 
+    private void RequireArgument(JsonPropertyInfo property, MemberInfo member)
+    {
+        bool isRead = property.Set is not null || property.AssociatedParameter is not null;
+        if (!isRead || MayBeOmitted(property) || IsSkipped(member) || !ParameterDefaults.IsRequired(ParameterOf(property, member)))
+            return;
+        property.IsRequired = true;
+
+        // The library demands a setter, although the constructor gets the value.
+        property.Set ??= static (_, _) => { };
+    }
+
+    // Options that omit only nulls leave out no valid value of a member that is not nullable.
+    private bool MayBeOmitted(JsonPropertyInfo property) =>
+        property.ShouldSerialize is not null || _given.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault;
+
     private bool OmitsEmptyValue(Type type) => _given.DefaultIgnoreCondition switch
     {
         JsonIgnoreCondition.Never => false,
@@ -126,8 +172,7 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
     // The application's own choices stay: a setter would make an ignored read-only member visible, for example.
     private bool MayRestore(JsonTypeInfo contract, JsonPropertyInfo property, MemberInfo member)
     {
-        if ((property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling ?? _given.PreferredObjectCreationHandling)
-            == JsonObjectCreationHandling.Populate)
+        if (IsPopulated(contract, property))
             return false;
         bool isCollection = CollectionTypes.IsCollection(property.PropertyType);
         if (property.Set is not null)
@@ -136,8 +181,22 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
         if (isCollection && isComputed && CollectionTypes.ArgumentOf(property.PropertyType, typeof(ICollection<>)) is null)
             return false;
 
-        bool ignoresReadOnly = member is PropertyInfo ? _given.IgnoreReadOnlyProperties : _given.IgnoreReadOnlyFields;
         bool isWritable = member is PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsInitOnly: false };
-        return !ignoresReadOnly && !isWritable && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading;
+        return !isWritable && !IsSkipped(member);
+    }
+
+    private bool IsPopulated(JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        JsonObjectCreationHandling handling =
+            property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling ?? _given.PreferredObjectCreationHandling;
+        return handling == JsonObjectCreationHandling.Populate && !property.PropertyType.IsValueType && property.PropertyType != typeof(string);
+    }
+
+    private bool IsSkipped(MemberInfo member)
+    {
+        bool isIgnoredAsReadOnly = member is PropertyInfo property
+            ? _given.IgnoreReadOnlyProperties && property.SetMethod?.IsPublic != true
+            : _given.IgnoreReadOnlyFields && ((FieldInfo)member).IsInitOnly;
+        return isIgnoredAsReadOnly || member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.WhenReading;
     }
 }

@@ -6,8 +6,8 @@ namespace PeerPigeon.Actors.Internal.Base.Serialization;
 /// <summary>Lists the types and members that a payload type declares, directly or through its members.</summary>
 internal static class TypeGraph
 {
-    // A generic type can declare ever deeper instantiations of itself.
-    private const int MaxTypes = 1000;
+    /// <summary>A generic type can declare ever deeper instantiations of itself.</summary>
+    public const int MaxTypes = 1000;
 
     public static List<Type> From(Type root)
     {

@@ -13,6 +13,8 @@ internal static class SendRefusals
     {
         SendBroadcast m when string.IsNullOrWhiteSpace(m.Content) =>
             new(MeshErrors.BadContent, "a broadcast needs text with at least one character that is not white space"),
+        SendBroadcast m when m.Content.Length > ProtocolLimits.Default.MaxFrameBytes =>
+            new(MeshErrors.TooLarge, $"{m.Content.Length} characters exceed the limit of {ProtocolLimits.Default.MaxFrameBytes} bytes; split them"),
         SendJson m when m.To.SameBytes(status.PeerId) =>
             new(MeshErrors.BadPeerId, "a peer cannot send a direct message to itself; choose another peer"),
         SendBytes m when m.Bytes.Length > ProtocolLimits.Default.MaxFrameBytes =>

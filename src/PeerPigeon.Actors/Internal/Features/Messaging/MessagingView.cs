@@ -25,6 +25,8 @@ internal sealed class MessagingView(OverlayView overlay)
     /// <summary>The serializer that the application chose for the mesh.</summary>
     public MeshSerializer Serializer { get; set; } = MeshSerializer.Of(chosen: null);
 
+    public HandlerErrors Errors { get; } = new();
+
     /// <summary>The shutdown state of the mesh.</summary>
     public MeshShutdown Ending { get; } = new();
 

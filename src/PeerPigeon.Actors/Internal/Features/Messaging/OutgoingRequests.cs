@@ -74,13 +74,12 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             request.Health?.OnFailure(network.Now);
         string handler = $"the handler of '{request.Call.Payload.Topic}' at {member.Label}";
         string detail = Labels.Escape(Encoding.UTF8.GetString(reply.Body.Span), ProtocolLimits.MaxTextLength);
-        string type = Labels.Escape(reply.ErrorType, 256);
+        string? type = reply.ErrorType.Length == 0 ? null : Labels.Escape(reply.ErrorType, 256);
         switch (reply.Status)
         {
             case ReplyStatus.Failed:
-                Fail(
-                    request,
-                    new MeshException(MeshErrors.HandlerFailed, $"{handler} threw {type}: {detail}") { RemoteType = type, RemoteMessage = detail });
+                string text = type is null ? $"{handler} failed: {detail}" : $"{handler} threw {type}: {detail}";
+                Fail(request, new MeshException(MeshErrors.HandlerFailed, text) { RemoteType = type, RemoteMessage = detail });
                 break;
             case ReplyStatus.BadContent:
                 Fail(request, new MeshException(MeshErrors.BadContent, $"{handler} refused the request: {detail}"));

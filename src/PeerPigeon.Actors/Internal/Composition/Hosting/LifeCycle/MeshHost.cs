@@ -90,7 +90,7 @@ internal sealed partial class MeshHost
     public static MeshHost Create(MeshOptions options, IServiceProvider? services = null, string? room = null)
     {
         Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
-        options.CheckSerialization ??= services?.GetService<IHostEnvironment>()?.IsDevelopment();
+        options.EnableDetailedErrors ??= services?.GetService<IHostEnvironment>()?.IsDevelopment();
         MeshHost host = CreateIn(MachineEnvironment.Instance, options, room);
         host._warnOfLocation = warnOfLocation;
         return host;
@@ -167,12 +167,13 @@ internal sealed partial class MeshHost
         {
             Handlers = _environment.CreateHandlers(),
             HubTokens = tokens,
-            Serializer = MeshSerializer.For(Options),
+            Serializer = MeshSerializer.Of(Options.Serializer),
             Networks = Options.NetworkKey is null ? null : CreateNetworkCiphers(),
             Managed = _peer.Managed,
             Room = _room,
         };
         view.Messaging.Scheduler = _environment.Scheduler;
+        view.Messaging.Errors.AreDetailed = Options.EnableDetailedErrors == true;
         return view;
     }
 

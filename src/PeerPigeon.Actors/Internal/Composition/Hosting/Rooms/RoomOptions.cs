@@ -32,7 +32,7 @@ internal static class RoomOptions
         target.ShareStatePath = given.ShareStatePath ?? target.ShareStatePath;
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
-        target.CheckSerialization = given.CheckSerialization ?? target.CheckSerialization;
+        target.EnableDetailedErrors = given.EnableDetailedErrors ?? target.EnableDetailedErrors;
         target.NodeType = given.NodeType ?? target.NodeType;
         target.IsTemporary |= given.IsTemporary;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;

@@ -33,7 +33,7 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
             }
             catch (Exception error)
             {
-                delivery.OwnReply = ReplyOf(error, ReplyStatus.BadContent);
+                delivery.OwnReply = Errors.OnUnreadable(error, delivery);
             }
         }
 
@@ -51,10 +51,9 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
         }
         catch (Exception error)
         {
-            reply = ReplyOf(error, ReplyStatus.Failed);
+            reply = Errors.OnThrown(error, batch[0]);
             errorType = MessagingMeters.TypeOf(error);
             MeshActivities.SetError(span, error);
-            MeshLog.RequestHandlerThrew.To(batch[0].Context.Log, error, batch[0].Payload.Topic, batch[0].Sender);
         }
 
         // A handler may stop at a message that it postpones, so its return does not confirm the later ones.

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
@@ -12,6 +11,8 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
     public override bool TakesTurns => true;
 
     protected PayloadSerializer Serializer => view.Serializer.Or(Options.Serializer);
+
+    protected HandlerErrors Errors => view.Errors;
 
     /// <summary>Runs the application's code.</summary>
     /// <returns>The result of <see cref="ReplyTo"/>.</returns>
@@ -37,7 +38,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
             request = delivery.Read<TRequest>(Serializer, timeLeft).In(span);
             ReadOnlyMemory<byte> reply = await CallAsync(request, cancel);
             return delivery is { MessageId: null, Decline: { } decline }
-                ? new(0, ReplyStatus.Failed, typeof(MeshException).ToString(), BodyOf(decline.Reason))
+                ? HandlerErrors.Addressed(ReplyStatus.Failed, decline.Reason)
                 : new(0, ReplyStatus.Ok, Body: reply);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -49,9 +50,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
         {
             errorType = MessagingMeters.TypeOf(error);
             MeshActivities.SetError(span, error);
-            if (request is not null)
-                MeshLog.RequestHandlerThrew.To(delivery.Context.Log, error, delivery.Payload.Topic, delivery.Sender);
-            return ReplyOf(error, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed);
+            return request is null ? Errors.OnUnreadable(error, delivery) : Errors.OnThrown(error, delivery);
         }
         finally
         {
@@ -60,11 +59,6 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
     }
 
     protected IDisposable? BeginLogScope() => view.LogScope?.Begin();
-
-    protected static SessionMessage.Reply ReplyOf(Exception error, ReplyStatus status) =>
-        new(0, status, Labels.Escape(error.GetType().ToString(), 256), BodyOf(error.Message));
-
-    private static byte[] BodyOf(string text) => Encoding.UTF8.GetBytes(Labels.Escape(text, ProtocolLimits.MaxTextLength));
 }
 
 /// <summary>The handler that <c>Handle</c> registers.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 
@@ -84,8 +83,7 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
                 catch (MeshException error)
                 {
                     missed++;
-                    delivery.Completion?.TrySetResult(
-                        new SessionMessage.Reply(0, ReplyStatus.BadContent, Body: Encoding.UTF8.GetBytes(error.Message)));
+                    delivery.Completion?.TrySetResult(_view.Errors.OnUnreadable(error, delivery));
                     delivery.Context.ReportMissed(_subscription.Pattern, 1, $"from {delivery.Sender}, {error.Message}");
                 }
             }

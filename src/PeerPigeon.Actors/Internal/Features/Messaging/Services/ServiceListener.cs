@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
@@ -103,8 +104,10 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
         {
             bool isConsequence = tunnel.Ended.IsCompleted && error is (IOException or OperationCanceledException);
             if (!isConsequence)
-                MeshLog.HandlerThrew.To(view.Endpoints.Context!.Log, error);
-            tunnel.Abort(new MeshException(MeshErrors.HandlerFailed, $"its handler threw {error.GetType().Name}"), sendsQueued: true);
+            {
+                string member = MemberLabel.Of(tunnel.Peer, tunnel.PeerName);
+                tunnel.Abort(view.Errors.OnThrown(error, view.Endpoints.Context!, service, member), sendsQueued: true);
+            }
         }
 
         tunnel.EndHandler();
