@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Options for writing a value to the distributed hash table (DHT).</summary>
 public sealed record DhtPutOptions
 {
-    /// <summary>The default options: a shared key in the active network, with a lifetime of 24 hours.</summary>
+    /// <summary>The default options: a shared key in the home network, with a lifetime of 24 hours.</summary>
     public static DhtPutOptions Default { get; } = new();
 
     /// <summary>
@@ -39,8 +39,8 @@ public sealed record DhtPutOptions
     public bool HomeOnly { get; init; }
 
     /// <summary>
-    /// Whether a peer of a private network may write to the global network while it has fallen back there. Non-members can read those records. The
-    /// default is false: the call fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether the record is written to the global network while the peer has fallen back there. Anyone there can read it. The default is false:
+    /// it is written at home.
     /// </summary>
     public bool InGlobal { get; init; }
 }
@@ -48,7 +48,7 @@ public sealed record DhtPutOptions
 /// <summary>Options that identify a DHT key to read, delete or subscribe to.</summary>
 public sealed record DhtGetOptions
 {
-    /// <summary>The default options: a shared key or a full key in the active network.</summary>
+    /// <summary>The default options: a shared key or a full key in the home network.</summary>
     public static DhtGetOptions Default { get; } = new();
 
     /// <summary>The owner of the key. Null for a shared key, or for a full key as returned in <see cref="DhtPutResult.Key"/>.</summary>
@@ -61,8 +61,8 @@ public sealed record DhtGetOptions
     public bool HomeOnly { get; init; }
 
     /// <summary>
-    /// Whether a peer of a private network may use the records of the global network while it has fallen back there. Non-members can read those
-    /// records. The default is false: the call fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether the call uses the records of the global network while the peer has fallen back there. Anyone there can write them. The default is
+    /// false: it uses the records of the home network.
     /// </summary>
     public bool InGlobal { get; init; }
 }

@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// <summary>A distributed hash table (DHT): a key-value store whose records are replicated among the members of a network.</summary>
 /// <remarks>
 /// <para>
-/// Operations use the active network, which every result names. That is the home network, or the global network during a fallback. Set
-/// <c>HomeOnly</c> in the options to fail during a fallback instead. A record never leaves its network.
+/// Operations use the home network. During a fallback they work on this peer's copies, which it exchanges with the members when it returns. Set
+/// <c>HomeOnly</c> in the options to fail instead, or <c>InGlobal</c> to use the records of "global". A record never leaves its network.
 /// </para>
 /// <para>
 /// Any member can write or delete a shared key. The last write wins, by the writers' clocks, which may be at most 5 minutes ahead. An owned key
@@ -59,7 +59,7 @@ public interface IMeshDht
     Task<DhtPutResult> DeleteAsync(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Subscribes to future changes of a key. The subscription follows the active network when that changes. Dispose the result to unsubscribe.
+    /// Subscribes to future changes of a key. The subscription continues when the home network changes. Dispose the result to unsubscribe.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="changed">The callback. It runs in sequence with the event handlers of the mesh and, like them, may wait for any call to the mesh.

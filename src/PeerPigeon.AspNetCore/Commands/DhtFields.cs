@@ -10,7 +10,7 @@ internal static class DhtFields
     private const long MaxSeconds = 86_400;
 
     /// <summary>
-    /// <c>space</c> (private, public, frozen), <c>owned</c>, <c>ttl</c> (seconds), <c>homeOnly</c>, <c>readers</c> (peer ids, commas between).
+    /// <c>space</c> (private, public, frozen), <c>owned</c>, <c>ttl</c> (seconds), <c>homeOnly</c>, <c>inGlobal</c>, <c>readers</c> (peer ids).
     /// </summary>
     public static DhtPutOptions PutOptions(CommandFields fields) => new()
     {
@@ -26,15 +26,17 @@ internal static class DhtFields
         Owned = fields.OptionalFlag("owned"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
         HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
+        InGlobal = fields.OptionalFlag("inGlobal"),
         Readers = ReadersOf(fields),
     };
 
-    /// <summary><c>owner</c> (a peer id), <c>frozen</c>, <c>homeOnly</c>.</summary>
+    /// <summary><c>owner</c> (a peer id), <c>frozen</c>, <c>homeOnly</c>, <c>inGlobal</c>.</summary>
     public static DhtGetOptions GetOptions(CommandFields fields) => new()
     {
         Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
         Frozen = fields.OptionalFlag("frozen"),
         HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
+        InGlobal = fields.OptionalFlag("inGlobal"),
     };
 
     /// <summary>

@@ -8,7 +8,10 @@ internal sealed partial class NodeApiEndpoints
 {
     private const string Json = "application/json";
 
-    private static readonly (string, string, string) HomeOnly = ("homeOnly", "boolean", "Fail with home_away in fallback instead of using the global network.");
+    private static readonly (string, string, string) HomeOnly =
+        ("homeOnly", "boolean", "During a fallback, fail with home_away instead of using this peer's copies.");
+
+    private static readonly (string, string, string) InGlobal = ("inGlobal", "boolean", "During a fallback, use the records of the global network.");
 
     private static readonly (string, string, string) DocumentOwner = ("owner", "string", "The name or id of the document's owner.");
 
@@ -20,6 +23,7 @@ internal sealed partial class NodeApiEndpoints
         ("owner", "string", "For an owned record, the name or id of its owner."),
         ("frozen", "boolean", "Select that owner's frozen record."),
         HomeOnly,
+        InGlobal,
     ];
 
     private static readonly (string, string, string) IfVersion = (
@@ -80,6 +84,7 @@ internal sealed partial class NodeApiEndpoints
                 ("readers", "string", "Comma-separated names or ids of the other peers that can read it. Default: all members."),
                 ("ttl", "integer", "Seconds until it expires, 1 to 86400."),
                 HomeOnly,
+                InGlobal,
             ],
             Responses = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 413, 503, 507],

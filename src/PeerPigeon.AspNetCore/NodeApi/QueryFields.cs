@@ -11,7 +11,7 @@ internal static class QueryFields
     private static readonly HashSet<string> Flags = new(StringComparer.Ordinal)
     {
         "all", "owned", "homeOnly", "frozen", "watch", "current", "remove", "monitor", "default", "dryRun", "unreadable", "dropped", "entries",
-        "anyWorker", "poll", "history", "content", "subscribers",
+        "inGlobal", "anyWorker", "poll", "history", "content", "subscribers",
     };
 
     private static readonly HashSet<string> Numbers =

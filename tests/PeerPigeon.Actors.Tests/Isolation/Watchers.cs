@@ -32,7 +32,8 @@ internal sealed class Watchers
 
     private static DhtGetOptions Anywhere => new() { InGlobal = true };
 
-    public Task WatchRecordAsync() => _app.Mesh.Dht.SubscribeAsync(Record, OnRecord, Anywhere);
+    public Task WatchRecordAsync() =>
+        Task.WhenAll(_app.Mesh.Dht.SubscribeAsync(Record, OnRecord, Anywhere), _app.Mesh.Dht.SubscribeAsync(Record, OnRecordAtHome));
 
     /// <summary>Everything that the application can read in its home network.</summary>
     public string ReadAll() => string.Join(' ', _all.Select(Read));
@@ -78,6 +79,12 @@ internal sealed class Watchers
         _record = change;
         if (change.Value is { } value)
             _app.Receive($"{value.Value}", value.NetworkName, "record subscription", inGlobal: true);
+    }
+
+    private void OnRecordAtHome(DhtChange change)
+    {
+        if (change.Value is { } value)
+            _app.Receive($"{value.Value}", value.NetworkName, "record subscription at home", inGlobal: false);
     }
 
     // A subscription reports only changes. It may be ahead of a read, because a record disappears with its last holder.

@@ -28,7 +28,8 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
     {
         Mark mark = ledger.Issue(feature, app);
         to ??= ChooseAddressee(app);
-        bool isLocal = app.IsConnected && (feature is Feature.Topic or Feature.Group || (feature == Feature.Request && to == app.Peer.Id));
+        bool asksItself = feature == Feature.Request && to == app.Peer.Id;
+        bool isLocal = app.IsConnected && (feature is Feature.Topic or Feature.Group or Feature.Record || asksItself);
         try
         {
             bool isConfirmed = await SendAsync(mark, to.Value, inGlobal);
@@ -68,9 +69,8 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
         mark.MayEnterGlobal = mark.Feature switch
         {
             Feature.Broadcast or Feature.Direct => mark.Home.IsPrivate ? inGlobal : follows || send.Carry,
-            Feature.Record => mark.Home.IsPrivate ? inGlobal : follows,
             Feature.Binary or Feature.File => follows,
-            Feature.Topic or Feature.Request or Feature.RequestToAll => inGlobal,
+            Feature.Record or Feature.Topic or Feature.Request or Feature.RequestToAll => inGlobal,
             _ => false,
         };
 

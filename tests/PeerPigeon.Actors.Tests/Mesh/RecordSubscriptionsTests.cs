@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Composition.Mesh;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
@@ -12,21 +13,21 @@ public sealed class RecordSubscriptionsTests
 
     public RecordSubscriptionsTests()
     {
-        Assert.NotNull(_subscriptions.TryAdd(Anywhere, homeOnly: false, Team, maxCount: 2));
-        Assert.NotNull(_subscriptions.TryAdd(AtHome, homeOnly: true, Team, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(Anywhere, InFallback.Follows, Team, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(AtHome, InFallback.Fails, Team, maxCount: 2));
     }
 
-    private static MeshStatus InFallback =>
+    private static MeshStatus Away =>
         new() { PeerId = default, OriginalNetworkName = Team, IsInFallbackMode = true, AllowGlobalFallback = true };
 
     [Fact]
-    public void Subscription_follows_the_active_network_unless_it_is_home_only() => Assert.Equal(
-        [new(Team, new DhtProtocol.Unsubscribe(1)), new(NetworkName.Global, Anywhere)], _subscriptions.Follow(InFallback).Select(WithoutState));
+    public void Subscription_follows_to_global_only_if_it_has_asked_for_that() => Assert.Equal(
+        [new(Team, new DhtProtocol.Unsubscribe(1)), new(NetworkName.Global, Anywhere)], _subscriptions.Follow(Away).Select(WithoutState));
 
     [Fact]
     public void Starting_dht_is_given_the_subscriptions_of_its_network()
     {
-        _subscriptions.Follow(InFallback);
+        _subscriptions.Follow(Away);
 
         Assert.Equal([new(Team, AtHome)], _subscriptions.In(Team).Select(WithoutState));
         Assert.Equal([new(NetworkName.Global, Anywhere)], _subscriptions.In(NetworkName.Global).Select(WithoutState));
@@ -36,11 +37,11 @@ public sealed class RecordSubscriptionsTests
     public void A_subscription_beyond_the_limit_is_refused_until_another_ends()
     {
         var third = new DhtProtocol.Subscribe(3, "third", DhtGetOptions.Default, static _ => { });
-        Assert.Null(_subscriptions.TryAdd(third, homeOnly: false, Team, maxCount: 2));
+        Assert.Null(_subscriptions.TryAdd(third, InFallback.Follows, Team, maxCount: 2));
 
         _subscriptions.End(new(1));
 
-        Assert.NotNull(_subscriptions.TryAdd(third, homeOnly: false, Team, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(third, InFallback.Follows, Team, maxCount: 2));
     }
 
     private static NetworkProtocol.ToDht WithoutState(NetworkProtocol.ToDht sent) =>

@@ -166,12 +166,13 @@ public sealed class PrivateNetworkTests : IDisposable
 
         Assert.False(strict.Mesh.GetStatus().AllowGlobalFallback || strict.Mesh.IsUsingGlobalFallback);
         Assert.Equal(
-            [MeshErrors.HomeAway, MeshErrors.HomeAway, MeshErrors.HomeAway, MeshErrors.HomeAway],
+            [MeshErrors.HomeAway, MeshErrors.HomeAway, MeshErrors.HomeAway],
             ((Func<Task>[])
             [
                 () => free.Mesh.SendMessageAsync("psst", new(Carry: true)), () => free.Mesh.SendDirectMessageAsync(stranger.Id, "psst"),
-                () => free.Mesh.SendBinaryAsync(stranger.Id, new byte[1]), () => free.Mesh.Dht.PutAsync("psst", 1),
+                () => free.Mesh.SendBinaryAsync(stranger.Id, new byte[1]),
             ]).Select(call => Assert.Throws<MeshException>(() => _world.Run(call)).Code));
+        Assert.Equal(free.Mesh.OriginalNetworkName, _world.Run(() => free.Mesh.Dht.PutAsync("psst", 1)).NetworkName);
         Assert.Empty(overheard);
 
         // Unless a call asks for it.

@@ -73,7 +73,8 @@ public sealed class OpenApiTests : IAsyncLifetime
     {
         JToken parameters = _document["paths"]!["/api/dht/{key}"]!["put"]!["parameters"]!;
 
-        Assert.Equal(["key", "space", "owned", "readers", "ttl", "homeOnly"], parameters.Select(parameter => (string?)parameter["name"]));
+        Assert.Equal(
+            ["key", "space", "owned", "readers", "ttl", "homeOnly", "inGlobal"], parameters.Select(parameter => (string?)parameter["name"]));
         Assert.True((bool)parameters[0]!["required"]!);
     }
 

@@ -38,7 +38,10 @@ internal static class NetworkRules
             MeshErrors.HomeAway,
             $"the peer is in 'global' because '{status.OriginalNetworkName}' is empty; try again after it has returned, or forbid the fallback");
 
-    public static InFallback ForRecord(bool homeOnly, bool inGlobal, MeshStatus status) => homeOnly ? InFallback.Fails : ForMessage(inGlobal, status);
+    public static InFallback ForRecord(bool homeOnly, bool inGlobal) =>
+        homeOnly ? InFallback.Fails
+        : inGlobal ? InFallback.Follows
+        : InFallback.StaysHome;
 
     /// <summary>Whether a message that still waits for a link in a network moves with the peer.</summary>
     public static bool IsCarried(SendOptions options, bool isBridged, NetworkName network, FallbackSettings settings)

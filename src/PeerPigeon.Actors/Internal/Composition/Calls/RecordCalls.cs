@@ -78,7 +78,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         var subscription = new Subscription(calls, subscribe.Watch);
         try
         {
-            await calls.PublishAsync<MeshProtocol.Done>(new MeshProtocol.UseDht(subscribe, target.HomeOnly), cancellationToken);
+            await calls.PublishAsync<MeshProtocol.Done>(new MeshProtocol.UseDht(subscribe, target.Rule), cancellationToken);
         }
         catch
         {
@@ -133,7 +133,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     {
         DhtGetOptions where = options.Space == RecordSpace.Frozen ? new() { Owner = view.Status.PeerId, Frozen = true } : DhtGetOptions.Default;
         DhtProtocol.Got got = await calls.PublishAsync<DhtProtocol.Got>(
-            new MeshProtocol.UseDht(new DhtProtocol.Get(name, where), HomeOnly: true), stop);
+            new MeshProtocol.UseDht(new DhtProtocol.Get(name, where), InFallback.StaysHome), stop);
         return DhtValue.From(got.Record) is { } found && TryOpen(new DhtChange(name, found), name, hidden, out DhtChange? kept)
             && CanonicalJson.AreEqual(ApplicationJson.Write(kept.Value!.Json.Raw), json)
                 ? got.Record!.Record.Value
@@ -176,29 +176,28 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
 
     private Target TargetOf(string key, bool homeOnly, bool inGlobal)
     {
-        MeshStatus status = view.Status;
-        InFallback rule = NetworkRules.ForRecord(homeOnly, inGlobal, status);
-        NetworkName network = NetworkRules.Select(rule, status);
+        InFallback rule = NetworkRules.ForRecord(homeOnly, inGlobal);
+        NetworkName network = NetworkRules.Select(rule, view.Status);
         HiddenRecords? hidden = HiddenIn(network);
-        return new(hidden?.Hide(key) ?? key, hidden) { HomeOnly = rule == InFallback.Fails, Network = view.Networks is null ? null : network };
+        return new(hidden?.Hide(key) ?? key, hidden) { Rule = rule, Network = view.Networks is null ? null : network };
     }
 
     /// <summary>A key as the network of a call stores it, and the encryption of that network.</summary>
     private readonly record struct Target(string Name, HiddenRecords? Hidden)
     {
-        public bool HomeOnly { get; init; }
+        public InFallback Rule { get; init; }
 
         /// <inheritdoc cref="MeshProtocol.UseDht.Network" />
         public NetworkName? Network { get; init; }
 
-        public MeshProtocol.UseDht Use(DhtProtocol.ICommand command) => new(command, HomeOnly) { Network = Network };
+        public MeshProtocol.UseDht Use(DhtProtocol.ICommand command) => new(command, Rule) { Network = Network };
     }
 
     private sealed class Subscription(MeshCalls calls, long watch) : IAsyncDisposable
     {
         public ValueTask DisposeAsync()
         {
-            calls.Tell(new MeshProtocol.UseDht(new DhtProtocol.Unsubscribe(watch), HomeOnly: false));
+            calls.Tell(new MeshProtocol.UseDht(new DhtProtocol.Unsubscribe(watch), InFallback.StaysHome));
             return ValueTask.CompletedTask;
         }
     }

@@ -20,7 +20,7 @@ internal static class CallNetworks
             SendJson m => (ForMessage(m.Options.InGlobal, status), null),
             SendStream { Network: { } begun } => (begun.IsGlobal ? InFallback.Follows : InFallback.StaysHome, begun),
             SendBytes or SendStream => (ForMessage(inGlobal: false, status), null),
-            UseDht m => (m.HomeOnly ? InFallback.Fails : InFallback.Follows, m.Network),
+            UseDht m => (m.Rule, m.Network),
             UseStorage m => (InFallback.StaysHome, m.Network),
             _ => (InFallback.StaysHome, default(NetworkName?)),
         };

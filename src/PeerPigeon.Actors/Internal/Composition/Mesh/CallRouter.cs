@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Calls;
@@ -54,7 +55,7 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
             case SendJson m: Publish(new PublishDirect(m.To, m.Content, m.Options), caller); break;
             case TellOn m: Publish(new PublishBroadcast(m.Subtype, m.Content, SendOptions.Default, m.Trail), caller); break;
             case UseStorage m: OnUseStorage(m, caller); break;
-            case UseDht { Command: DhtProtocol.Subscribe subscribe } m: OnSubscribe(subscribe, m.HomeOnly, network, caller); break;
+            case UseDht { Command: DhtProtocol.Subscribe subscribe } m: OnSubscribe(subscribe, m.Rule, network, caller); break;
             case UseDht m: _dispatch.Send(new NetworkProtocol.ToDht(network, m.Command), caller); break;
             case SendBytes m: _children.Networks.Tell(new NetworkProtocol.SendBinaryTo(network, m.To, m.Bytes), caller); break;
             case SendStream m: _children.Networks.Tell(new NetworkProtocol.OpenStreamTo(network, m.To, m.Stream), caller); break;
@@ -98,11 +99,11 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
         owner.Tell(call, caller);
     }
 
-    private void OnSubscribe(DhtProtocol.Subscribe subscribe, bool homeOnly, NetworkName network, IActorRef caller)
+    private void OnSubscribe(DhtProtocol.Subscribe subscribe, InFallback rule, NetworkName network, IActorRef caller)
     {
         int limit = context.Mesh.Settings.Dht.Watches;
         subscribe = subscribe with { Changed = context.Handlers.WrapSubscriber(subscribe.Changed) };
-        NetworkProtocol.ToDht? start = context.Subscriptions.TryAdd(subscribe, homeOnly, network, limit);
+        NetworkProtocol.ToDht? start = context.Subscriptions.TryAdd(subscribe, rule, network, limit);
         if (start is null)
             caller.Tell(new Refused(MeshErrors.Busy, $"{limit} keys (dht.watches) are already watched; end some subscriptions first"));
         else

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Event;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -55,10 +56,8 @@ public static partial class MeshProtocol
         internal NetworkName? Network { get; init; }
     }
 
-    /// <summary>Runs a DHT command in the active network.</summary>
-    /// <param name="Command">The command.</param>
-    /// <param name="HomeOnly">Whether the active network must be home.</param>
-    public sealed record UseDht(DhtProtocol.ICommand Command, bool HomeOnly) : ICommand
+    /// <summary>Runs a DHT command in the network that its rule selects.</summary>
+    internal sealed record UseDht(DhtProtocol.ICommand Command, InFallback Rule) : ICommand
     {
         /// <summary>The network for which the key and value were prepared; null if they are the same in every network.</summary>
         internal NetworkName? Network { get; init; }

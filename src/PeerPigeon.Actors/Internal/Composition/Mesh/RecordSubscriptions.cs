@@ -12,9 +12,10 @@ internal sealed class RecordSubscriptions
 
     /// <summary>Adds a subscription.</summary>
     /// <returns>The command for its network; null if there are <paramref name="maxCount"/> subscriptions already.</returns>
-    public ToDht? TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, NetworkName network, int maxCount)
+    public ToDht? TryAdd(DhtProtocol.Subscribe subscribe, InFallback rule, NetworkName network, int maxCount)
     {
-        Subscription added = new(subscribe, homeOnly ? InFallback.StaysHome : InFallback.Follows, new RecordWatch(network, subscribe.Changed));
+        // Only the call fails during a fallback. A subscription that has begun stays home.
+        Subscription added = new(subscribe, rule == InFallback.Fails ? InFallback.StaysHome : rule, new RecordWatch(network, subscribe.Changed));
         return _all.Count < maxCount && _all.TryAdd(subscribe.Watch, added) ? added.Start : null;
     }
 
