@@ -214,6 +214,7 @@ internal sealed class ProcessManager : IAsyncDisposable
         .. peer.NodeType is { } type ? ["--node-type", type.ToText()] : Array.Empty<string>(),
         .. peer.IsStrict ? ["--no-fallback"] : Array.Empty<string>(),
         .. peer.KeepsState ? ["--state", Environments.StatePathOf(peer.Name)] : Array.Empty<string>(),
+        .. Environments.IsManaged(peer) ? ["--require-managed"] : Array.Empty<string>(),
         .. Environments.Invitations.TryGetValue(peer.Name, out string? invitation)
             ? ["--invitation-file", InvitationFile(peer.Name, invitation)]
             : Array.Empty<string>(),

@@ -167,16 +167,17 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         {
             NetworkName = "chain", NetworkKey = key, Name = "shop", StatePath = state, SignalingUrl = new(settings["PeerPigeon:SignalingUrl"]!),
         });
+        settings["PeerPigeon:RequireManagedNetwork"] = "true";
         await shop.StartAsync();
         shop.Send(shop.Address, [1]);
         await UntilEmptyAsync(shop);
         await using Store unsaved = shop.Database.Open();
         shop.Outbox.Add(unsaved, shop.Address, "sales.a", 2);
-        await UntilAsync(() => shop.Warnings.Any(warning => warning.Text.Contains("would join an unmanaged", StringComparison.Ordinal)));
         await shop.Machine.StopAsync();
         await unsaved.SaveChangesAsync();
 
         settings["PeerPigeon:StatePath"] = $"{state}-empty";
+        settings["PeerPigeon:RequireManagedNetwork"] = "false";
         await shop.StartAsync();
         string refusal = Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [3])).Message;
         Assert.Contains("managed network 'chain'", refusal, StringComparison.Ordinal);
@@ -186,6 +187,7 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.Equal([1], shop.Database.Booked);
 
         settings["PeerPigeon:StatePath"] = state;
+        settings["PeerPigeon:RequireManagedNetwork"] = "true";
         await shop.StartAsync();
         await UntilEmptyAsync(shop);
         Assert.Equal([1, 2], shop.Database.Booked);
@@ -202,6 +204,7 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         await shop.Machine.StopAsync();
 
         shop.Machine.Settings.Remove("PeerPigeon:NetworkKey");
+        shop.Machine.Settings["PeerPigeon:StatePath"] += "-empty";
         await shop.StartAsync();
         Assert.Contains("NetworkKey", Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [2])).Message, StringComparison.Ordinal);
 

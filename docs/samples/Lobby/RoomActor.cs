@@ -40,7 +40,7 @@ internal sealed class RoomActor : ReceiveActor
     private async Task OpenAsync(MeshRegistry registry, OpenRoom settings)
     {
         string? key = settings.IsPrivate ? NetworkKey.Create().ToText() : null;
-        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}", NetworkKey = key, AllowGlobalFallback = false };
+        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}", NetworkKey = key };
         IActorRef self = Self;
         try
         {

@@ -76,7 +76,7 @@ public partial interface IPeerPigeonMesh
         remove { }
     }
 
-    /// <summary>Changes the home network; an empty name selects "global". The mesh must be disconnected.</summary>
+    /// <summary>Changes the home network; an empty name selects "global". The mesh must be disconnected. A state directory saves it.</summary>
     /// <remarks>Watchers, subscriptions and handlers continue in the new network. Documents and durable messages stay with the former one.</remarks>
     /// <exception cref="MeshException"><see cref="MeshErrors.ConnectedAlready"/>, <see cref="MeshErrors.BadNetworkName"/>.</exception>
     void SetNetworkName(string name);

@@ -20,6 +20,7 @@ public sealed class MeshOptions
     /// The name of the home network: 1 to 64 UTF-16 code units, without control characters or <c>:</c>. The default is the last network saved in
     /// <see cref="StatePath"/>, or otherwise <c>global</c>. For a room of a <see cref="MeshRegistry"/>, it is the room's name.
     /// </summary>
+    /// <remarks>The start fails instead of defaulting to <c>global</c> if null is assigned, or if another option asks for isolation.</remarks>
     [Required]
     public string NetworkName
     {
@@ -33,8 +34,8 @@ public sealed class MeshOptions
 
     /// <summary>
     /// Whether the peer may fall back to the global network when its home network has too few peers. False makes the mesh strict. The default is the
-    /// saved value of the last <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/> call, or otherwise true. With a <see cref="NetworkKey"/>, the
-    /// default is false.
+    /// saved value of the last <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/> call, or otherwise true, but false for a room of a
+    /// <see cref="MeshRegistry"/>. With a <see cref="NetworkKey"/>, the default is always false.
     /// </summary>
     /// <remarks>Reading the default true and assigning it back, as configuration binding does, leaves the option unset.</remarks>
     public bool AllowGlobalFallback
@@ -42,11 +43,11 @@ public sealed class MeshOptions
         get
         {
             _wasFallbackDefaultRead = GivenAllowGlobalFallback is null;
-            return GivenAllowGlobalFallback ?? NetworkKey is null;
+            return GivenAllowGlobalFallback ?? FallsBackByDefault;
         }
         set
         {
-            bool isWriteBack = _wasFallbackDefaultRead && value && NetworkKey is null;
+            bool isWriteBack = _wasFallbackDefaultRead && value && FallsBackByDefault;
             _wasFallbackDefaultRead = false;
             if (!isWriteBack)
                 GivenAllowGlobalFallback = value;
@@ -65,6 +66,7 @@ public sealed class MeshOptions
     /// </summary>
     /// <remarks>
     /// Only peers with the key can join the network, read its messages or learn its name. A mesh with a key is strict and unlisted by default.
+    /// A state directory that has been used with a key refuses a start without one.
     /// </remarks>
     public string? NetworkKey { get; set; }
 
@@ -76,7 +78,7 @@ public sealed class MeshOptions
 
     /// <summary>
     /// Whether the start fails unless <see cref="StatePath"/> belongs to a managed network or an <see cref="Invitation"/> is set. The default is
-    /// false. Set it for every member of a managed network: one that has lost its state directory would otherwise join an open network.
+    /// false. A member of a managed network starts only with one of the two options, so that losing its directory cannot open its network.
     /// </summary>
     public bool RequireManagedNetwork { get; set; }
 
@@ -246,9 +248,6 @@ public sealed class MeshOptions
     /// <summary>Whether the state directory remembers the network, and refuses another one.</summary>
     internal NetworkPin NetworkPin { get; set; }
 
-    /// <summary>Whether the network is "global" only because the room has that name.</summary>
-    internal bool IsGlobalByRoomName { get; set; }
-
     /// <summary>Whether null was assigned to <see cref="NetworkName"/>, which usually means that a configuration value is missing.</summary>
     internal bool WasNetworkNameNull { get; set; }
 
@@ -284,6 +283,8 @@ public sealed class MeshOptions
     internal string? GivenNetworkName { get; private set; }
 
     internal bool? GivenAllowGlobalFallback { get; set; }
+
+    private bool FallsBackByDefault => NetworkKey is null && RoomNetworkName is null;
 
     private void ValidateSharedStatePath()
     {

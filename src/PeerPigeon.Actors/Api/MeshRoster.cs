@@ -53,7 +53,8 @@ public sealed partial class MeshRoster
     private ManagedNetwork Network => _view.Managed ?? throw new MeshException(
         MeshErrors.NotManaged, $"'{_view.Status.OriginalNetworkName}' is not a managed network; create one with `pigeon init`");
 
-    /// <summary>Creates a managed network in a state directory, whose peer is its first admin. Start a mesh with that directory afterwards.</summary>
+    /// <summary>Creates a managed network in a state directory, whose peer is its first admin.</summary>
+    /// <remarks>Afterwards, start a mesh with that directory and <see cref="MeshOptions.RequireManagedNetwork"/>.</remarks>
     /// <param name="options">
     /// Needs <see cref="MeshOptions.StatePath"/>, <see cref="MeshOptions.NetworkName"/>, <see cref="MeshOptions.Name"/>, and a hub or LAN discovery.
     /// With a <see cref="MeshOptions.NetworkKey"/>, that private network becomes the managed one, and its documents stay readable.

@@ -27,7 +27,7 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
 
     private void OnLogged(LogEvent logged)
     {
-        if (logged.LogLevel() >= _minLevel && !IsLibraryOnlyAdvice(logged) && !IsShownAlready(logged)
+        if (logged.LogLevel() >= _minLevel && !IsShownAlready(logged)
             && (_minLevel < ActorLevel.WarningLevel || !IsClusterRetryNoise(logged)))
             Console.Error.WriteLine(
                 StderrLog.Line(
@@ -44,7 +44,4 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
     // Standard output reports it too, and on a terminal both lines would appear together.
     private static bool IsShownAlready(LogEvent logged) => !Console.IsErrorRedirected && !Console.IsOutputRedirected
         && ActorLogRecord.IdOf(logged) == MeshLog.PeerUnreachable.Id;
-
-    // This warning suggests an option in code. A CLI user has a flag instead, and already sees the current network.
-    private static bool IsLibraryOnlyAdvice(LogEvent logged) => ActorLogRecord.IdOf(logged) == MeshLog.FellBackUnasked.Id;
 }

@@ -203,7 +203,7 @@ internal static class JoinCommand
             HubToken = HubTokenFile.ReaderOf("join", parsed.GetValue(HubToken)),
             Network = parsed.GetValue(Network),
             Invitation = invitation,
-            RequiresManaged = parsed.GetValue(RequireManaged),
+            RequiresManaged = parsed.GetValue(RequireManaged) || parsed.GetValue(Network) is null,      // only a managed network needs no name
             IsManaged = isManaged,
             Expose = PortOptions.ReadExposed(parsed, isPrivate: isManaged || parsed.GetValue(Key) is not null),
             Forward = PortOptions.ReadForwarded(parsed),

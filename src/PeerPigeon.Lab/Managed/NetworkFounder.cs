@@ -23,7 +23,13 @@ internal static class NetworkFounder
         MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = network.Name.Value, Name = network.Admin.Name, LanDiscovery = true });
 
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddPeerPigeon(mesh => (mesh.StatePath, mesh.AutoConnect, mesh.LanDiscovery) = (state, false, false));
+        builder.Services.AddPeerPigeon(mesh =>
+        {
+            mesh.StatePath = state;
+            mesh.RequireManagedNetwork = true;
+            mesh.AutoConnect = false;
+            mesh.LanDiscovery = false;
+        });
         using IHost host = builder.Build();
         await host.StartAsync(stop);
         string subject = "the policy";

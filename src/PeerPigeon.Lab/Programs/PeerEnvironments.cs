@@ -40,6 +40,8 @@ internal sealed partial class PeerEnvironments
     /// <summary>The invitations to managed networks, by peer.</summary>
     public Dictionary<string, string> Invitations { get; } = new(StringComparer.Ordinal);
 
+    public bool IsManaged(LabPeer peer) => _plan.ManagedNetworks.Any(network => network.Name == peer.Network);
+
     public string StatePathOf(string peer) => Path.Combine(_directory, $"{peer}.state");
 
     /// <summary>A peer's current command and variables.</summary>
@@ -152,6 +154,7 @@ internal sealed partial class PeerEnvironments
             ("Name", peer.Name),
             ("StatePath", StatePathOf(peer.Name)),
             ("Invitation", Invitations.GetValueOrDefault(peer.Name)),
+            ("RequireManagedNetwork", IsManaged(peer) ? bool.TrueString : null),
             ("AllowGlobalFallback", peer.GivenOptions.HasFlag(LabPeerOptions.Strict) ? $"{!peer.IsStrict}" : null),
             ("MaxPeers", peer.GivenOptions.HasFlag(LabPeerOptions.MaxPeers) ? Text(peer.MaxPeers) : null),
             ("MinPeers", peer.MaxPeers == 1 ? "1" : null),

@@ -58,6 +58,7 @@ internal sealed class ManagedFleet
         ManagedMember member = new(_world, _checkers, new()
         {
             NetworkName = ScenarioContext.Name("chain"), NetworkKey = _key, Name = name, NodeType = type, StatePath = "state", Invitation = invitation,
+            RequireManagedNetwork = true,
             SignalingUrl = _world.Hub.Address, Buckets = ManagedMember.Buckets,
         });
         _checkers.Members.Add(member);

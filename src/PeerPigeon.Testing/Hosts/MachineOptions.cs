@@ -3,8 +3,8 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Applies a machine's disk and invitation to a program that sets its options in code, and so ignores the configuration.</summary>
-internal sealed class MachineOptions(string disk, string? statePath, string? invitation) : IPostConfigureOptions<MeshOptions>
+/// <summary>Applies a machine's disk and managed network to a program that sets its options in code, and so ignores the configuration.</summary>
+internal sealed class MachineOptions(string disk, string? statePath, string? invitation, bool requiresManaged) : IPostConfigureOptions<MeshOptions>
 {
     public void PostConfigure(string? name, MeshOptions options)
     {
@@ -13,6 +13,7 @@ internal sealed class MachineOptions(string disk, string? statePath, string? inv
         bool isDefault = string.IsNullOrEmpty(name);
         if (isDefault && !string.IsNullOrEmpty(invitation))
             options.Invitation = invitation;
+        options.RequireManagedNetwork |= isDefault && requiresManaged;
         if (options.StatePath?.StartsWith(disk + Path.DirectorySeparatorChar, StringComparison.Ordinal) == true)
             return;
 

@@ -15,6 +15,7 @@ namespace PeerPigeon.TestKit;
 public sealed class TestMachine
 {
     private const string HubKey = "PeerPigeon:SignalingUrl", NameKey = "PeerPigeon:Name", StatePathKey = "PeerPigeon:StatePath";
+    private const string RequireManagedKey = "PeerPigeon:RequireManagedNetwork";
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
     private readonly RealTimeWorld _world;
@@ -81,17 +82,21 @@ public sealed class TestMachine
 
     internal HostRun? Running => _run is { HasEnded: false, Started.IsCompleted: true } run ? run : null;
 
-    /// <summary>Before the first start, creates a managed network whose first admin is this machine.</summary>
+    /// <summary>Before the first start, creates a managed network whose first admin is this machine, and requires it in the settings.</summary>
     /// <remarks>Give each further machine an invitation from <see cref="MeshRoster"/> as <c>PeerPigeon:Invitation</c>.</remarks>
     /// <param name="network">The network's name.</param>
     /// <returns>The path of the recovery key.</returns>
-    public string CreateNetwork(string network) => MeshRoster.CreateNetwork(new MeshOptions
+    public string CreateNetwork(string network)
     {
-        NetworkName = network,
-        Name = Settings[NameKey],
-        SignalingUrl = new(Settings[HubKey]!),
-        StatePath = Settings[StatePathKey],
-    });
+        Settings[RequireManagedKey] = bool.TrueString;
+        return MeshRoster.CreateNetwork(new MeshOptions
+        {
+            NetworkName = network,
+            Name = Settings[NameKey],
+            SignalingUrl = new(Settings[HubKey]!),
+            StatePath = Settings[StatePathKey],
+        });
+    }
 
     /// <summary>Runs the entry point of a program, and completes when its host has started.</summary>
     /// <typeparam name="TProgram">Any type in the program's assembly, usually <c>Program</c>.</typeparam>
@@ -258,7 +263,8 @@ public sealed class TestMachine
     private void Register(HostRun run, IServiceCollection services)
     {
         run.Register(services);
-        services.AddSingleton<IPostConfigureOptions<MeshOptions>>(
-            new MachineOptions(Directory, _settings.GetValueOrDefault(StatePathKey), _settings.GetValueOrDefault("PeerPigeon:Invitation")));
+        bool requiresManaged = bool.TrueString.Equals(_settings.GetValueOrDefault(RequireManagedKey), StringComparison.OrdinalIgnoreCase);
+        services.AddSingleton<IPostConfigureOptions<MeshOptions>>(new MachineOptions(
+            Directory, _settings.GetValueOrDefault(StatePathKey), _settings.GetValueOrDefault("PeerPigeon:Invitation"), requiresManaged));
     }
 }

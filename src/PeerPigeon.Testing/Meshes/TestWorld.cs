@@ -218,6 +218,7 @@ public sealed class TestWorld : IDisposable
         if (recoveryKey is not null)
         {
             options.SignalingUrl = hub.Address;
+            options.RequireManagedNetwork = true;
             ManagedSetup.ValidateFounder(options);
             ManagedSetup.Create(options, state!.Roster, (key, recoveryKey, _keys), NewRandom(), Time.GetUtcNow());
         }

@@ -11,17 +11,16 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class HostDefaultsTests
 {
     [Theory]
-    [InlineData("""{ "NetworkName": null, "AllowGlobalFallback": false }""", 1)]
-    [InlineData("""{ "AllowGlobalFallback": false }""", 0)]
-    [InlineData("""{ "NetworkName": "global" }""", 0)]
-    public async Task Null_network_name_in_the_configuration_is_reported(string section, int warnings)
+    [InlineData("""{ "NetworkName": null }""")]
+    [InlineData("""{ "AllowGlobalFallback": false }""")]
+    public async Task Missing_network_name_in_the_configuration_stops_the_host(string section)
     {
         using MemoryStream json = new(Encoding.UTF8.GetBytes($$"""{ "PeerPigeon": {{section}} }"""));
         IConfiguration configuration = new ConfigurationBuilder().AddJsonStream(json).Build();
 
-        await using WarnedHost host = await WarnedHost.StartAsync(akka => akka.WithPeerPigeon(configuration));
+        Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => WarnedHost.StartAsync(akka => akka.WithPeerPigeon(configuration)));
 
-        Assert.Equal(warnings, host.Warnings.Count(line => line.StartsWith($"{MeshLog.NetworkNameNull.Id.Id}:", StringComparison.Ordinal)));
+        Assert.Contains("would join the public network", refused.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

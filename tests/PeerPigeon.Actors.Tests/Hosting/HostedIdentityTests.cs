@@ -1,11 +1,9 @@
-using Akka.Actor;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Peers that reuse an id, and the notice about the default fallback.</summary>
+/// <summary>Peers that reuse an id.</summary>
 [Trait("Tier", "Commit")]
 public sealed class HostedIdentityTests : IAsyncLifetime
 {
@@ -38,35 +36,5 @@ public sealed class HostedIdentityTests : IAsyncLifetime
         MeshStatusChanged error = await told.Task.WaitAsync(HangGuard);
         Assert.Equal(MeshErrors.KeyMissing, error.ErrorCode);
         Assert.Contains($"members know peer id {id} by its key", error.Message, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData(null, 1)]
-    [InlineData(true, 0)]
-    public async Task Mesh_without_an_explicit_fallback_option_logs_a_notice_on_its_first_fallback(bool? choice, int warnings)
-    {
-        IHost host = await _network.HostAsync(options => options.AutoConnect = false, fallback: choice);
-        List<string> warned = [];
-        ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
-        IActorRef listener = system.ActorOf(Props.Create(() => new Listener(warned)));
-        system.EventStream.Subscribe(listener, typeof(Akka.Event.Warning));
-        IPeerPigeonMesh mesh = Of(host);
-        var away = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        mesh.StatusChanged += (_, change) =>
-        {
-            if (change.Status.IsInFallbackMode)
-                away.TrySetResult();
-        };
-
-        await mesh.ConnectAsync();
-        await away.Task.WaitAsync(HangGuard);
-
-        await listener.GracefulStop(HangGuard, PoisonPill.Instance);
-        Assert.Equal(warnings, warned.Count(text => text.Contains("set AllowGlobalFallback = false", StringComparison.Ordinal)));
-    }
-
-    private sealed class Listener(List<string> heard) : UntypedActor
-    {
-        protected override void OnReceive(object message) => heard.Add($"{((Akka.Event.Warning)message).Message}");
     }
 }

@@ -329,7 +329,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
     public async Task Member_with_one_right_gets_what_that_right_allows(string right)
     {
         MeshRoster.CreateNetwork(new() { NetworkName = "team", Name = "shop", StatePath = StateOf("shop"), SignalingUrl = _network.Hub });
-        _shop = Of(await StartHostAsync("shop"));
+        _shop = Of(await StartHostAsync("shop", configure: options => options.RequireManagedNetwork = true));
         await _shop.Roster.SetPolicyAsync($$"""{ "roles": { "office": { "{{right}}": ["sales"] } } }""");
         string invitation = await _shop.Roster.InviteAsync("office", ["office"]);
         _office = await StartHostAsync(

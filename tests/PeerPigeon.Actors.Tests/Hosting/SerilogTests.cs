@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Logger.Serilog;
+using PeerPigeon.Hub;
 using Serilog;
 using Serilog.Core;
 using Serilog.Events;
@@ -20,13 +21,15 @@ public sealed class SerilogTests : ILogEventSink
         Log.Logger = new LoggerConfiguration().WriteTo.Sink(this).CreateLogger();
         using var system = ActorSystem.Create("logged", $"akka.loggers = [\"{typeof(SerilogLogger).AssemblyQualifiedName}\"]");
         using CancellationTokenSource guard = new(HostedNetwork.HangGuard);
+        await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
 
-        await using MeshHandle room = await MeshRegistry.For(system).OpenAsync("global", new MeshOptions(), guard.Token);
+        await using MeshHandle room = await MeshRegistry.For(system).OpenAsync("team ", new MeshOptions(), guard.Token);
+        await room.Mesh.ConnectAsync(new Uri(hub.Urls[0]), guard.Token);
         LogEvent logged = await _events.Reader.ReadAllAsync(guard.Token).FirstAsync(one => one.Level == LogEventLevel.Warning, guard.Token);
 
-        Assert.Equal(new ScalarValue(MeshLog.RoomInGlobal.Id.Id), logged.Properties["EventId"]);
-        Assert.Equal(new ScalarValue(nameof(MeshLog.RoomInGlobal)), logged.Properties["EventName"]);
-        Assert.Equal(new ScalarValue("global"), logged.Properties["Room"]);
+        Assert.Equal(new ScalarValue(MeshLog.NameMistakable.Id.Id), logged.Properties["EventId"]);
+        Assert.Equal(new ScalarValue(nameof(MeshLog.NameMistakable)), logged.Properties["EventName"]);
+        Assert.Equal(new ScalarValue("team "), logged.Properties["Room"]);
         Assert.DoesNotContain(logged.Properties.Keys, name => name.StartsWith("__", StringComparison.Ordinal));
     }
 }

@@ -24,7 +24,7 @@ public sealed class StateDirectoryTests : IDisposable
     [Trait("Tier", "Commit")]
     public async Task Last_fallback_choice_is_kept_until_an_option_overrides_it(bool? option, bool expected)
     {
-        await RunAsync(_ => { }, mesh =>
+        await RunAsync(mesh => mesh.NetworkName = "gaming", mesh =>
         {
             mesh.SetAllowGlobalFallback(allow: false);
             return Task.CompletedTask;

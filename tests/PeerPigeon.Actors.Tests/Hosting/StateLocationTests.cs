@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
@@ -35,6 +36,18 @@ public sealed class StateLocationTests : IDisposable
         PeerState.Open(earlier).Dispose();
 
         Assert.Equal(earlier, StateLocation.Find(written, App, _root).Used);
+    }
+
+    [Theory, InlineData("wwwroot/mesh", true), InlineData("wwwroot-state", false)]
+    public async Task Path_in_the_web_root_is_refused_before_a_key_is_written(string path, bool isRefused)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = _root });
+        builder.Services.AddPeerPigeon(mesh => mesh.StatePath = path);
+        await using WebApplication app = builder.Build();
+
+        Exception? error = Record.Exception(app.Services.GetRequiredService<IPeerPigeonMesh>);
+
+        Assert.Equal((isRefused, !isRefused), (error is ValidationException, Directory.Exists(Path.Combine(_root, path))));
     }
 
     [Fact]

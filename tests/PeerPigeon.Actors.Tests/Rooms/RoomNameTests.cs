@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.TestKit;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
@@ -8,49 +7,33 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class RoomNameTests : IDisposable
 {
     private readonly TestWorld _world = new(seed: 1, "akka { loggers = [], stdout-loglevel = OFF }");
-    private readonly RecordedWarnings _warnings;
     private readonly MeshRegistry _registry;
 
-    public RoomNameTests()
-    {
-        _warnings = new RecordedWarnings(_world);
-        _registry = _world.AddService().Registry;
-    }
+    public RoomNameTests() => _registry = _world.AddService().Registry;
 
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void Isolated_room_named_global_is_refused()
+    public void Lone_room_stays_home_unless_it_allows_the_fallback()
     {
-        MeshOptions[] isolated = [new() { AllowGlobalFallback = false }, new() { NetworkKey = NetworkKey.Create().ToText() }];
+        IPeerPigeonMesh strict = Open("acme", new MeshOptions()).Mesh;
+        IPeerPigeonMesh lobby = Open("lobby", new MeshOptions { AllowGlobalFallback = true }).Mesh;
 
-        Assert.All(isolated, options => Assert.Contains(
-            "set MeshOptions.NetworkName", Assert.Throws<ValidationException>(() => Open("global", options)).Message, StringComparison.Ordinal));
-        Assert.Empty(_world.Peers);
-    }
+        _world.Advance(TimeSpan.FromSeconds(60));
 
-    [Fact]
-    public void Room_named_global_with_default_options_warns_and_cannot_be_isolated_later()
-    {
-        IPeerPigeonMesh mesh = Open("global", new MeshOptions()).Mesh;
-
-        Assert.True(mesh.NetworkName.IsGlobal);
-        Assert.StartsWith("[global] ", Assert.Single(_warnings.Of(MeshLog.RoomInGlobal)), StringComparison.Ordinal);
-        Assert.Equal(MeshErrors.BadNetworkName, Assert.Throws<MeshException>(() => mesh.SetAllowGlobalFallback(false)).Code);
+        Assert.Equal((false, true), (strict.IsUsingGlobalFallback, lobby.IsUsingGlobalFallback));
     }
 
     [Theory, InlineData("global", "global"), InlineData("global", "team-global"), InlineData("tenant:42", "tenant-42")]
-    public void Explicit_network_name_is_used_without_a_warning(string room, string network)
+    public void Explicit_network_name_is_used(string room, string network)
     {
-        IPeerPigeonMesh mesh = Open(room, new MeshOptions { NetworkName = network, AllowGlobalFallback = false }).Mesh;
-        mesh.SetAllowGlobalFallback(false);
+        IPeerPigeonMesh mesh = Open(room, new MeshOptions { NetworkName = network }).Mesh;
 
         Assert.Equal(network, mesh.NetworkName.Value);
-        Assert.Empty(_warnings.Of(MeshLog.RoomInGlobal));
     }
 
     [Fact]
-    public void Name_that_no_network_can_have_is_explained() => Assert.All(["tenant:42", new string('x', 65), "pigeonhub-mesh", " "], room =>
+    public void Unusable_name_is_refused() => Assert.All(["tenant:42", new string('x', 65), "pigeonhub-mesh", " ", "global"], room =>
     {
         ValidationException error = Assert.Throws<ValidationException>(() => Open(room, new MeshOptions()));
 
@@ -58,13 +41,12 @@ public sealed class RoomNameTests : IDisposable
     });
 
     [Fact]
-    public void Null_network_name_is_reported_unless_the_room_supplies_one()
+    public void Null_network_name_is_refused_unless_the_room_supplies_one()
     {
-        Open("team", new MeshOptions { NetworkName = null! });
-        Assert.Empty(_warnings.Of(MeshLog.NetworkNameNull));
+        MeshOptions options = new() { NetworkName = null! };
 
-        _world.Run(() => PeerPigeonMesh.OpenAsync(new MeshOptions { NetworkName = null! }, _world.System));
-        Assert.Contains("'global'", Assert.Single(_warnings.Of(MeshLog.NetworkNameNull)), StringComparison.Ordinal);
+        Assert.Equal("team", Open("team", options).Mesh.NetworkName.Value);
+        Assert.Throws<ValidationException>(() => _world.Run(() => PeerPigeonMesh.OpenAsync(options, _world.System)));
     }
 
     private MeshHandle Open(string name, MeshOptions options) => _world.Run(() => _registry.OpenAsync(name, options));

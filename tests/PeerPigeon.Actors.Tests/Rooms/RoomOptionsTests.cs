@@ -68,17 +68,14 @@ public sealed class RoomOptionsTests
     }
 
     [Fact]
-    public async Task Room_named_global_is_refused_if_its_defaults_or_its_state_forbid_the_fallback()
+    public async Task Section_can_allow_the_fallback_of_all_rooms()
     {
-        IConfiguration section = Section(("AllowGlobalFallback", "false"));
-        await using RoomService strict = await RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(section));
-        await Assert.ThrowsAsync<ValidationException>(() => strict.Registry.OpenAsync("global", new MeshOptions()));
+        IConfiguration section = Section(("AllowGlobalFallback", "true"));
+        await using RoomService service = await RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(section));
 
-        await using RoomService service = await RoomService.StartAsync();
-        MeshOptions withState = new() { StatePath = service.Directory };
-        await using (MeshHandle earlier = await service.Registry.OpenAsync("team", withState))
-            earlier.Mesh.SetAllowGlobalFallback(false);
-        await Assert.ThrowsAsync<ValidationException>(() => service.Registry.OpenAsync("global", withState));
+        MeshHandle room = await service.Registry.OpenAsync("lobby", new MeshOptions());
+
+        Assert.True(room.Mesh.GetStatus().AllowGlobalFallback);
     }
 
     [Fact]

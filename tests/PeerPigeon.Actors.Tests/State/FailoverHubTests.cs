@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 
@@ -34,8 +35,11 @@ public sealed class FailoverHubTests : IDisposable
         Assert.Equal([Saved, Spare], EffectiveMeshOptions.WithSavedHub(OptionsOf(first: null, [Spare]), saved).Hubs.ToArray());
     }
 
-    private MeshOptions OptionsOf(Uri? first, Uri[] others) =>
-        new() { StatePath = _state.FullName, SignalingUrl = first, SignalingUrls = others, AddsToSavedHubs = true };
+    private MeshOptions OptionsOf(Uri? first, Uri[] others) => new()
+    {
+        StatePath = _state.FullName, SignalingUrl = first, SignalingUrls = others, AddsToSavedHubs = true,
+        RequireManagedNetwork = RosterFiles.ExistIn(_state.FullName),
+    };
 
     private T Open<T>(Func<IPeerPigeonMesh, T> read, Uri? first, params Uri[] others)
     {

@@ -42,7 +42,7 @@ public sealed class PreferenceWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_values_that_a_hub_accepted_are_remembered()
+    public async Task Attempt_to_connect_is_not_remembered()
     {
         using PeerState state = PeerState.Open(_directory);
         PreferenceWriter keeper = new(state, TimeProvider.System.GetUtcNow, []);

@@ -128,7 +128,8 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
         string state = Path.Combine(_state.Path, "admin");
         MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = "chain", Name = "office", SignalingUrl = new(_peers.Host.Url) });
         await using ApiHost admin = await ApiHost.StartAsync(
-            services => services.AddAkka("admin", akka => akka.WithPeerPigeon(mesh => mesh.StatePath = state)), routes => routes.MapPeerPigeonApi());
+            services => services.AddAkka("admin", akka => akka.WithPeerPigeon(mesh => (mesh.StatePath, mesh.RequireManagedNetwork) = (state, true))),
+            routes => routes.MapPeerPigeonApi());
 
         await admin.SendAsync("GET", "/api/queue", 200);
         await admin.SendAsync("POST", "/api/queue/unsubscribe", 401, """{"subscriber":"billing"}""");

@@ -43,7 +43,7 @@ public sealed class StateFaultTests : IDisposable
 
         Assert.Contains("records.db' is missing", Assert.Single(restarted.First.GetStatus().StorageLosses), StringComparison.Ordinal);
 
-        static void Offline(MeshOptions mesh) => (mesh.AutoConnect, mesh.LanDiscovery) = (false, false);
+        void Offline(MeshOptions mesh) => (mesh.AutoConnect, mesh.LanDiscovery, mesh.RequireManagedNetwork) = (false, false, isManaged);
     }
 
     private bool? ReadSavedChoice() =>

@@ -142,7 +142,7 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
             string state = Path.Combine(_directory, "office");
             MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = "chain", Name = "office", SignalingUrl = new(_hub.Urls[0]) });
             HostApplicationBuilder office = Host.CreateEmptyApplicationBuilder(new());
-            office.Services.AddPeerPigeon(mesh => mesh.StatePath = state);
+            office.Services.AddPeerPigeon(mesh => (mesh.StatePath, mesh.RequireManagedNetwork) = (state, true));
             office.Services.AddHttpClient("shops").UseMesh("api");
             office.Services.AddHttpClient("any shop").UseMesh("api", To.Role("shop"));
             await (_office = office.Build()).StartAsync();

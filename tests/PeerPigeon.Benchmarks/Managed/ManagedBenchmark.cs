@@ -83,7 +83,7 @@ internal static class ManagedBenchmark
         List<IHost> hosts = [];
         try
         {
-            IPeerPigeonMesh admin = await StartAsync(mesh => mesh.StatePath = office);
+            IPeerPigeonMesh admin = await StartAsync(mesh => (mesh.StatePath, mesh.RequireManagedNetwork) = (office, true));
             await admin.Roster.SetPolicyAsync(Policy);
             string invitation = await admin.Roster.InviteAsync("shop-1", ["shop"]);
             IPeerPigeonMesh shop = await StartAsync(mesh => (mesh.StatePath, mesh.Invitation) = (Path.Combine(directory, "shop"), invitation));

@@ -400,7 +400,11 @@ public sealed class BackupVerbTests : IDisposable
             services => services.AddAkka("test", akka => akka
                 .AddHocon(HoconConfig.Parse("peerpigeon.links = [direct], akka { loglevel = OFF, stdout-loglevel = OFF }"), HoconAddMode.Prepend)
                 .AddHocon(HoconConfig.Parse("peerpigeon.storage.catch-up-timeout = 1 s"), HoconAddMode.Prepend)      // delivery waits for it
-                .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.StatePath, mesh.AutoConnect) = ("gaming", state, false))),
+                .WithPeerPigeon(mesh =>
+                {
+                    (mesh.NetworkName, mesh.StatePath, mesh.AutoConnect) = ("gaming", state, false);
+                    mesh.RequireManagedNetwork = mesh.IsManaged;
+                })),
             endpoints => endpoints.MapPeerPigeonApi(new() { Token = token }));
         host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
         return host;

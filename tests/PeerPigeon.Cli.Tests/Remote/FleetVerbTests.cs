@@ -30,7 +30,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
             static host => host.MapPeerPigeonHub(HubEndpointExtensions.AnyPath));
         _hosts.Add(_hub);
         MeshRoster.CreateNetwork(new() { StatePath = PathOf("office"), NetworkName = "chain", Name = "office", SignalingUrl = new(_hub.Url) });
-        _office = await StartAsync("office", static mesh => mesh.NodeType = NodeType.Server);
+        _office = await StartAsync("office", static mesh => (mesh.NodeType, mesh.RequireManagedNetwork) = (NodeType.Server, true));
         (_shop, _closed) = (await AdmitAsync("shop-1"), await AdmitAsync("shop-2"));
     }
 

@@ -60,6 +60,7 @@ internal sealed class DashboardRig : IAsyncDisposable
         builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
         {
             (mesh.NetworkName, mesh.NetworkKey, mesh.StatePath) = (network, key, statePath);
+            mesh.RequireManagedNetwork = statePath is not null && File.Exists(Path.Combine(statePath, "network.json"));
             mesh.SignalingUrl = SocketOf(hub.Urls[0]);
         }));
         builder.Services.AddSingleton(time ?? TimeProvider.System).AddPeerPigeonDashboard(configure);

@@ -99,17 +99,6 @@ public sealed class PublishedStateTests(Feed feed)
     }
 
     [Fact]
-    public async Task State_in_the_web_root_is_reported()
-    {
-        const string Report = "is in the web root";
-        string assembly = await feed.BuildAsync("web-root", Web, [Program], ("PeerPigeon.Actors", null));
-        string directory = Path.GetDirectoryName(assembly)!;
-
-        Assert.Contains(Report, await Feed.DotnetAsync(directory, assembly, "--state", "wwwroot/mesh"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Report, await Feed.DotnetAsync(directory, assembly, "--state", "wwwroot-state"), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Clean_keeps_a_copied_key_that_is_in_use()
     {
         string[] withoutTargets = ["-c", "Release", "-p:ExcludeRestorePackageImports=true"];

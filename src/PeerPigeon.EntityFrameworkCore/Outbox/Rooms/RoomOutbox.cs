@@ -160,7 +160,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     private string? FindRefusal(NetworkName home)
     {
-        if (home.IsGlobal && (Peer.IsGlobalByRoomName || !Peer.IsNetworkConfigured))
+        if (home.IsGlobal && !Peer.IsNetworkConfigured)
             return $"the outbox of the room '{Name}' does not send to the public network 'global' by default; set the room's NetworkName";
         return _registration is { Record.Kind: var former } && former > NetworkKinds.Of(Peer, home) ? DescribeLostKey(former, home) : null;
     }

@@ -87,12 +87,17 @@ internal static class Machines
         }
     }
 
+    // A member of a managed network starts only with this option or an invitation. The section cannot have it, because rooms share that.
+    private static void RequireStoredManagedNetwork(MeshOptions mesh) =>
+        mesh.RequireManagedNetwork |= mesh.StatePath is { } state && File.Exists(Path.Combine(state, "network.json"));
+
     private static async Task<IPeerPigeonMesh> StartHostAsync(TestMachine machine, Action<IServiceCollection>? addServices)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         machine.Attach(builder);
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRouting().AddSingleton(machine.Time).AddPeerPigeon().AddMeshes(builder.Configuration);
+        builder.Services.PostConfigureAll<MeshOptions>(RequireStoredManagedNetwork);
         addServices?.Invoke(builder.Services);
         WebApplication app = builder.Build();
         app.MapPeerPigeonApi(new() { Token = Token });

@@ -38,26 +38,6 @@ public static class MeshLog
         "A commit can include the private keys in the state directory '{Directory}'; move the state to a directory of its own, "
         + "or add these patterns to the .gitignore there, one on each line: {Patterns}");
 
-    /// <summary>The state directory is in the folder from which the host serves static files.</summary>
-    /// <remarks>Move the directory while the peer is stopped. If others could reach the server, replace the key.</remarks>
-    public static readonly LogLine StateInWebRoot = new(
-        new EventId(1025, nameof(StateInWebRoot)), LogLevel.ErrorLevel,
-        "The state directory '{Directory}' is in the web root, so static files can serve this peer's private key to anyone; "
-        + "move it and update StatePath (docs/operate/state.md)");
-
-    /// <summary>A room without a network name is called "global", and is therefore in the public network.</summary>
-    /// <remarks>Set `MeshOptions.NetworkName`. If users choose the names of rooms, add a prefix.</remarks>
-    public static readonly LogLine RoomInGlobal = new(
-        new EventId(1028, nameof(RoomInGlobal)), LogLevel.WarningLevel,
-        "This room's name selects the public network 'global', where anyone at the hub can read its messages and shared data; "
-        + "set MeshOptions.NetworkName to a name of its own, or to 'global' to confirm it");
-
-    /// <summary>The configuration or the program set the network's name to null, so the default applies.</summary>
-    /// <remarks>Supply the missing value.</remarks>
-    public static readonly LogLine NetworkNameNull = new(
-        new EventId(1029, nameof(NetworkNameNull)), LogLevel.WarningLevel,
-        "NetworkName is set to null, so this peer uses the network '{Network}'; name the network, or set it to 'global' for the public one");
-
     /// <summary>With ShareStatePath, this replica has taken the first free state directory.</summary>
     public static readonly LogLine StateDirectoryTaken = new(
         new EventId(1030, nameof(StateDirectoryTaken)), LogLevel.InfoLevel, "This replica uses the state directory '{Directory}'");
@@ -144,14 +124,6 @@ public static class MeshLog
     /// <remarks>Fix the action; the event includes its exception.</remarks>
     public static readonly LogLine ScheduledActionThrew = new(
         new EventId(1006, nameof(ScheduledActionThrew)), LogLevel.ErrorLevel, "An action that was scheduled with the actor system threw");
-
-    /// <summary>A mesh fell back to the global network, and its host had not configured whether it may.</summary>
-    /// <remarks>Set <c>AllowGlobalFallback</c> explicitly.</remarks>
-    public static readonly LogLine FellBackUnasked = new(
-        new EventId(1202, nameof(FellBackUnasked)),
-        LogLevel.WarningLevel,
-        "Network '{Home}' is empty, so this service's broadcasts, direct messages and records now go to the peers in 'global'; "
-        + "set AllowGlobalFallback = false to prevent this, or true to allow it");
 
     /// <summary>The WebRTC stack reported a problem, such as a failing STUN or TURN server, or a fixed port that another mesh has.</summary>
     /// <remarks>Check the server or port that the message names.</remarks>
@@ -567,12 +539,6 @@ public static class MeshLog
     /// <remarks>None if that was intended. Otherwise remove the admin.</remarks>
     public static readonly LogLine RemoteChange = new(new EventId(1808, nameof(RemoteChange)), LogLevel.WarningLevel, "Admin {Admin} has {Change}");
 
-    /// <summary>The options of a managed network's member name the network, have no invitation, and do not require a managed one.</summary>
-    /// <remarks>Only the state directory then says that the network is managed.</remarks>
-    public static readonly LogLine ManagedNetworkNamed = new(
-        new EventId(1809, nameof(ManagedNetworkNamed)), LogLevel.WarningLevel,
-        "Without its state directory, this member would join an unmanaged network '{Network}'; set RequireManagedNetwork (--require-managed)");
-
     /// <summary>A byte stream was refused, or a connection of an exposed or forwarded port has failed; logged at a limited rate.</summary>
     /// <remarks>The reason names the remedy.</remarks>
     public static readonly LogLine ConnectionFailed = new(
@@ -589,10 +555,10 @@ public static class MeshLog
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
-        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
-        RoomInGlobal, NetworkNameNull, StateDirectoryTaken, MessagesStranded, StateDirectoryDrained,
+        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, RoomClosed, RoomCloseTimedOut,
+        StateDirectoryTaken, MessagesStranded, StateDirectoryDrained,
         RoomSourceFailed, RoomSourceRecovered, RoomNotOpened, RoomRecovered, RoomOptionsRefused, RoomKeyRotated, RoomsNotReady,
-        WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
+        WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
@@ -606,7 +572,7 @@ public static class MeshLog
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
         AttributeIgnored, SerializerNotJson, MemberOmitted,
         WorkSplitBetweenGroups, SubscriberRegistered, SubscriberDeleted, EventsDiscarded,
-        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange, ManagedNetworkNamed,
+        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange,
         ConnectionFailed, ExposedWithoutState,
     ];
 }

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>A network that this directory's peer was in.</summary>
 /// <param name="Name">The home network.</param>
-/// <param name="LastUsed">When a hub last accepted the peer there.</param>
+/// <param name="LastUsed">When the network was last chosen, or a hub accepted the peer there.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreferredNetwork(NetworkName Name, DateTimeOffset LastUsed);
 
@@ -49,15 +50,18 @@ public sealed record PeerPreferences
     /// <summary>For a room from the application's list, the name by which hubs know its network.</summary>
     internal string? RoomNetwork { get; init; }
 
+    /// <summary>The strongest protection that the directory has been used with.</summary>
+    internal NetworkProtection Protection { get; init; }
+
     /// <summary>Records the id that the directory is used with from now on.</summary>
     public PeerPreferences WithId(PeerId id) => this with { Ids = Newest(id, Ids.Where(old => !old.SameBytes(id)), MostFormerIds + 1) };
 
     /// <summary>Records whether fallback to the global network is allowed.</summary>
     public PeerPreferences WithFallback(bool allow) => this with { AllowGlobalFallback = allow };
 
-    /// <summary>A hub accepted the peer.</summary>
+    /// <summary>The peer has chosen a network, or a hub has accepted it.</summary>
     /// <param name="network">Its home network.</param>
-    /// <param name="hub">The hub.</param>
+    /// <param name="hub">The hub, if any.</param>
     /// <param name="now">The time.</param>
     public PeerPreferences WithUse(NetworkName network, Uri? hub, DateTimeOffset now) => this with
     {
@@ -89,6 +93,8 @@ public sealed record PeerPreferences
             file["hasRecords"] = true;
         if (RoomNetwork is not null)
             file["roomNetwork"] = RoomNetwork;
+        if (Protection != NetworkProtection.None)
+            file["protection"] = Protection == NetworkProtection.Key ? "key" : "secret";
         if (AllowGlobalFallback is { } allow)
             file["allowGlobalFallback"] = allow;
         return RawJson.From(file).Utf8;
@@ -112,6 +118,12 @@ public sealed record PeerPreferences
             Hubs = List(file, "hubs", MostHubs, ReadHub),
             HasRecords = file["hasRecords"] is JValue { Value: true },
             RoomNetwork = (file["roomNetwork"] as JValue)?.Value as string,
+            Protection = file["protection"] switch
+            {
+                null => NetworkProtection.None,
+                JValue { Value: "secret" } => NetworkProtection.Secret,
+                _ => NetworkProtection.Key,      // also for a damaged value, which must not open the network
+            },
             AllowGlobalFallback = file["allowGlobalFallback"] switch
             {
                 // A changed byte in the field's name leaves valid JSON, which must not enable fallback.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Internal.Base.State;
@@ -45,11 +46,17 @@ internal sealed class PreferenceWriter
     /// <summary>Records the application's choice about fallback.</summary>
     public void OnFallbackChosen(bool allow) => Change(before => before.WithFallback(allow));
 
-    /// <summary>Records that the record file exists. It completes as <see cref="FlushAsync"/> does.</summary>
-    public Task SaveHasRecordsAsync()
+    /// <summary>Records the home network that the application has chosen, also while no hub can be reached.</summary>
+    public void OnNetworkChosen(NetworkName network) => Change(before => before.WithUse(network, hub: null, _clock()));
+
+    /// <summary>Records how the mesh has started, and that the record file exists. It completes as <see cref="FlushAsync"/> does.</summary>
+    /// <param name="named">The home network, if the options name one.</param>
+    public Task SaveStartAsync(NetworkName? named, NetworkProtection protection)
     {
-        if (!Preferences.HasRecords)
-            Change(before => before with { HasRecords = true });
+        if (!Preferences.HasRecords || Preferences.Protection != protection)
+            Change(before => before with { HasRecords = true, Protection = protection });
+        if (named is { IsPrivate: false } network && Preferences.Networks.FirstOrDefault()?.Name != network)
+            OnNetworkChosen(network);
         return FlushAsync();
     }
 

@@ -8,7 +8,6 @@ using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
@@ -148,14 +147,8 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>The preferences saved in the state directory; empty if there is none.</summary>
     internal PeerPreferences Preferences => _preferenceWriter?.Preferences ?? PeerPreferences.Empty;
 
-    /// <summary>Whether the application has explicitly allowed or forbidden fallback.</summary>
-    internal bool IsFallbackChosen { get; set; }
-
     /// <summary>Whether the options or a managed network's profile name the home network.</summary>
     internal bool IsNetworkConfigured { get; init; } = true;
-
-    /// <inheritdoc cref="MeshOptions.IsGlobalByRoomName" />
-    internal bool IsGlobalByRoomName { get; init; }
 
     internal Task<IActorRef> Actor => _calls.WhenStarted();
 
@@ -248,6 +241,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             if (_isActive || _view.Status.IsActive)
                 throw new MeshException(
                     MeshErrors.ConnectedAlready, $"cannot move from network '{NetworkName}' to '{network}' while connected; disconnect first");
+            _preferenceWriter?.OnNetworkChosen(network);
             _calls.Tell(new MeshProtocol.ChangeNetwork(network) { Number = _view.Overlay.AddPendingChange(before => before.With(network)) });
         }
     }
@@ -255,10 +249,6 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <inheritdoc />
     public void SetAllowGlobalFallback(bool allow)
     {
-        if (!allow && IsGlobalByRoomName && OriginalNetworkName.IsGlobal)
-            throw new MeshException(MeshErrors.BadNetworkName, EffectiveMeshOptions.IsolatedRoomInGlobal);
-
-        IsFallbackChosen = true;
         _preferenceWriter?.OnFallbackChosen(allow);
         lock (_gate)
             _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.Overlay.AddPendingChange(before => before.With(allow)) });

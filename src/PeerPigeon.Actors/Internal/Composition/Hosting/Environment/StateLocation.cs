@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using Akka.Event;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,7 +14,7 @@ internal static class StateLocation
 {
     /// <param name="options">The options, whose path is replaced.</param>
     /// <param name="services">The host's services; without them, a relative path starts at the current directory.</param>
-    /// <returns>Logs a warning if an earlier location is kept, or if the path is in the web root.</returns>
+    /// <returns>Logs a warning if an earlier location is kept.</returns>
     public static Action<ILoggingAdapter>? Resolve(MeshOptions options, IServiceProvider? services)
     {
         if (options.StatePath is not { } written || UserPath.ValidateDirectory(written) is not null)
@@ -22,13 +23,19 @@ internal static class StateLocation
         string? contentRoot = services?.GetService<IHostEnvironment>()?.ContentRootPath;
         (string used, string intended) = Find(written, contentRoot, WorkingDirectory.Find());
         options.StatePath = used;
-        return log =>
-        {
-            if (used != intended)
-                MeshLog.StateKeptInPlace.To(log, used, intended);
-            if (services?.GetService<IWebHostEnvironment>() is { } web && IsInWebRoot(used, web))
-                MeshLog.StateInWebRoot.To(log, used);
-        };
+        return used == intended ? null : log => MeshLog.StateKeptInPlace.To(log, used, intended);
+    }
+
+    /// <summary>Refuses a resolved path from which static files could serve the peer's keys.</summary>
+    /// <exception cref="ValidationException">The path is in the host's web root.</exception>
+    public static void RequireOutsideWebRoot(string? directory, IServiceProvider? services)
+    {
+        IWebHostEnvironment? web = services?.GetService<IWebHostEnvironment>();
+        if (web is null || !Path.IsPathFullyQualified(directory ?? "") || !IsInWebRoot(directory!, web))
+            return;
+        throw new ValidationException(
+            $"StatePath '{directory}' is in the web root, so static files could serve this peer's private key to anyone; "
+            + "move the directory, and replace the key if others could reach the server (docs/operate/state.md)");
     }
 
     /// <summary>Warns if other users, a build or git can get at the files in a state directory.</summary>

@@ -12,6 +12,7 @@ using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -64,12 +65,7 @@ internal sealed partial class MeshHost
             _view.StatusNoted += _preferences.OnStatus;
         }
 
-        Mesh = new PeerPigeonMesh(_view, _preferences)
-        {
-            IsFallbackChosen = peer.IsFallbackChosen,
-            IsNetworkConfigured = Options.GivenNetworkName is not null,
-            IsGlobalByRoomName = Options.IsGlobalByRoomName,
-        };
+        Mesh = new PeerPigeonMesh(_view, _preferences) { IsNetworkConfigured = Options.GivenNetworkName is not null };
     }
 
     /// <summary>The public API. Calls that are made before the start wait for it.</summary>
@@ -90,6 +86,7 @@ internal sealed partial class MeshHost
     public static MeshHost Create(MeshOptions options, IServiceProvider? services = null, string? room = null)
     {
         Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
+        StateLocation.RequireOutsideWebRoot(options.StatePath, services);
         options.EnableDetailedErrors ??= services?.GetService<IHostEnvironment>()?.IsDevelopment();
         MeshHost host = CreateIn(MachineEnvironment.Instance, options, room);
         host._warnOfLocation = warnOfLocation;
@@ -127,7 +124,6 @@ internal sealed partial class MeshHost
             MeshSettings settings = ApplySettings(system);
             if (settings.Messaging.HostHandlers > 0)
                 JoinTurns(_environment.GetTurns(system, settings.Messaging.HostHandlers));
-            NetworkWarnings.Watch(_peer, Mesh, _log);
             // The name of a stopped actor is not free at once, and a room may reopen with the same id.
             PubSub = new MeshPubSub(system, Mesh, _room is null ? $"pigeon-mediator-{Mesh.PeerId}" : null, _room);
             _context = await OpenResourcesAsync(system, settings);
@@ -228,7 +224,10 @@ internal sealed partial class MeshHost
         _resources = new MeshResources(_peer, Mesh, _environment, _clock!, _log);
         MeshPorts ports = await _resources.OpenAsync(system, settings, _room);
         if (_preferences is not null)
-            await _preferences.SaveHasRecordsAsync();
+        {
+            NetworkName? named = Mesh.IsNetworkConfigured ? Mesh.OriginalNetworkName : default(NetworkName?);
+            await _preferences.SaveStartAsync(named, MissingOptions.ProtectionOf(Options));
+        }
 
         return new MeshContext(Mesh.PeerId, ports, settings, Counters)
         {

@@ -24,12 +24,10 @@ internal sealed class PeerSetup
         if (Managed is null)
             options = EffectiveMeshOptions.WithSavedHub(options, Saved);
         Options = EffectiveMeshOptions.WithDefaultHub(options, environment.DefaultHub);
-        EffectiveMeshOptions.RequireKnownNetwork(Options, state?.Preferences);
         Choices = EffectiveMeshOptions.Of(Options, Saved);
-
-        bool namesNetwork = given is { GivenNetworkName: not null, RequireManagedNetwork: false } && string.IsNullOrWhiteSpace(given.Invitation);
-        NamesUnmanagedNetwork = namesNetwork && Managed is not null;
-        IsFallbackChosen = Options.GivenAllowGlobalFallback is not null || Saved.AllowGlobalFallback is not null;
+        MissingOptions.RequireName(Options, Choices.Network, state?.Preferences);
+        if (Managed is not null)
+            MissingOptions.RequireManagedOption(Options);
     }
 
     public PeerId Id { get; }
@@ -48,16 +46,13 @@ internal sealed class PeerSetup
     /// <summary>Null unless the home network is managed.</summary>
     public ManagedNetwork? Managed { get; }
 
-    /// <summary>Whether the options of this member of a managed network would, without its state directory, select an unmanaged one.</summary>
-    public bool NamesUnmanagedNetwork { get; }
-
-    /// <summary>Whether the options or an earlier run have explicitly allowed or forbidden fallback.</summary>
-    public bool IsFallbackChosen { get; }
-
     /// <inheritdoc cref="PeerState.FormerIds" />
     public ImmutableSortedSet<PeerId> FormerIds => State is null ? [] : Saved.FormerIds(Id, State.Key.Id);
 
     private PeerPreferences Saved => State?.Preferences.Preferences ?? PeerPreferences.Empty;
+
+    // A managed network's directory has its own record of the network.
+    private bool MovesPin => Options.NetworkPin != NetworkPin.None && Managed is null && Saved.RoomNetwork != Choices.Network.WireName;
 
     /// <summary>Validates the options, and locks and reads the state directory.</summary>
     /// <exception cref="ValidationException">An option is invalid, or contradicts the state directory.</exception>
@@ -77,6 +72,8 @@ internal sealed class PeerSetup
         try
         {
             PeerSetup peer = new(state?.ApplyTo(options) ?? options, state, environment);
+            peer.RequirePinnedNetwork();
+            MissingOptions.RequireProtection(peer.Options, peer.Saved);
             peer.PinNetwork();
             peer.SaveId();
             return peer;
@@ -107,15 +104,16 @@ internal sealed class PeerSetup
         Hub = new(Connected: false, hub, HomeCount: null),
     };
 
-    // A managed network's directory has its own record of the network.
+    private void RequirePinnedNetwork()
+    {
+        if (MovesPin && Options.NetworkPin == NetworkPin.Keep && Saved.RoomNetwork is not null)
+            throw new OtherNetworkException();
+    }
+
     private void PinNetwork()
     {
-        string network = Choices.Network.WireName;
-        if (Options.NetworkPin == NetworkPin.None || Managed is not null || Saved.RoomNetwork == network)
-            return;
-        if (Options.NetworkPin == NetworkPin.Keep && Saved.RoomNetwork is not null)
-            throw new OtherNetworkException();
-        State?.Preferences.Save(Saved.WithId(Id) with { RoomNetwork = network });
+        if (MovesPin)
+            State?.Preferences.Save(Saved.WithId(Id) with { RoomNetwork = Choices.Network.WireName });
     }
 
     // The id is saved before any other peer learns it.

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -10,9 +9,6 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 /// </summary>
 internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGlobalFallback, Uri? Hub)
 {
-    public const string IsolatedRoomInGlobal = "the room 'global' has no NetworkName, so its name selects the public network 'global', where "
-        + "forbidding the fallback isolates nothing; set MeshOptions.NetworkName to a name of its own, or to 'global' if the public network is meant";
-
     /// <exception cref="ValidationException">An option is invalid.</exception>
     public static EffectiveMeshOptions Of(MeshOptions options, PeerPreferences saved)
     {
@@ -28,25 +24,12 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
             network = last.Name;
 
         Uri? hub = options.Hubs.FirstOrDefault() ?? saved.Hubs.FirstOrDefault();
-        bool allowsByDefault = options.NetworkKey is null && saved.AllowGlobalFallback != false;
+        bool allowsUnlessPrivate = saved.AllowGlobalFallback ?? options.RoomNetworkName is null;
+        bool allowsByDefault = options.NetworkKey is null && allowsUnlessPrivate;
         bool allowsFallback = options.GivenAllowGlobalFallback ?? allowsByDefault;
-        if (options.IsGlobalByRoomName && !allowsFallback)
-            throw new ValidationException(IsolatedRoomInGlobal);
         if (options.NetworkKey is not null)
             network = KeyOf(options).NameOf(network);
         return new EffectiveMeshOptions(network, allowsFallback, hub);
-    }
-
-    /// <summary>Keeps a peer that has lost its saved network from making the public network "global" its home.</summary>
-    /// <exception cref="InvalidDataException">The preferences are lost, and the options name no network.</exception>
-    public static void RequireKnownNetwork(MeshOptions options, IPreferenceStore? state)
-    {
-        if (state is { HasLostPreferences: true } && options.GivenNetworkName is null)
-        {
-            throw new InvalidDataException(
-                $"{PeerState.PreferencesFileName} in '{options.StatePath}' is damaged or missing, so this peer's network is unknown; "
-                + "set NetworkName (to 'global' for the public network), or restore a backup");
-        }
     }
 
     /// <summary>The options with the saved hub ahead of the failover hubs, if <see cref="MeshOptions.AddsToSavedHubs"/> asks for that.</summary>

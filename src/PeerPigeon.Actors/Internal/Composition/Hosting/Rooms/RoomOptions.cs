@@ -59,9 +59,10 @@ internal static class RoomOptions
             throw CannotNameNetwork(name, "it has only white space");
         if (network == NetworkName.HubMesh)
             throw CannotNameNetwork(name, "it is reserved for hubs");
+        if (network.IsGlobal)
+            throw CannotNameNetwork(name, "it selects the public network");
 
         options.NetworkName = name;
-        options.IsGlobalByRoomName = network.IsGlobal;
     }
 
     /// <summary>Reads the defaults of a room from a section that all rooms share.</summary>
