@@ -38,6 +38,9 @@ public sealed partial record MeshStatus
         /// <summary>The peer is not admitted, its node type contradicts the roster, or an admin has something to repair.</summary>
         public const string Roster = "roster";
 
+        /// <summary>Members of the private network use a message key that this peer does not have, so it cannot address or read them.</summary>
+        public const string OutdatedKey = "outdated_key";
+
         /// <summary>The detail and the remedy.</summary>
         public override string ToString() => $"{Detail}; {Remedy}";
     }

@@ -33,6 +33,9 @@ public sealed record MemberFact(
 
     internal MemberProfile? Profile { get; init; }
 
+    /// <summary>Whether it has announced a profile that this peer cannot read. In a private network, this peer then lacks its key.</summary>
+    internal bool HasUnreadableProfile { get; init; }
+
     /// <inheritdoc cref="MemberNotice.Alive.Buckets" />
     internal AnnouncedBuckets? Buckets { get; init; }
 

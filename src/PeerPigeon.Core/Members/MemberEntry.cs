@@ -49,6 +49,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         Suspicion is not null, Announcement.IsProven, Announcement.Notice.Incarnation)
     {
         Profile = Announcement.Profile,
+        HasUnreadableProfile = IsUnreadable(Announcement),
         Buckets = Announcement.Notice.Buckets,
         SeenUntil = Times.Earlier(_cutOffAt, Suspicion?.Since),
     };
@@ -74,7 +75,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     {
         MemberNotice.Alive before = Announcement.Notice, now = announcement.Notice;
         bool isChanged = Suspicion is not null || !IsConfirmed || before.Incarnation != now.Incarnation || before.Agent != now.Agent
-            || !before.Capabilities.SequenceEqual(now.Capabilities)
+            || !before.Capabilities.SequenceEqual(now.Capabilities) || IsUnreadable(announcement) != IsUnreadable(Announcement)
             || !(announcement.Profile?.IsSameVersion(Announcement.Profile) ?? Announcement.Profile is null);
         (_cutOffAt, AnnouncedAt) = (null, StartOf(announcement, expiresAt));
         (Announcement, ExpiresAt, Suspicion, _fact) = (announcement, expiresAt, null, null);
@@ -90,6 +91,9 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
             (Suspicion, _fact) = (new(now), null);
         return Suspicion;
     }
+
+    private static bool IsUnreadable(MemberAnnouncement announcement) =>
+        announcement is { IsProven: true, Profile: null, Notice.Profile.IsAbsent: false };
 
     private static DateTimeOffset StartOf(MemberAnnouncement announcement, DateTimeOffset expiresAt) =>
         new(Math.Max(0, expiresAt.UtcTicks - (announcement.Notice.Lease * TimeSpan.TicksPerMillisecond)), TimeSpan.Zero);

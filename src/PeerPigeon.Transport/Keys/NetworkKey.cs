@@ -46,13 +46,21 @@ public sealed class NetworkKey
     /// <summary>The start time of the next message key that is not active yet; null if there is none.</summary>
     public DateTimeOffset? PendingFrom(DateTimeOffset now) => Messages.LastOrDefault(message => message.From > now)?.From;
 
-    /// <summary>
-    /// Returns a copy with a new message key. At <see cref="MaxMessageKeys"/> the oldest is dropped, so do not rotate again while a key is pending.
-    /// </summary>
+    /// <summary>Returns a copy with a new message key.</summary>
     /// <param name="from">When the new key becomes active. Every member should have it by then.</param>
     /// <param name="random">For simulations; null uses a cryptographically secure source.</param>
-    public NetworkKey Rotate(DateTimeOffset from, Random? random = null) =>
-        new(Meeting, [new(NewSecret(random), TruncateToSeconds(from)), .. Messages.Take(MaxMessageKeys - 1)]);
+    /// <exception cref="InvalidOperationException">It has <see cref="MaxMessageKeys"/> message keys already.</exception>
+    public NetworkKey Rotate(DateTimeOffset from, Random? random = null)
+    {
+        if (Messages.Length >= MaxMessageKeys)
+        {
+            throw new InvalidOperationException(
+                $"the network key has {Messages.Length} message keys, which is the limit, and stored data may still need the oldest; "
+                + "re-encrypt the documents on every member, and then make room with WithoutOld");
+        }
+
+        return new(Meeting, [new(NewSecret(random), TruncateToSeconds(from)), .. Messages]);
+    }
 
     /// <summary>Returns a copy without the superseded message keys. Data stored under those keys can no longer be read.</summary>
     public NetworkKey WithoutOld(DateTimeOffset now)

@@ -140,6 +140,21 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
+    public void Member_that_missed_a_rotation_has_a_problem_until_it_gets_the_key()
+    {
+        NetworkKey rotated = _key.Rotate(_world.Runtime.Now, new Random(2));
+        TestPeer backend = Member(rotated, mesh => mesh.Name = "backend"), till = Member(_key, mesh => mesh.Name = "till");
+        _world.Advance(30 * Second);
+
+        Assert.Equal(MeshStatus.Problem.OutdatedKey, Assert.Single(till.Mesh.GetProblems()).Code);
+        Assert.Empty(backend.Mesh.GetProblems());
+
+        ((PeerPigeonMesh)till.Mesh).View.Networks!.Rekey(rotated);
+        _world.Advance(5 * Second);
+        Assert.Empty(till.Mesh.GetProblems());
+    }
+
+    [Fact]
     public void Members_link_while_some_still_have_the_previous_key_file()
     {
         NetworkKey both = _key.Rotate(_world.Runtime.Now, new Random(2));

@@ -74,9 +74,16 @@ public sealed class NetworkKeyTests
         Assert.Equal((2, 3), (_key.MessageKeyCount, next.MessageKeyCount));
         Assert.Equal(2, next.WithoutOld(Now).MessageKeyCount);
         Assert.Equal(1, next.WithoutOld(Now + TimeSpan.FromHours(1)).MessageKeyCount);
-        for (var i = 0; i < 10; i++)
-            next = next.Rotate(Now);
-        Assert.Equal(NetworkKey.MaxMessageKeys, next.MessageKeyCount);
-        Assert.True(NetworkKey.TryParse(next.ToText(), out _, out _));
+    }
+
+    [Fact]
+    public void Rotation_of_a_full_key_is_refused()
+    {
+        NetworkKey full = _key;
+        while (full.MessageKeyCount < NetworkKey.MaxMessageKeys)
+            full = full.Rotate(Now);
+
+        Assert.True(NetworkKey.TryParse(full.ToText(), out _, out _));
+        Assert.Throws<InvalidOperationException>(() => full.Rotate(Now));
     }
 }

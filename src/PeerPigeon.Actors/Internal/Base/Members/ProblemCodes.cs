@@ -9,7 +9,7 @@ internal static class ProblemCodes
     public static IReadOnlyList<string> All { get; } =
     [
         Problem.NoHub, Problem.NoServer, Problem.Disk, Problem.DamagedState, Problem.Messages, Problem.WrongClock, Problem.Cloned, Problem.Roster,
-        Problem.Memory,
+        Problem.Memory, Problem.OutdatedKey,
     ];
 
     public static Problem Describe(string code) => code switch
@@ -26,6 +26,9 @@ internal static class ProblemCodes
         Problem.Cloned => new(
             code, "two machines run with copies of one state directory", "give one of them an empty directory and an invitation of its own"),
         Problem.Roster => new(code, "the roster needs attention", "see `pigeon members` and `pigeon repair` at an admin"),
+        Problem.OutdatedKey => new(
+            code, "members use a network key that this peer does not have, so it cannot address them or read their data",
+            "give every member the current key file (--network-key-file, NetworkKey)"),
         _ => new(code, "a problem that this version does not know", "see `pigeon status --member NAME`"),
     };
 

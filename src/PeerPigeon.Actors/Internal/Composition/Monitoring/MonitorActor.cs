@@ -5,6 +5,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Monitoring;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -59,8 +60,8 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     {
         switch (message)
         {
-            case MembersProtocol.MembersChanged m: _members.OnMembers(m); Review(); break;
-            case NetworkProtocol.NetworkReset m: _members.OnLeft(m.Network); break;
+            case MembersProtocol.MembersChanged m: _members.OnMembers(m); ReviewKey(m); Review(); break;
+            case NetworkProtocol.NetworkReset m: OnLeft(m.Network); break;
             case SignalingProtocol.HubJoined m: OnHubJoined(m.Hub); Review(); break;
             case SignalingProtocol.HubLost m: OnHubLost(m); Review(); break;
             case RosterProtocol.Changed: _members.Review(); PublishHubs(); Review(); break;
@@ -70,6 +71,24 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
+    }
+
+    // A managed network hands its keys to the members by itself.
+    private void ReviewKey(MembersProtocol.MembersChanged changed)
+    {
+        if (!changed.Network.IsPrivate || _view.Managed is not null)
+            return;
+        bool lacksKey = changed.Members.Any(member => member.HasUnreadableProfile);
+        if (lacksKey && !_problems.LacksKey)
+            MeshLog.KeyOutdated.To(_log, changed.Network);
+        _problems.LacksKey = lacksKey;
+    }
+
+    private void OnLeft(NetworkName network)
+    {
+        _members.OnLeft(network);
+        if (network.IsPrivate)
+            _problems.LacksKey = false;
     }
 
     private void OnHubJoined(Uri hub)

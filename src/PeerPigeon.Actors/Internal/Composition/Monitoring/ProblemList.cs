@@ -23,6 +23,9 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
     /// <summary>Whether the hub has lately been connected to another process with this peer's id.</summary>
     public volatile bool IsRivalled;
 
+    /// <summary>Whether a member of the private home network encrypts its profile with a key that this peer does not have.</summary>
+    public volatile bool LacksKey;
+
     /// <summary>A role that a call has lately addressed, although this peer has no roster.</summary>
     public volatile string? UnmanagedRole;
 
@@ -47,6 +50,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
             yield return new(Problem.NoServer, $"no link opens to the server {other.PeerId}: {other.Cause}", other.Remedy);
         if (IsRivalled)
             yield return ProblemCodes.Describe(Problem.Cloned) with { Detail = "another process is connected to the hub with this peer's id" };
+        if (LacksKey)
+            yield return ProblemCodes.Describe(Problem.OutdatedKey);
     }
 
     private Problem NoHub(string detail, Uri hub)
