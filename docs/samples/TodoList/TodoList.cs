@@ -12,12 +12,11 @@ internal sealed class TodoList(IMeshStorage storage)
 
     public Task AddAsync(string id, string text) => storage.StoreAsync(Prefix + id, text, new() { Space = DocumentSpace.Shared });
 
-    /// <summary>Changes an item if it exists. If another version arrives meanwhile, the change is applied again to that version.</summary>
+    /// <summary>Changes an item if it exists. Of concurrent changes the later wins, and the next change discards the other.</summary>
     public async Task ChangeAsync(string id, Func<string, string> change)
     {
-        while ((await storage.UpdateAsync(Prefix + id, text => text is null ? null : change(text.ToString()))).IsConflict)
-        {
-        }
+        if (await storage.GetAsync(Prefix + id, Shared) is { } item)
+            await AddAsync(id, change(item.Value.ToString()));
     }
 
     public Task<bool> DeleteAsync(string id) => storage.DeleteAsync(Prefix + id, Shared);

@@ -59,7 +59,8 @@ public interface IMeshStorage
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.BadKey"/>, <see cref="MeshErrors.BadContent"/>, <see cref="MeshErrors.TooLarge"/>, <see cref="MeshErrors.NotOwner"/>,
     /// <see cref="MeshErrors.Frozen"/>, <see cref="MeshErrors.StoreFull"/>; <see cref="MeshErrors.Conflict"/>: the current version does not match
-    /// <see cref="StoreOptions.IfVersion"/>.
+    /// <see cref="StoreOptions.IfVersion"/>; <see cref="MeshErrors.NoState"/>: the document is not shared and has no time to live, and the mesh has
+    /// no state directory to keep its owner's id.
     /// </exception>
     /// <example>
     /// <code>
@@ -100,17 +101,28 @@ public interface IMeshStorage
 
     /// <summary>Reads, modifies and writes a document with optimistic concurrency, checked against the local replica.</summary>
     /// <remarks>
-    /// If two peers write concurrently, the later write wins and the other appears in <see cref="Document.Conflicts"/>. To keep both changes, use a
-    /// map, a set or a counter.
+    /// If two peers update concurrently, the later update wins and the other appears in <see cref="Document.Conflicts"/>. Further updates then fail
+    /// until <c>StoreAsync</c> writes a merged value. A map, a set or a counter merges concurrent changes by itself.
     /// </remarks>
     /// <param name="name">The name of the document. It does not have to exist.</param>
     /// <param name="change">Receives the current value, or null if there is none, and returns the new value. Return null to write nothing.</param>
     /// <param name="options">The time to live, and the space to use if the document is new.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The current document. If <see cref="DocumentUpdate.IsConflict"/> is true, another write came first; retry the update.</returns>
-    /// <exception cref="MeshException">See <see cref="StoreAsync"/> for the error codes. A conflict does not throw.</exception>
+    /// <exception cref="MeshException">
+    /// The codes of <see cref="StoreAsync"/>; <see cref="MeshErrors.Conflict"/>: the document has <see cref="Document.Conflicts"/>.
+    /// </exception>
     Task<DocumentUpdate> UpdateAsync(
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Updates a document as a <typeparamref name="T"/>, and keeps the stored fields that this type does not know.</summary>
+    /// <inheritdoc cref="UpdateAsync(string, Func{JToken?, JToken?}, StoreOptions?, CancellationToken)" />
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: there is no such document, and the type cannot be null.</exception>
+    /// <exception cref="Newtonsoft.Json.JsonException">The stored value cannot be converted to that type.</exception>
+    [OverloadResolutionPriority(-1)]
+    Task<DocumentUpdate> UpdateAsync<T>(
+        string name, Func<T?, T?> change, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
+        UpdateAsync(name, TypedUpdate.Of(name, change, serializer: null), options, cancellationToken);
 
     /// <summary>Deletes a document. The deletion also wins over changes that an offline member made in the meantime.</summary>
     /// <returns>True if the document existed.</returns>

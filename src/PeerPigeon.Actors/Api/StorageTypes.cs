@@ -31,6 +31,9 @@ public sealed record StoreOptions
     /// <inheritdoc cref="Internal.Features.Documents.VersionRequest.AsOf" />
     internal long? AsOf { get; init; }
 
+    /// <summary>Whether the write fails if the document has conflicts, because the value was computed without them.</summary>
+    internal bool IfNoConflicts { get; init; }
+
     /// <summary>The access mode. If null, an existing document keeps its space, and a new document is private.</summary>
     public DocumentSpace? Space { get; init; }
 
@@ -119,7 +122,8 @@ public sealed record Document(
     /// <summary>The peers that can read the document, if it is private.</summary>
     public ImmutableArray<PeerId> Readers { get; init; } = [];
 
-    /// <summary>The versions that were written concurrently with this one and lost to it. The next write replaces them all.</summary>
+    /// <summary>The versions that were written concurrently with this one and lost to it.</summary>
+    /// <remarks>The next <c>StoreAsync</c> replaces them all. Until then, <c>UpdateAsync</c> fails.</remarks>
     public ImmutableArray<Document> Conflicts { get; init; } = [];
 
     /// <summary>The expiry time in milliseconds since the Unix epoch, or null if the document never expires.</summary>

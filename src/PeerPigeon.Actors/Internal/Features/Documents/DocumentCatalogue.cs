@@ -63,13 +63,18 @@ internal sealed class DocumentCatalogue(DocumentTable table)
     {
         Document[] conflicts =
         [
-            .. table.Replica.Visible(head.Place).Where(other => other != head && other.Causality?.IsDefault != true && !HaveSameValue(other, head))
+            .. table.Replica.Visible(head.Place).Where(other => other != head && other.Causality?.IsDefault != true && !Repeats(other, head))
                 .Select(VersionOf).OfType<Document>(),
         ];
         return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
     }
 
-    // True, for example, when two members have re-encrypted the same document.
+    // Two members that each add 1 write the same value, and still have made two changes.
+    private bool Repeats(EntryHead one, EntryHead other) => !(MayBeUpdate(one) && MayBeUpdate(other)) && HaveSameValue(one, other);
+
+    private static bool MayBeUpdate(EntryHead head) =>
+        head is { IsOwned: false, Causality: { } causality } && (head.Parent != 0 || causality.IsProvisional);
+
     private bool HaveSameValue(EntryHead one, EntryHead other)
     {
         if (table.Cache.Find(one) is null || table.Cache.Find(other) is null)

@@ -39,6 +39,8 @@ internal sealed class DocumentWrites(
         (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, options);
         EntryHead? held = names.Held(key);
         RequireVersion(store.Name, held, store.IsDefault ? "" : store.Options.IfVersion);
+        if (store.Options.IfNoConflicts)
+            RequireNoConflicts(store.Name, key);
         if (store.Omitted is { } omitted && held is { IsDeleted: false })
             store = store with { Value = KeepStored(omitted, key) ?? store.Value };
         if (store.Options.TimeToLive is null)
@@ -149,6 +151,14 @@ internal sealed class DocumentWrites(
                 current.Length == 0 ? $"document '{name}' does not exist, or was deleted; to create it, omit the version"
                 : asked.Length == 0 ? $"document '{name}' already exists, at version {current}"
                 : $"document '{name}' is now at version {current}, not {asked}; read it again and retry");
+    }
+
+    // A concurrent version that loses leaves the document's version unchanged.
+    private void RequireNoConflicts(string name, DhtKey key)
+    {
+        bool mayHaveConflicts = table.Replica.Visible(EntryHead.PlaceOf(key)).Count > 1;
+        if (mayHaveConflicts && catalogue.Read(key) is { Conflicts.IsEmpty: false })
+            throw new MeshException(MeshErrors.Conflict, $"document '{name}' has received a concurrent version; read it again");
     }
 
     private RawJson? KeepStored(OmittedMembers omitted, DhtKey key)
