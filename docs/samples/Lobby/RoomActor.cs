@@ -82,6 +82,8 @@ internal sealed class RoomActor : ReceiveActor
     {
         IEnumerable<string> peers = _room.Mesh.GetMembers().Members.Select(member => Players.OfPeer(member.Name));
         Table table = new([.. _tabs.Values.Union(peers, StringComparer.Ordinal).Order(StringComparer.Ordinal)], _scores);
-        await _room.Mesh.Storage.StoreAsync("table", table, new StoreOptions { Space = DocumentSpace.Public });
+
+        // The room has no state directory, so what it owns must expire.
+        await _room.Mesh.Storage.StoreAsync("table", table, new StoreOptions { Space = DocumentSpace.Public, TimeToLive = TimeSpan.FromDays(30) });
     }
 }

@@ -192,7 +192,7 @@ public static class MeshErrors
         (NoHandler, "no matching member handles the topic; the request did not run"),
         (HandlerFailed, "the handler of the request threw an exception"),
         (OutcomeUnknown, "the request was sent but no reply arrived, so it may or may not have run"),
-        (NoState, "the sender or the addressee of a durable message has no state directory"),
+        (NoState, "the owner of a document, or the sender or the addressee of a durable message, has no state directory"),
         (NameChanged, "the name now belongs to a different id from the one that this peer remembers"),
         (Expired, "the durable message expired before its receipt arrived"),
         (Rejected, "the receiver of the durable message rejected it"),

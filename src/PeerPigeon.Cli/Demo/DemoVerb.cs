@@ -24,17 +24,29 @@ internal static class DemoVerb
     public static async Task<int> RunAsync(DemoArguments arguments, CliEnvironment env)
     {
         using StopSignals signals = new(env.Time);
-        return await signals.RunAsync(() => RunAsync(arguments, env, signals));
+
+        // The peer that users can play with needs a state directory to own documents.
+        DirectoryInfo? state = arguments.HttpPort is null ? null : Directory.CreateTempSubdirectory("pigeon-demo-");
+        try
+        {
+            return await signals.RunAsync(() => RunAsync(arguments, state?.FullName, env, signals));
+        }
+        finally
+        {
+            Delete(state);
+        }
     }
 
-    private static async Task<int> RunAsync(DemoArguments arguments, CliEnvironment env, StopSignals signals)
+    private static async Task<int> RunAsync(DemoArguments arguments, string? statePath, CliEnvironment env, StopSignals signals)
     {
         using StderrLog log = new(env.Error, arguments.Verbose);
         using var telemetry = Telemetry.Start(Environment.GetEnvironmentVariable);
         Config overlay = ConfigOverlay.Read("demo", arguments.Config, arguments.Verbose, env.Error)
             .WithFallback(arguments.NpmDirectory is null ? FastFallback : WithBrowsers);
         await using LineWriter output = new(env.Out);
-        await using PeerHost host = await PeerHost.StartAsync("demo", arguments.Config, overlay, log, [.. DemoScript.Roles.Select(Options)]);
+        Action<MeshOptions>[] options = [.. DemoScript.Roles.Select(Options)];
+        options[0] += mesh => mesh.StatePath = statePath;
+        await using PeerHost host = await PeerHost.StartAsync("demo", arguments.Config, overlay, log, [.. options]);
         DemoPeer[] peers = [.. DemoScript.Roles.Zip(host.Meshes, (role, mesh) => new DemoPeer(role.Name, role.Home, mesh))];
 
         using MeshCommands commands = new(peers[0].Mesh, env.Time);
@@ -106,6 +118,18 @@ internal static class DemoVerb
         }
 
         return passed;
+    }
+
+    private static void Delete(DirectoryInfo? state)
+    {
+        try
+        {
+            state?.Delete(recursive: true);
+        }
+        catch (IOException)
+        {
+            // A stop that has timed out leaves files open. The system clears its temporary folder.
+        }
     }
 
     private static bool IsInteractive(DemoArguments arguments, CliEnvironment env) => env.OutIsTerminal && !arguments.Json;

@@ -41,7 +41,7 @@ public sealed class LastCopyTests : MessagingSpec
     public void Replicas_that_replace_each_other_do_not_warn(DocumentSpace space)
     {
         TestPeer old = Add("replica-0");
-        World.Run(() => old.Mesh.Storage.StoreAsync("score", 7, new StoreOptions { Space = space }));
+        World.Run(() => old.Mesh.Storage.StoreAsync("score", 7, new StoreOptions { Space = space, TimeToLive = TimeSpan.FromDays(1) }));
         for (var i = 1; i <= 3; i++)
         {
             TestPeer next = Add($"replica-{i}");

@@ -8,6 +8,8 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>Documents interoperate in both directions with <c>mesh.distributedStorage</c> of legacy peers.</summary>
 public sealed class LegacyDocumentInteropTests : IDisposable
 {
+    private static readonly StoreOptions ForADay = new() { TimeToLive = TimeSpan.FromDays(1) };
+
     private readonly MeshBench _bench = new();
     private readonly PeerId _legacyPeer = Peer(1);
     private readonly FakeLink _link;
@@ -45,8 +47,8 @@ public sealed class LegacyDocumentInteropTests : IDisposable
     [Fact]
     public void Legacy_peer_reads_public_documents_but_not_private_ones()
     {
-        _bench.Run(() => Storage.StoreAsync("news", new JObject { ["t"] = 1 }, new() { Space = DocumentSpace.Public }));
-        _bench.Run(() => Storage.StoreAsync("diary", "dear", new() { Space = DocumentSpace.Private }));
+        _bench.Run(() => Storage.StoreAsync("news", new JObject { ["t"] = 1 }, ForADay with { Space = DocumentSpace.Public }));
+        _bench.Run(() => Storage.StoreAsync("diary", "dear", ForADay with { Space = DocumentSpace.Private }));
 
         JToken? news = Query("news");
         Assert.Equal(

@@ -222,6 +222,7 @@ public sealed class StorageTests : IDisposable
         {
             mesh.NetworkName = "family";
             mesh.AllowGlobalFallback = false;
+            mesh.StatePath = "disk";
             if (key is not null)
                 mesh.NetworkKey = key.ToText();
         }))];

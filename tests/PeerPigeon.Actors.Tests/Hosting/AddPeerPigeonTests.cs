@@ -18,7 +18,7 @@ public sealed class AddPeerPigeonTests
         await host.StartAsync();
 
         IPeerPigeonMesh mesh = host.Services.GetRequiredService<IPeerPigeonMesh>();
-        await mesh.Storage.StoreAsync("greeting", "hello");
+        await mesh.Storage.StoreAsync("greeting", "hello", new() { Space = DocumentSpace.Shared });
 
         Assert.Equal(("team", "hello"), (mesh.NetworkName.Value, await mesh.Storage.GetAsync<string>("greeting")));
         await host.StopAsync();

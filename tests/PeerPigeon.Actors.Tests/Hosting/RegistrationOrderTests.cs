@@ -64,7 +64,7 @@ public sealed class RegistrationOrderTests : IDisposable
         using IHost host = _builder.Build();
         IPeerPigeonMesh mesh = Of(host);
         Task<TopicMessage<int>> received = mesh.SubscribeAsync<int>("news").FirstAsync().AsTask();
-        Task stored = mesh.Storage.StoreAsync("vat", 19);
+        Task stored = mesh.Storage.StoreAsync("vat", 19, new() { Space = DocumentSpace.Shared });
 
         await host.StartAsync().WaitAsync(HangGuard);
 
@@ -86,7 +86,7 @@ public sealed class RegistrationOrderTests : IDisposable
             .AddMeshHandler("sales", (TopicMessage<int> sale) => Volatile.Read(ref isMigrated));
         using IHost host = _builder.Build();
         await using IAsyncEnumerator<TopicMessage<int>> marker = Of(host).SubscribeAsync<int>("marker").GetAsyncEnumerator();
-        await Of(host).Storage.StoreAsync("vat", 19).WaitAsync(HangGuard);
+        await Of(host).Storage.StoreAsync("vat", 19, new() { Space = DocumentSpace.Shared }).WaitAsync(HangGuard);
         await UntilAsync(() => shop.FindMembers(To.Name("office")).Count + Of(host).FindMembers(To.Name("shop")).Count == 2);
         await Of(host).WaitUntilKnownAsync(To.Name("shop"));
 
@@ -193,7 +193,7 @@ public sealed class RegistrationOrderTests : IDisposable
         {
             OnStart = async () =>
             {
-                await mesh.Storage.StoreAsync("vat", 19);
+                await mesh.Storage.StoreAsync("vat", 19, new() { Space = DocumentSpace.Shared });
                 await mesh.AskAsync<string>(mesh.PeerId, "work", "request", Patient);
                 steps.Enqueue("service started");
             },

@@ -97,7 +97,7 @@ public sealed class ShutdownSequenceTests : IAsyncLifetime
         Shop.Handle<int, int>("order", async (amount, cancel) =>
         {
             int charged = await Shop.AskAsync<int>(To.Name("office"), "charge", amount, cancellationToken: cancel);
-            await Shop.Storage.StoreAsync("order", charged, cancellationToken: cancel);
+            await Shop.Storage.StoreAsync("order", charged, new() { Space = DocumentSpace.Shared }, cancel);
             await Shop.Dht.PutAsync("order", charged, cancellationToken: cancel);
             await Shop.SendDirectMessageAsync(_office.PeerId, charged, cancellationToken: cancel);
             await ReportAsync("handler");

@@ -72,7 +72,7 @@ public sealed class TrafficTests : MessagingSpec
         {
             "request" => anna.Mesh.AskAsync<int>(ben.Id, "work", Text),
             "record" => anna.Mesh.Dht.PutAsync("key", new JValue(Text)),
-            "document" => anna.Mesh.Storage.StoreAsync("name", new JValue(Text)),
+            "document" => anna.Mesh.Storage.StoreAsync("name", new JValue(Text), new() { Space = DocumentSpace.Shared }),
             "binary" => anna.Mesh.SendBinaryAsync(ben.Id, new byte[Size]),
             _ => anna.Mesh.SendStreamAsync(ben.Id, new MemoryStream(new byte[Size])),
         });

@@ -13,7 +13,7 @@ public sealed class TypedOverloadTests : MessagingSpec
     {
         TestPeer peer = Add("office", mesh => mesh.StatePath = statePath);
         Pass(5);
-        World.Run(() => peer.Mesh.Storage.StoreAsync("reading", Exact));
+        World.Run(() => peer.Mesh.Storage.StoreAsync("reading", Exact, new() { Space = DocumentSpace.Shared }));
         World.Run(() => peer.Mesh.Dht.PutAsync("reading", Exact));
         peer.Crash();
         peer.Start();

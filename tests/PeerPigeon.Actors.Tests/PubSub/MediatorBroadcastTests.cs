@@ -100,7 +100,7 @@ public sealed class MediatorBroadcastTests : MessagingSpec
         _edge.PubSub.Mediator.Tell(new SendDirect(_office.Id, 1));
         World.Run(() => _edge.Mesh.Dht.PutAsync("key", 1));
         IAsyncDisposable watch = World.Run(() => _edge.Mesh.Dht.SubscribeAsync("key", _ => { }));
-        World.Run(() => _edge.Mesh.Storage.StoreAsync("name", 1));
+        World.Run(() => _edge.Mesh.Storage.StoreAsync("name", 1, new() { Space = DocumentSpace.Shared }));
         World.Run(() => _office.Mesh.DisconnectAsync());
         World.WaitUntil(() => _edge.Mesh.IsUsingGlobalFallback);
         World.Run(() => _office.Mesh.ConnectAsync());

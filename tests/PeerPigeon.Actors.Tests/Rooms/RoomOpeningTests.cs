@@ -17,7 +17,7 @@ public sealed class RoomOpeningTests
     {
         MeshHandle game = await PeerPigeonMesh.OpenAsync(new MeshOptions { NetworkName = "gaming" });
         game.AddHandler("double", (TopicMessage<int> number) => 2 * number.Value);
-        await game.Mesh.Storage.StoreAsync("score", 7);
+        await game.Mesh.Storage.StoreAsync("score", 7, new() { Space = DocumentSpace.Shared });
         Assert.Equal(7, await game.Mesh.Storage.GetAsync<int>("score"));
 
         await game.DisposeAsync();

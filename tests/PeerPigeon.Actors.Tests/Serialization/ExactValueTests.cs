@@ -104,6 +104,7 @@ public sealed class ExactValueTests : IDisposable
         IPeerPigeonMesh[] pair = [.. Enumerable.Range(0, 2).Select(_ => _world.AddPeer(mesh =>
         {
             mesh.NetworkName = "bank";
+            mesh.StatePath = "disk";
             mesh.AllowGlobalFallback = false;
             mesh.NetworkKey = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
         }).Mesh)];

@@ -28,7 +28,7 @@ public sealed class BoundsTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _peers = await TwoPeers.StartAsync();
+        _peers = await TwoPeers.StartOwnersAsync();
         await _peers.LinkedAsync();
     }
 

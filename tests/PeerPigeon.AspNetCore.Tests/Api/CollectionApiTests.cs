@@ -9,7 +9,7 @@ public sealed class CollectionApiTests : IAsyncLifetime
 {
     private TwoPeers _peers = null!;
 
-    public async Task InitializeAsync() => _peers = await TwoPeers.StartAsync();
+    public async Task InitializeAsync() => _peers = await TwoPeers.StartOwnersAsync();
 
     public async Task DisposeAsync() => await _peers.DisposeAsync();
 

@@ -117,7 +117,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/maps/{name}")]
     public async Task Undocumented_query_parameters_are_not_read(string path)
     {
-        await using TwoPeers peers = await TwoPeers.StartAsync();
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
         string url = path.Split('{') is [var prefix, _] ? $"{prefix}a" : path;
         foreach (JProperty operation in _document["paths"]![path]!.Children<JProperty>())
         {

@@ -7,7 +7,7 @@ public sealed class SelectorFieldTests
     [Fact]
     public async Task Call_with_a_missing_selector_is_refused_and_sends_nothing()
     {
-        await using TwoPeers peers = await TwoPeers.StartAsync();
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
         var handled = 0;
         await using IAsyncDisposable handler = peers.Second.Handle<int, int>("reboot", (_, _) => Task.FromResult(Interlocked.Increment(ref handled)));
         await peers.LinkedAsync();

@@ -24,7 +24,7 @@ public sealed class SlowClientTests : IAsyncLifetime
 
     private Uri Url => new(_peers.Host.Url);
 
-    public async Task InitializeAsync() => _peers = await TwoPeers.StartAsync(
+    public async Task InitializeAsync() => _peers = await TwoPeers.StartOwnersAsync(
         services: services => services.AddSingleton<TimeProvider>(_time).Configure<HostOptions>(host => host.ShutdownTimeout = HostTimeout),
         hocon: "peerpigeon.storage.document-bytes = 16 MiB");
 

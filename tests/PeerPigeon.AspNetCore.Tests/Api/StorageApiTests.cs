@@ -11,7 +11,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
     private TwoPeers _peers = null!;
 
-    public async Task InitializeAsync() => _peers = await TwoPeers.StartAsync();
+    public async Task InitializeAsync() => _peers = await TwoPeers.StartOwnersAsync();
 
     public async Task DisposeAsync() => await _peers.DisposeAsync();
 

@@ -57,7 +57,7 @@ public sealed class ListenOrderTests
             CancellationToken stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
             await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             IMeshStorage storage = http.RequestServices.GetRequiredService<IPeerPigeonMesh>().Storage;
-            await storage.StoreAsync("vat", 19);
+            await storage.StoreAsync("vat", 19, new() { Space = DocumentSpace.Shared });
             await http.Response.WriteAsync($"vat {await storage.GetAsync<int>("vat")}");
         }));
     }

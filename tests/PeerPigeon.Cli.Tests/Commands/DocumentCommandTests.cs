@@ -22,7 +22,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _peers = await TwoPeers.StartAsync();
+        _peers = await TwoPeers.StartOwnersAsync();
         _commands = new(_peers.First, TimeProvider.System);
         _events = new(_peers.First, TimeProvider.System);
         _events.Add(_screen.WriteLine);

@@ -25,7 +25,7 @@ public sealed class InputFuzzTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _peers = await TwoPeers.StartAsync();
+        _peers = await TwoPeers.StartOwnersAsync();
         await _peers.LinkedAsync();
     }
 

@@ -73,7 +73,7 @@ public sealed partial class StoreVerbTests
     public async Task Export_from_a_full_store_keeps_the_backup()
     {
         await _peers.DisposeAsync();
-        _peers = await TwoPeers.StartAsync(hocon: "peerpigeon.storage { catch-up-timeout = 100 ms, documents = 16 }");
+        _peers = await TwoPeers.StartOwnersAsync(hocon: "peerpigeon.storage { catch-up-timeout = 100 ms, documents = 16 }");
         await OneAsync("store", "put", "pear", "1");
         await OneAsync("store", "export", Backup);
         await OneAsync("store", "put", "pear", "2");

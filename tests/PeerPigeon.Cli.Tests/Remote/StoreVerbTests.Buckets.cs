@@ -123,6 +123,6 @@ public sealed partial class StoreVerbTests
     private async Task KeepAsync(string buckets)
     {
         await _peers.DisposeAsync();
-        _peers = await TwoPeers.StartAsync(hocon: $"peerpigeon.storage {{ catch-up-timeout = 100 ms, buckets = [{buckets}] }}");
+        _peers = await TwoPeers.StartOwnersAsync(hocon: $"peerpigeon.storage {{ catch-up-timeout = 100 ms, buckets = [{buckets}] }}");
     }
 }

@@ -16,7 +16,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
 
     private string Owner => $"{_peers.First.PeerId}";
 
-    public async Task InitializeAsync() => _peers = await TwoPeers.StartAsync(hocon: "peerpigeon.storage.catch-up-timeout = 100 ms");
+    public async Task InitializeAsync() => _peers = await TwoPeers.StartOwnersAsync(hocon: "peerpigeon.storage.catch-up-timeout = 100 ms");
 
     public async Task DisposeAsync()
     {

@@ -48,7 +48,7 @@ public sealed class ValueInputTests : IDisposable
     [Fact]
     public async Task Text_is_stored_as_typed_with_a_warning_if_it_looks_like_a_mistake()
     {
-        await using TwoPeers peers = await TwoPeers.StartAsync(hocon: "peerpigeon.storage.catch-up-timeout = 100 ms");
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync(hocon: "peerpigeon.storage.catch-up-timeout = 100 ms");
         (string[] Arguments, string Stored, bool Warns)[] cases =
         [
             (["[WARN] disk at 90 %"], "[WARN] disk at 90 %", false), (["007"], "007", false), (["- milk"], "- milk", false),
@@ -67,7 +67,7 @@ public sealed class ValueInputTests : IDisposable
     [Fact]
     public async Task Lines_from_an_open_pipe_are_published_until_one_is_malformed()
     {
-        await using TwoPeers peers = await TwoPeers.StartAsync();
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
         await peers.LinkedAsync();
         await using IAsyncEnumerator<TopicMessage<JToken>> messages = peers.First.SubscribeAsync<JToken>("log").GetAsyncEnumerator();
         Task<bool> next = messages.MoveNextAsync().AsTask();

@@ -20,7 +20,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
     public async Task TakeAsync()
     {
         Directory.CreateDirectory(directory);
-        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync(withHubPage: true);
         stage.Mesh.SetAllowGlobalFallback(false);
         Dictionary<string, JoinedPeer> cast = new(StringComparer.Ordinal) { ["jo"] = await stage.JoinAsync("global") };
 

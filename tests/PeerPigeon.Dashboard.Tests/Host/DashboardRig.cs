@@ -22,6 +22,7 @@ internal sealed class DashboardRig : IAsyncDisposable
     private readonly List<JoinedPeer> _friends = [];
     private readonly WebApplication _service;
     private HubServer? _hub;
+    private DirectoryInfo? _temporary;
 
     private DashboardRig(HubServer hub, WebApplication service)
     {
@@ -71,6 +72,15 @@ internal sealed class DashboardRig : IAsyncDisposable
         return new(hub, service);
     }
 
+    /// <summary>Starts a service that can own documents, with a temporary state directory. The peers that join get one too.</summary>
+    public static async Task<DashboardRig> StartOwnerAsync(bool withHubPage = false, TimeProvider? time = null)
+    {
+        DirectoryInfo root = Directory.CreateTempSubdirectory("pigeon-dashboard-");
+        DashboardRig rig = await StartAsync(withHubPage: withHubPage, time: time, statePath: Path.Combine(root.FullName, "service"));
+        rig._temporary = root;
+        return rig;
+    }
+
     /// <summary>Starts another peer and joins it to a network.</summary>
     public Task<JoinedPeer> JoinAsync(string network, bool isUnlisted = false, string? key = null, string? name = null) => JoinAsync(mesh =>
     {
@@ -79,6 +89,7 @@ internal sealed class DashboardRig : IAsyncDisposable
             (mesh.Name, mesh.Tags["role"]) = (name, "player");
         mesh.SignalingUrl = SocketOf(HubUrl);
         mesh.EnableDetailedErrors = true;
+        mesh.StatePath = _temporary is null ? null : Path.Combine(_temporary.FullName, $"friend-{_friends.Count}");
     });
 
     public async Task<JoinedPeer> JoinAsync(Action<MeshOptions> configure)
@@ -110,6 +121,7 @@ internal sealed class DashboardRig : IAsyncDisposable
         await _service.DisposeAsync();
         if (_hub is not null)
             await _hub.StopAsync();
+        _temporary?.Delete(recursive: true);
     }
 
     // Shortens the ten seconds that a peer needs to find that it is alone.

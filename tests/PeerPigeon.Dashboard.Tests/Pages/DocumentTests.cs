@@ -16,7 +16,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Document_is_created_changed_and_deleted(int width)
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
         ILocator value = look.Page.GetByLabel("Value as JSON"), open = look.Page.Locator("[aria-labelledby=document]");
 
@@ -61,7 +61,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Storage_shows_usage_and_keepers_and_a_bucket_that_is_not_kept_is_explained()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.Map("<b>stock").SetAsync("apple", 3);
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", 1280)).AliveAsync();
 
@@ -83,7 +83,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Draft_is_kept_when_the_document_changes_and_both_values_are_shown()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
         await using BrowserPage look = await OpenAsync(stage, "plan");
@@ -128,7 +128,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task One_of_two_pages_that_save_at_once_gets_a_conflict()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("plan", 1, Shared);
         await using BrowserPage ada = await OpenAsync(stage, "plan"), bob = await OpenAsync(stage, "plan");
         await ada.Page.GetByLabel("Value as JSON").FillAsync("\"of ada\"");
@@ -147,7 +147,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Draft_can_be_saved_after_the_document_was_deleted()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
         await using BrowserPage look = await OpenAsync(stage, "plan");
         await look.Page.GetByLabel("Value as JSON").FillAsync("\"typed\"");
@@ -162,7 +162,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Draft_survives_a_tab_switch_and_a_reload()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
         await using BrowserPage look = await OpenAsync(stage, "plan");
         ILocator value = look.Page.GetByLabel("Value as JSON");
@@ -190,7 +190,7 @@ public sealed class DocumentTests(Chromium chromium)
     public async Task Names_and_values_are_rendered_as_text_and_large_values_are_not_truncated()
     {
         const string Name = "<img src=x onerror=alert(1)>";
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         string large = string.Concat(Enumerable.Repeat("größer </textarea><b>", 2_700));
         string json = JValue.CreateString(large).ToString(Formatting.None);
         await stage.Mesh.Storage.StoreAsync(Name, large, Shared);
@@ -225,7 +225,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task The_list_has_pages_and_filters_and_follows_changes()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");
         for (var i = 10; i < 35; i++)
             await stage.Mesh.Storage.StoreAsync($"list/{i}", i, Shared);
@@ -267,7 +267,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Owner_of_a_private_document_can_change_its_readers()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         string name = (await stage.Mesh.Storage.StoreAsync("diary", "dear diary")).Name, reader = friend.Mesh.PeerId.ToString();
@@ -307,7 +307,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Shared_document_is_not_confused_with_an_owned_one_of_the_same_name()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "of all", Shared);
         await stage.Mesh.Storage.StoreAsync("plan", "of this peer", new() { Space = DocumentSpace.Private });
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data?document=plan")).AliveAsync();
@@ -318,7 +318,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Another_home_network_has_other_documents()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("of gaming", 1, Shared);
         await using BrowserPage look = await OpenAsync(stage, "of gaming");
         await stage.State.Control!.SwitchAsync("work");
@@ -332,7 +332,7 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task List_keeps_following_changes_after_a_slow_read()
     {
-        await using DashboardRig stage = await DashboardRig.StartAsync(time: new EverythingTakesAMinute());
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync(time: new EverythingTakesAMinute());
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         ILocator list = look.Page.Locator("[aria-labelledby=documents]");
         await BrowserPage.ContainsTextAsync(list, "No documents yet.");

@@ -21,7 +21,7 @@ public sealed class LongNameTests(Chromium chromium)
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         await friend.Mesh.SendMessageAsync("hello");
         await stage.Mesh.Dht.PutAsync("key", Long);
-        string document = (await stage.Mesh.Storage.StoreAsync(new('W', 400), Long)).Name;
+        string document = (await stage.Mesh.Storage.StoreAsync(new('W', 400), Long, new() { TimeToLive = TimeSpan.FromDays(1) })).Name;
         await Until.HoldsAsync(() => stage.State.Mesh!.Chat.Added == 1, "message");
         List<string> wide = [];
         foreach (string address in (string[])[

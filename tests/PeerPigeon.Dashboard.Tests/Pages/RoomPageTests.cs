@@ -21,8 +21,8 @@ public sealed class RoomPageTests(Chromium chromium)
     {
         await using DashboardRig rig = await StartAsync();
         MeshHandle room = await OpenAsync(rig, OddName, "mueller");
-        await room.Mesh.Storage.StoreAsync("room-prices", 4);
-        await rig.Mesh.Storage.StoreAsync("host-prices", 5);
+        await room.Mesh.Storage.StoreAsync("room-prices", 4, new() { TimeToLive = TimeSpan.FromDays(1) });
+        await rig.Mesh.Storage.StoreAsync("host-prices", 5, new() { TimeToLive = TimeSpan.FromDays(1) });
         await rig.JoinAsync("mueller", name: "till-1");
         await using BrowserPage look = await (await chromium.OpenAsync($"{rig.Url}/rooms", width)).AliveAsync();
 

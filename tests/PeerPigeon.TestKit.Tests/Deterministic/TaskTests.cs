@@ -33,7 +33,7 @@ public sealed class TaskTests
             () => mesh.SendBinaryAsync(office.Id, new byte[10]),
             () => mesh.Dht.PutAsync("key", 1),
             () => mesh.Dht.GetAsync("key"),
-            () => mesh.Storage.StoreAsync("price", 1),
+            () => mesh.Storage.StoreAsync("price", 1, new() { Space = DocumentSpace.Shared }),
             () => mesh.Storage.GetAsync("price"),
             () => mesh.WaitUntilKnownAsync(To.Name("office")),
             () => mesh.Storage.Counter("sales").GetAsync(),

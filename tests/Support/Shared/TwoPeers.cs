@@ -10,6 +10,8 @@ namespace PeerPigeon.Tests;
 /// <summary>A hub and two peers in one host, as in an embedding service. The first peer serves the HTTP API.</summary>
 internal sealed class TwoPeers : IAsyncDisposable
 {
+    private DirectoryInfo? _temporary;
+
     private TwoPeers(ApiHost host) => Host = host;
 
     public ApiHost Host { get; }
@@ -51,6 +53,16 @@ internal sealed class TwoPeers : IAsyncDisposable
         return new(host);
     }
 
+    /// <summary>Two peers that can own documents, with temporary state directories.</summary>
+    public static async Task<TwoPeers> StartOwnersAsync(Action<IServiceCollection>? services = null, string hocon = "")
+    {
+        DirectoryInfo root = Directory.CreateTempSubdirectory("pigeon-peers-");
+        TwoPeers peers = await StartAsync(
+            Path.Combine(root.FullName, "first"), services, hocon, second: mesh => mesh.StatePath = Path.Combine(root.FullName, "second"));
+        peers._temporary = root;
+        return peers;
+    }
+
     /// <summary>Two linked peers with state directories below <paramref name="directory"/>. The first knows the second as "edge".</summary>
     public static async Task<TwoPeers> StartDurableAsync(string directory, Action<IServiceCollection>? services = null)
     {
@@ -81,7 +93,11 @@ internal sealed class TwoPeers : IAsyncDisposable
         await received.Task.WaitAsync(TimeSpan.FromSeconds(60));
     }
 
-    public async ValueTask DisposeAsync() => await Host.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await Host.DisposeAsync();
+        _temporary?.Delete(recursive: true);
+    }
 
     private static Task LinkedAsync(IPeerPigeonMesh mesh)
     {

@@ -34,7 +34,8 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     public async Task Backup_is_restored_into_another_network()
     {
         await _shell.RunAsync(
-            "pigeon hub", $"{Join} --network old --no-fallback --http 8080", $"{Join} --network new --no-fallback --http 8081",
+            "pigeon hub", $"{Join} --network old --no-fallback --state old --http 8080",
+            $"{Join} --network new --no-fallback --state new --http 8081",
             "pigeon store put milk '2 litres' --node http://127.0.0.1:8080");
 
         await _shell.RunAsync(Example("docs/build/documents.md", "pigeon store export"));

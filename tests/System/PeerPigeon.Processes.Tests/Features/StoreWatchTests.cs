@@ -11,7 +11,7 @@ public class StoreWatchTests
     [InlineData(PosixSignal.SIGTERM, 143)]
     public async Task Watching_ends_with_a_signal(PosixSignal signal, int code)
     {
-        await using TwoPeers peers = await TwoPeers.StartAsync();
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
         await using PigeonProcess watch = await PigeonProcess.ReadyAsync("store", "watch", "--node", peers.Host.Url);
         await peers.First.Storage.StoreAsync("doc", 1);
         await watch.EventAsync("document-changed");

@@ -237,13 +237,6 @@ public static class MeshLog
         new EventId(1506, nameof(DocumentsDamaged)), LogLevel.WarningLevel,
         "Stored documents are damaged ({Count}); they are dropped, and fetched again from other members");
 
-    /// <summary>A peer without a state directory writes a document that it owns; logged once.</summary>
-    /// <remarks>Give the peer a state directory, or make the document shared or expiring.</remarks>
-    public static readonly LogLine DocumentsOrphaned = new(
-        new EventId(1507, nameof(DocumentsOrphaned)), LogLevel.WarningLevel,
-        "Document '{Name}' belongs to an id that is lost when this process exits, after which no member can delete it; "
-        + "give the peer a state directory, or use the shared space or a time to live");
-
     /// <summary>A member's clock differs from this peer's by more than two minutes; logged once an hour for each member.</summary>
     /// <remarks>Synchronize the clocks.</remarks>
     public static readonly LogLine ClockDiffers = new(
@@ -561,7 +554,7 @@ public static class MeshLog
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
-        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
+        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, ClockDiffers, DocumentsOutdated,
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
         RoomShortOfMemory, LastCopiesLost,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,

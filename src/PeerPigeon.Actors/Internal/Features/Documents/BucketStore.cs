@@ -65,7 +65,7 @@ internal sealed class BucketStore
         _writeQueue = new(Run);
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, _run, _agreed, Postpone);
         Writers = CreateWriters();
-        _writes = new(mesh, _table, _names, _catalogue, Writers, expiryClock, catchUp, context.Log);
+        _writes = new(mesh, _table, _names, _catalogue, Writers, expiryClock, catchUp);
         _shared = new(mesh, _table, _names, Writers);
         _counters = new(context, _table, _names, Writers, _commits, _pending, catchUp, TimeForRemovingShares, Write);
 

@@ -1,4 +1,3 @@
-using Akka.Event;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Core;
@@ -11,16 +10,14 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <remarks>Each write method passes its reply to a callback when it completes.</remarks>
 /// <param name="expiryClock">The time from which a time to live counts.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
-/// <param name="log">Gets a warning about writes that will be orphaned.</param>
 internal sealed class DocumentWrites(
     MeshContext mesh, DocumentTable table, DocumentNames names, DocumentCatalogue catalogue, Writers writers, ExpiryClock expiryClock,
-    CatchUp catchUp, ILoggingAdapter log)
+    CatchUp catchUp)
 {
     // Names of own documents that this run has deleted, so that a repeated call does not delete the shared one of that name.
     private const int MaxDeletedNames = 4096;
 
     private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
-    private bool _hasWarnedOfOrphans;
 
     /// <summary>Writes a document, and replies with <see cref="Found"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
@@ -43,8 +40,11 @@ internal sealed class DocumentWrites(
             RequireNoConflicts(store.Name, key);
         if (store.Omitted is { } omitted && held is { IsDeleted: false })
             store = store with { Value = KeepStored(omitted, key) ?? store.Value };
-        if (store.Options.TimeToLive is null)
-            WarnOfOrphans(key, store.Name);
+        if (key.IsOwned && store.Options.TimeToLive is null && !mesh.HasState)
+            throw new MeshException(
+                MeshErrors.NoState,
+                $"document '{store.Name}' would belong to an id that is lost when this peer stops, because it has no state directory; "
+                + "set StatePath or --state, use the shared space, or set a time to live");
         if (space == DocumentSpace.Frozen)
         {
             StoreFrozen(store, key, label, held, end);
@@ -188,14 +188,6 @@ internal sealed class DocumentWrites(
             Rewrite(held, end);
         else
             end(new Found(catalogue.Read(key)));
-    }
-
-    private void WarnOfOrphans(DhtKey key, string name)
-    {
-        if (_hasWarnedOfOrphans || !key.IsOwned || mesh.Ports.Documents is not MemoryDocumentStorage)
-            return;
-        _hasWarnedOfOrphans = true;
-        MeshLog.DocumentsOrphaned.To(log, name);
     }
 
     private bool IsOwnDeleted(string name)
