@@ -44,6 +44,10 @@ public interface IMeshDht
         await PutAsync(key, OmittedMembers.Track(value, serializer: null, ApplicationJson.ToToken), options, cancellationToken);
 
     /// <summary>Reads a value.</summary>
+    /// <remarks>
+    /// A read that finds nothing waits while this peer is joining, or while a holder of the key is silent or was lost within the last 30 seconds.
+    /// It then fails with <see cref="MeshErrors.Busy"/>.
+    /// </remarks>
     /// <returns>The value, or null if the key does not exist or was deleted.</returns>
     /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>
     Task<DhtValue?> GetAsync(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default);

@@ -29,11 +29,6 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
         Nothing,
     }
 
-    // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
-    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || CanFindMembers);
-
-    private bool CanFindMembers => !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers;
-
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 
     private bool MayHaveRefusedIt => storage.State is { LacksMemory: true } && view.Status.ConnectedCount > 0;
@@ -95,5 +90,5 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
         MeshErrors.Busy,
         $"nothing was found, but this room has refused documents of bucket '{storage.Scope}' for lack of memory; {RoomMemory.Remedy}");
 
-    private bool MayWait(Finding finding) => IsConnecting && !(finding == Finding.Partial && storage.State?.IsSlow == true);
+    private bool MayWait(Finding finding) => view.IsConnecting && !(finding == Finding.Partial && storage.State?.IsSlow == true);
 }

@@ -3,8 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -48,7 +50,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
         (string name, HiddenRecords? hidden) = target;
         DhtProtocol.Got got = await CallSpans.TraceAsync("peerpigeon.dht.get", view, () => calls.PublishAsync<DhtProtocol.Got>(
-            target.Use(new DhtProtocol.Get(name, options)), cancellationToken),
+            target.Use(new DhtProtocol.Get(name, options) { IsJoining = IsJoining }), cancellationToken),
             static got => got.Record is null ? "nothing" : "found");
         return DhtValue.From(got.Record) is { } found ? Open(found, key, hidden) : null;
     }
@@ -93,6 +95,15 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
             if (TryOpen(change, key, HiddenIn(change.Value?.NetworkName ?? view.Status.OriginalNetworkName), out DhtChange? read))
                 changed(read);
         }
+    }
+
+    // The catch-up of documents ends as soon as the peer has met a member or is known to be alone, unless there is much to download.
+    private bool IsJoining()
+    {
+        MeshStatus status = view.Status;
+        bool knowsMembers = view.Overlay.MembersOf(status.NetworkName)?.Directory == DirectoryState.Complete;
+        bool isCatchingUp = view.Documents.Find(BucketName.DefaultId)?.CatchUp is null or CatchUpState.Pending;
+        return isCatchingUp && !knowsMembers && view.IsConnecting && !status.IsInFallbackMode;
     }
 
     private static DhtPutResult Result(DhtProtocol.PutDone done, HiddenRecords? hidden, string key) =>

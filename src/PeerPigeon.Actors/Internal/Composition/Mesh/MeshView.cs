@@ -120,6 +120,9 @@ public sealed class MeshView
     /// <summary>Whether no link of any kind is open.</summary>
     internal bool IsAlone => Status.ConnectedCount == 0 && _counters?.OnDemandLinks.Open.Count is null or 0;
 
+    /// <summary>Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.</summary>
+    internal bool IsConnecting => Status is { IsActive: true } status && (status.ConnectedCount > 0 || !Overlay.IsHubLost || Overlay.ExpectsLanPeers);
+
     /// <summary>The tokens that were given in the URLs of hubs.</summary>
     internal HubUrlTokens HubTokens { get; init; } = new();
 

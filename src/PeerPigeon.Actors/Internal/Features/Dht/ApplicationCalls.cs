@@ -23,6 +23,14 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
         $"some holders of the record in network '{network}' did not respond within {_settings.LookupTimeout.TotalSeconds:0.###} s "
         + $"(dht.lookup.timeout){(DiskFault is { } fault ? $", and at this peer {fault}" : "; read it again later")}");
 
+    /// <summary>The error for an empty read of a peer that does not know the holders yet.</summary>
+    public Refused StillJoining => new(
+        MeshErrors.Busy, $"no record was found, but this peer is still joining network '{network}'; read it again later");
+
+    /// <summary>The error for an empty read of a key whose copies may not have been restored yet.</summary>
+    public Refused HolderLost => new(
+        MeshErrors.Busy, $"no record was found, but network '{network}' has just lost a member that would hold it; read it again in half a minute");
+
     /// <summary>The error for a write that this peer could not store.</summary>
     public Refused NotStored => new(
         MeshErrors.StoreFull,

@@ -23,7 +23,11 @@ public static partial class DhtProtocol
     }
 
     /// <summary>Read a value; answered with <see cref="Got"/>.</summary>
-    public sealed record Get(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply;
+    public sealed record Get(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply
+    {
+        /// <summary>Whether the peer has yet to find the members of its network. Called on the actor's thread.</summary>
+        internal Func<bool> IsJoining { get; init; } = static () => false;
+    }
 
     /// <summary>Delete a value; answered with <see cref="PutDone"/>.</summary>
     public sealed record Delete(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply;

@@ -30,6 +30,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly IActorRef? _membership;
     private readonly ILoggingAdapter _log;
     private readonly DhtMembers _members;
+    private readonly LostHolders _lost;
     private readonly DhtShards _shards;
     private readonly DhtRequests _requests;
     private readonly DhtLookups _lookups;
@@ -66,6 +67,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var ticks = new DhtTicks(clock);
 
         _members = new(mesh.Self, () => _links);
+        _lost = new(clock);
         _shards = new(settings.Shards, StartShard);
         var batcher = new DhtBatcher(_members, mesh.Counters.Dht, router, clock);
         var requests = new DhtRequests(mesh, batcher, members, random, clock, ticks);
@@ -88,7 +90,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
 
         var keys = new RecordKeys(mesh.Ports.Key, network);
         _calls = new(mesh, network);
-        _reads = new(settings, _calls, keys, _lookups, _legacyQueries, adopted, clock, ticks);
+        _reads = new(settings, _calls, keys, _lookups, _members, _lost, _legacyQueries, adopted, clock, ticks);
         _writes = new(mesh, _calls, keys, _lookups, own, spreading, clock);
         _watched = new(settings, keys, _background, requests, checks, clock, _log);
 
@@ -204,6 +206,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
 
     private void OnMembersChanged(MembersProtocol.MembersChanged changed)
     {
+        _lost.OnMembers(_members.Known, changed);
         _members.OnMembers(changed.Members);
         _replication.OnMembers();
         _watched.OnMembers(changed.Members.Length);

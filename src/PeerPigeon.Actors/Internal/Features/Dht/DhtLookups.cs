@@ -23,8 +23,7 @@ internal sealed class DhtLookups(
 
     /// <summary>Starts a lookup for the application or a legacy neighbour; returns false if too many are running.</summary>
     /// <param name="done">Receives the result.</param>
-    /// <param name="includeUnreachable">Whether to also query members that recently failed to respond.</param>
-    public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable = false)
+    public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, LookupReach reach = LookupReach.Nearest)
     {
         if (_searches.Count - _inBackground >= _settings.Lookups)
         {
@@ -32,13 +31,13 @@ internal sealed class DhtLookups(
             return false;
         }
 
-        Start(key, within, done, includeUnreachable, isInBackground: false);
+        Start(key, within, done, reach, isInBackground: false);
         return true;
     }
 
     /// <summary>Starts a lookup that no caller is waiting for.</summary>
     public void StartInBackground(DhtKey key, Action<DhtSearch> done) =>
-        Start(key, _settings.LookupTimeout, done, includeUnreachable: false, isInBackground: true);
+        Start(key, _settings.LookupTimeout, done, LookupReach.Nearest, isInBackground: true);
 
     public void Check(MonotonicTime now)
     {
@@ -57,11 +56,14 @@ internal sealed class DhtLookups(
             mesh.Counters.Dht.CountLookup(found: false, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
     }
 
-    private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable, bool isInBackground)
+    private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, LookupReach reach, bool isInBackground)
     {
         MonotonicTime now = clock.Now;
-        var lookup = new Lookup(
-            key.Position, mesh.Self, members.Holders.Others, _settings.Lookup, isLeftOut: peer => !includeUnreachable && !requests.IsReachable(peer));
+        LookupRules rules = _settings.Lookup;
+        if (reach == LookupReach.Wide)
+            rules = rules with { Alpha = rules.MostAsked, Width = rules.MostAsked };
+        bool skipsUnreachable = reach != LookupReach.WithUnreachable;
+        var lookup = new Lookup(key.Position, mesh.Self, members.Holders.Others, rules, peer => skipsUnreachable && !requests.IsReachable(peer));
         var search = new DhtSearch(key, lookup, now, now + within, isInBackground, done);
         _searches.Add(search);
         _inBackground += isInBackground ? 1 : 0;
@@ -152,4 +154,17 @@ internal sealed class DhtLookups(
         if (search.Own is not null && search.Own.Mark != best.Mark)
             shards.Write(best.Record, holder: null, static _ => { });
     }
+}
+
+/// <summary>The members that a lookup queries.</summary>
+internal enum LookupReach
+{
+    /// <summary>Those nearest to the key, except members that recently failed to respond.</summary>
+    Nearest,
+
+    /// <summary>Those nearest to the key, without exception.</summary>
+    WithUnreachable,
+
+    /// <summary>As many as a lookup may query, to find the publisher or a former holder.</summary>
+    Wide,
 }

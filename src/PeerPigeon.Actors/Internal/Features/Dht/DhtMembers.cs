@@ -26,6 +26,9 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     /// <summary>The peers that hold records. Built lazily, because membership changes more often than this is read.</summary>
     public Holders Holders => _holders ??= new(self, _others, includesSelf: !_isServed);
 
+    /// <summary>The members of the latest list.</summary>
+    public IReadOnlyDictionary<PeerIdentity, MemberFact> Known => _known;
+
     /// <summary>Applies a new member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
     {

@@ -7,12 +7,15 @@ using static PeerPigeon.Actors.DhtProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Dht;
 
-/// <summary>Runs the application's reads: queries native members, then legacy neighbours, and retries if possible holders did not respond.</summary>
+/// <summary>Runs the application's reads: queries native members, and then legacy neighbours.</summary>
+/// <remarks>An empty result counts only if the holders of the key have been heard. Otherwise the read repeats, and fails at its deadline.</remarks>
 internal sealed class RecordReads(
     DhtSettings settings,
     ApplicationCalls calls,
     RecordKeys keys,
     DhtLookups lookups,
+    DhtMembers members,
+    LostHolders lost,
     LegacyQueries legacy,
     AdoptedRecords adopted,
     IActorClock clock,
@@ -28,23 +31,26 @@ internal sealed class RecordReads(
     public void Get(Get get, IActorRef replyTo)
     {
         if (keys.TryFind(get.Name, get.Options, out DhtKey? key, out MeshProtocol.Refused? refused))
-            calls.Begin(replyTo, call => TryLookUp(new PendingRead(key, call, clock.Now + settings.LookupTimeout), AskLegacy));
+            calls.Begin(replyTo, call => TryBegin(new PendingRead(key, call, clock.Now + settings.LookupTimeout, get.IsJoining)));
         else
             replyTo.Tell(refused);
     }
 
     public void Check(MonotonicTime now)
     {
-        foreach ((MonotonicTime Due, PendingRead Read) retry in _retries.Where(retry => retry.Due <= now).ToArray())
+        foreach ((MonotonicTime Due, PendingRead Read) retry in _retries.Where(retry => retry.Due <= now || retry.Read.HasJoined).ToArray())
         {
             _retries.Remove(retry);
-            if (!TryLookUp(retry.Read, End))
+            bool isStarted = retry.Read.WasJoining ? TryBegin(retry.Read) : TryLookUp(retry.Read, LookupReach.Nearest, End);
+            if (!isStarted)
                 calls.Answer(retry.Read.Call, calls.TooBusy);
         }
     }
 
-    private bool TryLookUp(PendingRead read, Action<PendingRead, DhtSearch, ProvenRecord?> then, bool includeUnreachable = false) =>
-        lookups.TryStart(read.Key, read.Until - clock.Now, search => then(read, search, search.Best), includeUnreachable);
+    private bool TryBegin(PendingRead read) => TryLookUp(read with { WasJoining = read.IsJoining() }, LookupReach.Nearest, AskLegacy);
+
+    private bool TryLookUp(PendingRead read, LookupReach reach, Action<PendingRead, DhtSearch, ProvenRecord?> then) =>
+        lookups.TryStart(read.Key, read.Until - clock.Now, search => then(read, search, search.Best), reach);
 
     private void AskLegacy(PendingRead read, DhtSearch search, ProvenRecord? best)
     {
@@ -58,31 +64,74 @@ internal sealed class RecordReads(
             End(read, search, best);
     }
 
-    // If nothing was found and a member did not respond, retry after a pause, during which members detect failed peers. If members were
-    // skipped for being recently unresponsive, retry once and include them.
+    // Members that were skipped for being recently unresponsive get another chance before the read concludes anything.
     private void End(PendingRead read, DhtSearch search, ProvenRecord? best)
     {
-        if (best is null && search.Lookup.MissedSomebody && clock.Now + RetryDelay < read.Until)
+        bool mayAskSkipped = best is null && !search.Lookup.MissedSomebody && !search.Lookup.LeftOut.IsEmpty && clock.Now < read.Until;
+        if (!mayAskSkipped || !TryLookUp(read, LookupReach.WithUnreachable, Conclude))
+            Conclude(read, search, best);
+    }
+
+    private void Conclude(PendingRead read, DhtSearch search, ProvenRecord? best)
+    {
+        if (best is not null || search.IsClockWrong || DoubtOf(read, search) is not { } doubt)
         {
-            _retries.Add((clock.Now + RetryDelay, read));
-            ticks.Start();
+            Answer(read, search, best);
             return;
         }
 
-        bool mayAskSkipped = best is null && !search.Lookup.LeftOut.IsEmpty && clock.Now < read.Until;
-        if (mayAskSkipped && TryLookUp(read, Answer, includeUnreachable: true))
-            return;
-        Answer(read, search, best);
+        bool mayWiden = !read.WasJoining && !read.HasWidened && clock.Now < read.Until;
+        if (!mayWiden || !TryLookUp(read with { HasWidened = true }, LookupReach.Wide, OnWidened))
+            Retry(read, doubt);
+
+        void OnWidened(PendingRead widened, DhtSearch wide, ProvenRecord? found)
+        {
+            if (found is null)
+                Retry(widened, doubt);
+            else
+                Answer(widened, wide, found);
+        }
     }
 
-    // A lookup that timed out before the holders responded, or that refused their records for this peer's clock, must not report "not found".
+    // Why the record may exist although the lookup has found nothing; null if it is absent.
+    private MeshProtocol.Refused? DoubtOf(PendingRead read, DhtSearch search)
+    {
+        if (read.WasJoining)
+            return calls.StillJoining;
+        if (search.IsTimedOut || search.Lookup.MissedSomebody || !search.Lookup.LeftOut.IsEmpty)
+            return calls.TimedOut;
+        return lost.MayHide(read.Key.Position, members.Holders) ? calls.HolderLost : null;
+    }
+
+    // During the pause, members detect failed peers and restore copies.
+    private void Retry(PendingRead read, MeshProtocol.Refused doubt)
+    {
+        if (clock.Now + RetryDelay >= read.Until)
+        {
+            calls.Answer(read.Call, doubt);
+            return;
+        }
+
+        _retries.Add((clock.Now + RetryDelay, read));
+        ticks.Start();
+    }
+
+    // A lookup that refused the holders' records for this peer's clock must not report "not found".
     private void Answer(PendingRead read, DhtSearch search, ProvenRecord? best) => calls.Answer(
         read.Call,
         search.IsClockWrong ? new MeshProtocol.Refused(
             MeshErrors.Conflict,
             $"key '{read.Key.Name}' has a record whose time is more than 5 minutes off by this peer's clock; synchronize the clocks, then read again")
-        : best is null && search.IsTimedOut ? calls.TimedOut
         : new Got(read.Key, best is { Record.IsTombstone: false } ? best : null));
 
-    private sealed record PendingRead(DhtKey Key, long Call, MonotonicTime Until);
+    private sealed record PendingRead(DhtKey Key, long Call, MonotonicTime Until, Func<bool> IsJoining)
+    {
+        /// <summary>Whether the peer was joining when the latest lookup began.</summary>
+        public bool WasJoining { get; init; }
+
+        /// <summary>Whether the read has had its one wide lookup.</summary>
+        public bool HasWidened { get; init; }
+
+        public bool HasJoined => WasJoining && !IsJoining();
+    }
 }
