@@ -16,7 +16,7 @@ public sealed record DhtPutOptions
     /// <summary>
     /// The storage space, named as in PeerPigeon 1.1.3. <see cref="RecordSpace.Private"/> and <see cref="RecordSpace.Frozen"/> create an owned key.
     /// </summary>
-    /// <remarks>The private space restricts writing only. To restrict reading, set <see cref="Readers"/>.</remarks>
+    /// <remarks>A private record is encrypted for this peer and its <see cref="Readers"/>.</remarks>
     public RecordSpace Space { get; init; }
 
     /// <summary>
@@ -24,12 +24,15 @@ public sealed record DhtPutOptions
     /// </summary>
     public bool Owned { get; init; }
 
-    /// <summary>The peers that can read the value, in addition to this peer. If empty, every member can read it.</summary>
+    /// <summary>The peers that can read the value, in addition to this peer. If empty, every member can read it, unless it is private.</summary>
     /// <remarks>
     /// Each reader must have announced an encryption key, or the call fails with <see cref="MeshErrors.NotEncrypted"/>. Those keys rotate, so each
     /// renewal encrypts the value for the latest ones that this peer knows.
     /// </remarks>
-    public ImmutableArray<PeerId> Readers { get; init; } = [];
+    public ImmutableArray<PeerId> Readers { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    /// <summary>Whether the value is encrypted for this peer and <see cref="Readers"/>.</summary>
+    internal bool RestrictsReaders => Space == RecordSpace.Private || !Readers.IsEmpty;
 
     /// <summary>The lifetime of the record. If null, it is 24 hours and the record is renewed while this peer runs.</summary>
     /// <value>From 1 ms to 24 hours. A record with an explicit lifetime is not renewed.</value>

@@ -31,10 +31,10 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
         (string name, HiddenRecords? hidden) = target;
         bool isFrozen = options.Space == RecordSpace.Frozen || name.StartsWith('!');
-        if (isFrozen && !options.Readers.IsDefaultOrEmpty)
+        if (isFrozen && options.RestrictsReaders)
             throw new MeshException(
                 MeshErrors.BadKey, "a frozen record cannot have readers: their keys expire, and it could not be re-encrypted; use an owned key");
-        if (hidden is not null || !options.Readers.IsDefaultOrEmpty)
+        if (hidden is not null || options.RestrictsReaders)
             json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
         DhtProtocol.Put put = new(name, json, options) { Revise = omitted is null ? null : stored => KeepStored(omitted, stored, target, options) };
@@ -111,7 +111,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
 
     private async Task<RawJson> SealAsync(HiddenRecords? hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
     {
-        if (!options.Readers.IsDefaultOrEmpty)
+        if (options.RestrictsReaders)
         {
             await calls.WhenStarted().WaitAsync(stop);
             await Task.WhenAll(options.Readers.Select(reader => messaging.LearnAsync(reader, stop)));
@@ -122,7 +122,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
 
     private RawJson Seal(HiddenRecords? hidden, string name, RawJson json, DhtPutOptions options)
     {
-        if (!options.Readers.IsDefaultOrEmpty)
+        if (options.RestrictsReaders)
             json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
         return hidden?.Seal(name, json) ?? json;
     }
