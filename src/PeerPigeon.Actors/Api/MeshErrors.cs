@@ -121,7 +121,7 @@ public static class MeshErrors
     /// <summary>The request was sent but no reply arrived, so it may or may not have run.</summary>
     public const string OutcomeUnknown = "outcome_unknown";
 
-    /// <summary>The sender or the addressee of a durable message has no state directory.</summary>
+    /// <summary>The owner of a document, or the sender or the addressee of a durable message, has no state directory.</summary>
     public const string NoState = "no_state";
 
     /// <summary>The name now belongs to a different id from the one that this peer remembers.</summary>

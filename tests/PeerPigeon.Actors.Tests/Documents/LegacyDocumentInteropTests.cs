@@ -72,6 +72,31 @@ public sealed class LegacyDocumentInteropTests : IDisposable
         Assert.True(JToken.DeepEquals(stored, Query("priv")));
     }
 
+    [Fact]
+    public void Legacy_document_above_one_entry_is_stored_and_keeps_its_metadata()
+    {
+        string text = new('x', 200_000);
+        JObject stored = Stored("book", text, isPublic: true);
+        Store("book", stored);
+
+        Assert.Equal(text, _bench.Run(() => Storage.GetAsync<string>("book")));
+        Assert.True(JToken.DeepEquals(stored, Query("book")));
+
+        _bench.Run(() => Storage.UpdateAsync<string>("book", before => before + "!"));
+        JToken? edited = Query("book");
+        Assert.Equal((text + "!", 2), ((string?)edited?["value"], (int?)edited?["metadata"]?["version"]));
+    }
+
+    [Fact]
+    public void Document_above_one_frame_is_reported_when_a_legacy_peer_asks_for_it()
+    {
+        _bench.Run(() => Storage.StoreAsync("book", new string('x', 300_000), new() { Space = DocumentSpace.Shared }));
+        List<string> warnings = _bench.Actors.Warnings();
+
+        Assert.Null(Query("book"));
+        Assert.Contains(warnings, line => line.Contains("'book' cannot be exchanged", StringComparison.Ordinal));
+    }
+
     private JObject Stored(string key, JToken value, bool isPublic) => new()
     {
         ["value"] = value,

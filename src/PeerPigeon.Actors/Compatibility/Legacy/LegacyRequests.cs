@@ -16,6 +16,7 @@ internal sealed class LegacyRequests(
     DhtLookups lookups,
     BackgroundLookups background,
     AdoptedRecords adopted,
+    LegacyRefusals refusals,
     IActorClock clock,
     IActorRef self)
 {
@@ -59,7 +60,7 @@ internal sealed class LegacyRequests(
     {
         byte[] frame = new DhtMessage.Store(record).Encode(mesh.Self, clock.UnixTime);
         foreach (IActorRef link in links)
-            link.Tell(new RemotePeerProtocol.SendFrame(frame));
+            TrySend(link, record.Key, frame);
     }
 
     /// <summary>Continues a query with the storage actor's reply. A reply to a request from before a restart is ignored.</summary>
@@ -112,6 +113,23 @@ internal sealed class LegacyRequests(
             _queries[from] = left;
     }
 
-    private void Answer(IActorRef link, DhtMessage.Query query, DhtRecord? found) =>
-        link.Tell(new RemotePeerProtocol.SendFrame(new DhtMessage.Response(query.Request, found).Encode(mesh.Self, clock.UnixTime)));
+    private void Answer(IActorRef link, DhtMessage.Query query, DhtRecord? found)
+    {
+        byte[] frame = new DhtMessage.Response(query.Request, found).Encode(mesh.Self, clock.UnixTime);
+        if (!TrySend(link, query.Key, frame) && found is not null)
+            Answer(link, query, found: null);
+    }
+
+    private bool TrySend(IActorRef link, DhtKey key, byte[] frame)
+    {
+        int maxBytes = ProtocolLimits.Default.MaxFrameBytes;
+        if (frame.Length > maxBytes)
+        {
+            refusals.Report(key, "frame", $"it needs a frame of {frame.Length} bytes, and such a peer accepts {maxBytes}; split it");
+            return false;
+        }
+
+        link.Tell(new RemotePeerProtocol.SendFrame(frame));
+        return true;
+    }
 }

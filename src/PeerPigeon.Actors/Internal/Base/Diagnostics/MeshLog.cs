@@ -292,6 +292,11 @@ public static class MeshLog
     public static readonly LogLine RoomShortOfMemory = new(
         new EventId(1530, nameof(RoomShortOfMemory)), LogLevel.WarningLevel, "New data is refused: {Reason}");
 
+    /// <summary>A document or record of a legacy peer is not stored, or one is not sent to it; logged once a minute for each cause.</summary>
+    /// <remarks>Follow the remedy in the message. The legacy peer gets no error.</remarks>
+    public static readonly LogLine LegacyValueRefused = new(
+        new EventId(1532, nameof(LegacyValueRefused)), LogLevel.WarningLevel, "'{Name}' cannot be exchanged with a legacy peer: {Reason}");
+
     /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     /// <remarks>Ask the hub's operator for access.</remarks>
     public static readonly LogLine HubRefused = new(
@@ -554,7 +559,7 @@ public static class MeshLog
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
-        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, ClockDiffers, DocumentsOutdated,
+        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, LegacyValueRefused, ClockDiffers, DocumentsOutdated,
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
         RoomShortOfMemory, LastCopiesLost,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,

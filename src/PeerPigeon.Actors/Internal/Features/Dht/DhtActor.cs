@@ -86,7 +86,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
 
         var adopted = new AdoptedRecords(mesh.Counters.Dht, _shards, spreading);
         _legacyQueries = new(mesh, () => _links, checks, random, clock, ticks);
-        _legacyRequests = new(mesh, checks, rateLimiter, _lookups, _background, adopted, clock, Self);
+        _legacyRequests = new(mesh, checks, rateLimiter, _lookups, _background, adopted, new LegacyRefusals(clock, _log), clock, Self);
 
         var keys = new RecordKeys(mesh.Ports.Key, network);
         _calls = new(mesh, network);

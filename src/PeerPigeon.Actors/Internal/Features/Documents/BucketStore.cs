@@ -82,7 +82,7 @@ internal sealed class BucketStore
 
         // Legacy peers, which know only the default bucket.
         _legacyFeed = new(FindForLegacyPeers, SendToLegacyPeers, () => _run.Now);
-        Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
+        Legacy = new(context, _table, _catalogue, Sync.Rules, Publish, _legacyFeed);
         if (Bucket.IsDefault)
             context.Documents.Feeds.Add(_legacyFeed);
 

@@ -17,9 +17,10 @@ internal static class DocumentParts
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };      // a setting bounds them
 
     /// <summary>The parts of a value, as base64url.</summary>
-    /// <param name="maxBytes">The maximum size of a part in bytes.</param>
-    public static IReadOnlyList<RawJson> Split(RawJson value, int maxBytes)
+    /// <param name="room">The maximum size of an entry's value in bytes.</param>
+    public static IReadOnlyList<RawJson> Split(RawJson value, int room)
     {
+        int maxBytes = (room - 64) / 4 * 3;
         List<RawJson> parts = [];
         for (ReadOnlyMemory<byte> rest = value.Utf8; !rest.IsEmpty; rest = rest[Math.Min(maxBytes, rest.Length)..])
             parts.Add(RawJson.FromString(Base64Url.EncodeToString(rest.Span[..Math.Min(maxBytes, rest.Length)])));

@@ -61,7 +61,7 @@ internal sealed class DocumentWrites(
             AsOf = store.Options.AsOf,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
-        RawJson value = held is { IsDeleted: false } && LegacyDocument.TryRead(table.Cache.Load(held).Entry.Value, out LegacyDocument? legacy)
+        RawJson value = LegacyDocument.TryRead(LegacyDocumentRequests.FindStored(table, held), out LegacyDocument? legacy)
             ? legacy.With(store.Value, writers.Run.Now)
             : store.Value;
         Write(request, label, store.Name, value, space == DocumentSpace.Private ? GrantsOf(key, store.Name) : null, end);
@@ -263,8 +263,7 @@ internal sealed class DocumentWrites(
                 MeshErrors.TooLarge,
                 $"document '{name}' of {whole.Utf8.Length} bytes (after encryption, if private) exceeds the limit of {maxBytes} bytes "
                 + "(storage.document-bytes); split it");
-        int bytesPerPart = (room - 64) / 4 * 3;      // a part is stored as base64url
-        return [.. DocumentParts.Split(whole, bytesPerPart).Select(MakePart)];
+        return [.. DocumentParts.Split(whole, room).Select(MakePart)];
 
         EntryHead MakePart(RawJson part, int number)
         {
