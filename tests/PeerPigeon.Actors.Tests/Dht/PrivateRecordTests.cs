@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
@@ -26,7 +27,7 @@ public sealed class PrivateRecordTests : MessagingSpec
         using MeshBench bench = new();
         bench.Connect();
         DhtProtocol.Put put = new("pin", RawJson.FromString("4711"), new() { Space = RecordSpace.Private });
-        bench.Actors.Tell(bench.Actor, new MeshProtocol.UseDht(put, HomeOnly: true), bench.Actors.NewProbe());
+        bench.Actors.Tell(bench.Actor, new MeshProtocol.UseDht(put, InFallback.StaysHome), bench.Actors.NewProbe());
 
         Assert.Equal("4711", bench.Run(() => bench.Mesh.Dht.GetAsync<string>("pin", new() { Owner = bench.Mesh.PeerId })));
     }
