@@ -53,13 +53,16 @@ public sealed class RoomTelemetryTests
         Assert.Equal("Acme Ltd", await room.Mesh.AskAsync<string>(room.Mesh.PeerId, "added", 0));
         Assert.Equal("Acme Ltd", await room.Mesh.AskAsync<string>(room.Mesh.PeerId, "handled", 0));
 
-        string[] named = [.. spans.Where(span => span.GetTagItem("peerpigeon.room") is "Acme Ltd").Select(span => span.OperationName)];
-        Assert.Contains("peerpigeon.ask", named);
-        Assert.Contains("peerpigeon.process", named);
+        string[] named = [.. spans.Where(span => span.GetTagItem("peerpigeon.room") is "Acme Ltd").Select(Describe)];
+        Assert.Contains("peerpigeon.ask ask send", named);
+        Assert.Contains("peerpigeon.process process process", named);
         string metrics = await host.Http.GetStringAsync("/metrics");
         Assert.Matches("messaging_process_duration_seconds_count.*room=\"Acme Ltd\"", metrics);
         Assert.Matches("messaging_client_operation_duration_seconds_count.*room=\"Acme Ltd\"", metrics);
     }
+
+    private static string Describe(Activity span) =>
+        $"{span.OperationName} {span.GetTagItem("messaging.operation.name")} {span.GetTagItem("messaging.operation.type")}";
 
     private static async Task<string[]> LinkSeriesAsync(ApiHost host)
     {

@@ -31,6 +31,9 @@ public static class MeshActivities
         ?.SetTag("error.type", error is MeshException known ? known.Code : error.GetType().Name)
         .SetStatus(ActivityStatusCode.Error, error.Message);
 
-    internal static KeyValuePair<string, object?>[] TopicTags(string topic) =>
-        [new("messaging.system", "peerpigeon"), new("messaging.destination.name", topic)];
+    internal static KeyValuePair<string, object?>[] TopicTags(string topic, string operation, string operationType) =>
+    [
+        new("messaging.system", "peerpigeon"), new("messaging.destination.name", topic), new("messaging.operation.name", operation),
+        new("messaging.operation.type", operationType),
+    ];
 }

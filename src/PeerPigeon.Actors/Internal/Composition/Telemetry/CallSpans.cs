@@ -12,8 +12,8 @@ internal static class CallSpans
         Source.HasListeners() ? TracedAsync(name, view, call, outcome) : call();
 
     /// <summary>Starts the span of an outgoing message on a topic; null if there is no listener.</summary>
-    public static Activity? StartSender(string name, ActivityKind kind, string topic, MeshView view) => Source.HasListeners()
-        ? Source.StartActivity(kind, tags: [.. SpanTags.Of(view.Status, view.Room).ToTags(), .. TopicTags(topic)], name: name)
+    public static Activity? StartSender(string name, string operation, ActivityKind kind, string topic, MeshView view) => Source.HasListeners()
+        ? Source.StartActivity(kind, tags: [.. SpanTags.Of(view.Status, view.Room).ToTags(), .. TopicTags(topic, operation, "send")], name: name)
         : null;
 
     private static async Task<T> TracedAsync<T>(string name, MeshView view, Func<Task<T>> call, Func<T, string> outcome)

@@ -17,7 +17,7 @@ internal struct SendOperation
         _name = name;
         _topic = topic;
         _messaging = view.Messaging;
-        _span = CallSpans.StartSender(spanName, kind, topic, view);
+        _span = CallSpans.StartSender(spanName, name, kind, topic, view);
         _started = MessagingMeters.StartOperation();
     }
 

@@ -28,8 +28,8 @@ internal static class ConsumerSpans
 
     private static KeyValuePair<string, object?>[] TagsOf(Delivery delivery) =>
     [
-        .. TopicTags(delivery.Payload.Topic), new("peerpigeon.from", delivery.From.ToString()), .. RoomTags.ForSpan(delivery.Context.Mesh.Room),
-        .. SubscriberTags(delivery.Subscriber),
+        .. TopicTags(delivery.Payload.Topic, "process", "process"), new("peerpigeon.from", delivery.From.ToString()),
+        .. RoomTags.ForSpan(delivery.Context.Mesh.Room), .. SubscriberTags(delivery.Subscriber),
     ];
 
     private static KeyValuePair<string, object?>[] SubscriberTags(string? subscriber) =>
