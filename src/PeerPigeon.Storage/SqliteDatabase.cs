@@ -14,12 +14,14 @@ internal sealed class SqliteDatabase : IDisposable
     private readonly CommitCount _commits;
     private readonly OpenFileWatch _watch;
     private readonly OverwriteWatch _overwrites;
+    private readonly SharedPageCache? _cache;
     private readonly string _file;
     private bool _isStamped;
 
-    public SqliteDatabase(SqliteConnection connection, string file, LossReport losses)
+    public SqliteDatabase(SqliteConnection connection, string file, bool sharesCache, LossReport losses)
     {
         (Connection, _file, _commits, _watch) = (connection, file, new(file), new(file));
+        _cache = sharesCache ? new(connection) : null;
         _overwrites = new(connection, file, _watch, losses);
         _overwrites.WatchFile(isMerged: false);
     }
@@ -43,6 +45,7 @@ internal sealed class SqliteDatabase : IDisposable
         else if (!_isStamped)
             BeginLog();
         HasChanges = true;
+        _cache?.TryGrow();
         int before = CountLoggedPages(reset: false);
         commit();
         int pages = CountLoggedPages(reset: false);
@@ -56,11 +59,12 @@ internal sealed class SqliteDatabase : IDisposable
             RequireOwnContent();
     }
 
-    /// <summary>Empties the log, so that damage to it after a crash cannot cost anything.</summary>
+    /// <summary>Empties the log, so that damage to it after a crash cannot cost anything, and releases a large cache.</summary>
     public void OnIdle()
     {
         if (HasChanges && !HasSnapshot)
             TryCheckpoint(truncate: true);
+        _cache?.Shrink();
     }
 
     /// <summary>Merges the log into the file, so that the next commits reuse the log instead of growing it.</summary>
@@ -102,6 +106,7 @@ internal sealed class SqliteDatabase : IDisposable
         HasChanges = false;
         if (Connection.Handle is not null && _overwrites.IsOverwritten())
             SqliteFileOpener.KeepLogOnClose(Connection, keep: true);
+        _cache?.Shrink();
         _overwrites.Dispose();
         Connection.Dispose();
         _watch.Dispose();

@@ -222,7 +222,7 @@ internal static class SqliteFileOpener
     {
         CreateIfMissing(file);
         bool hasLog = HasContent(LogFile.PathOf(file));
-        SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file, losses);
+        SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file, options.SharesCache, losses);
         CommitCount.Delete(file);
         if (hasLog)
             database.TryCheckpoint(truncate: true);

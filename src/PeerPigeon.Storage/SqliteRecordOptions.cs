@@ -48,6 +48,9 @@ public sealed record SqliteRecordOptions
     /// <summary>Whether an earlier run has created the file, so that a missing one is a loss.</summary>
     internal bool HasExisted { get; init; }
 
+    /// <summary>Whether the file has a <see cref="SharedPageCache"/>, as those of rooms do.</summary>
+    internal bool SharesCache { get; init; }
+
     /// <summary>The time without a commit after which the log is merged into the file.</summary>
     internal TimeSpan IdleDelay { get; init; } = TimeSpan.FromSeconds(3);
 }

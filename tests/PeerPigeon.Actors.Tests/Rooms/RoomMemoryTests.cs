@@ -41,6 +41,20 @@ public sealed class RoomMemoryTests : MessagingSpec
     }
 
     [Fact]
+    public void Native_memory_of_a_state_directory_counts_until_its_room_closes()
+    {
+        IPeerPigeonMesh room = Open("acme").Mesh;
+        MeshHandle withFiles = Open("globex", hasState: true);
+        (int stored, _) = Fill(number => room.Storage.StoreAsync($"item-{number}", Value, Shared));
+
+        World.Run(() => withFiles.DisposeAsync().AsTask());
+        (int more, _) = Fill(number => room.Storage.StoreAsync($"more-{number}", Value, Shared));
+
+        Assert.True(stored > 0);
+        Assert.InRange(more * Value.Length, 0.8 * ProcessMemory.FileBytesPerRoom, 1.2 * ProcessMemory.FileBytesPerRoom);
+    }
+
+    [Fact]
     public void Deletions_work_in_an_exhausted_heap_and_make_room()
     {
         IPeerPigeonMesh room = Open("acme").Mesh;

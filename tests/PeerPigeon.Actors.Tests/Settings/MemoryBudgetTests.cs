@@ -93,10 +93,10 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
     {
         long live = 20 * MiB;
         HeapGuard heap = new(96 * MiB, collects => collects ? live : 90 * MiB, World.Time);
-        heap.RequireSpaceForRoom("acme");
+        heap.RequireSpaceForRoom("acme", nativeBytes: 30 * MiB);
 
-        live = 80 * MiB;
-        MeshException refusal = Assert.Throws<MeshException>(() => heap.RequireSpaceForRoom("acme"));
+        live = 50 * MiB;
+        MeshException refusal = Assert.Throws<MeshException>(() => heap.RequireSpaceForRoom("acme", nativeBytes: 30 * MiB));
 
         Assert.Equal(MeshErrors.Busy, refusal.Code);
         Assert.StartsWith("the room 'acme' cannot open, because the process is using 80 of its 96 MiB", refusal.Message, StringComparison.Ordinal);

@@ -9,9 +9,13 @@ namespace PeerPigeon.Actors.Internal.Base.Memory;
 /// </code>
 /// The allowance is the size up to which a room may grow. It starts at the size of the largest room, which is therefore refused first, and falls
 /// to a small guaranteed share at the ceiling. The headroom is for the collector, for messages on their way, and for opening further rooms.
+/// The native memory of the rooms' files counts as if it were in the heap, because a container's limit applies to both.
 /// </remarks>
 internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
 {
+    /// <summary>What SQLite allocates for the files of one room: their connections, statements and page caches.</summary>
+    public const int FileBytesPerRoom = 640 << 10;
+
     // A sixteenth of the heap each: the range in which the allowance falls, the guaranteed shares of all rooms, and their caches.
     private const int SliceDivisor = 16;
 
@@ -23,7 +27,7 @@ internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
     private readonly Lock _gate = new();
     private readonly List<RoomMemory> _rooms = [];
     private readonly long _slice = heap.Limit / SliceDivisor;
-    private long _stored, _cached;
+    private long _stored, _cached, _native;
     private Review? _review;
 
     /// <summary>The budget of this process.</summary>
@@ -31,6 +35,9 @@ internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
         new(new LiveHeap(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, TimeProvider.System), TimeProvider.System);
 
     public TimeProvider Time => time;
+
+    /// <summary>The memory that the rooms hold outside the heap.</summary>
+    public long NativeBytes => Volatile.Read(ref _native);
 
     /// <summary>Whether the heap has passed the ceiling, although the rooms' stores have stopped growing before that.</summary>
     public bool IsExhausted => CurrentReview().Used >= Ceiling;
@@ -43,11 +50,15 @@ internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
 
     private long GuaranteedShare => _slice / Math.Max(_rooms.Count, 1);
 
-    public RoomMemory Open(string name)
+    public RoomMemory Open(string name, bool hasFiles)
     {
-        RoomMemory room = new(this, name);
+        RoomMemory room = new(this, name) { NativeBytes = hasFiles ? FileBytesPerRoom : 0 };
         lock (_gate)
+        {
             _rooms.Add(room);
+            _native += room.NativeBytes;
+        }
+
         return room;
     }
 
@@ -55,7 +66,8 @@ internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
     {
         lock (_gate)
         {
-            _rooms.Remove(room);
+            bool wasOpen = _rooms.Remove(room);
+            _native -= wasOpen ? room.NativeBytes : 0;
             _review = null;
         }
     }
@@ -93,7 +105,7 @@ internal sealed class ProcessMemory(LiveHeap heap, TimeProvider time)
             if (_review is { } last && Math.Abs(stored - last.Stored) < heap.Limit / ReviewDivisor && time.GetElapsedTime(last.At) < ReviewInterval)
                 return last;
 
-            long used = heap.Estimate(stored, harmless: Ceiling - _slice);
+            long used = heap.Estimate(stored, harmless: Ceiling - _slice - _native) + _native;
             RoomMemory? largest = _rooms.MaxBy(room => room.Bytes);
             _review = new(time.GetTimestamp(), stored, used, largest?.Name, largest?.Bytes ?? 0);
             return _review;

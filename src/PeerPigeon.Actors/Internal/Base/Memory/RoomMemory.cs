@@ -24,6 +24,9 @@ internal sealed class RoomMemory(ProcessMemory process, string name)
     /// <summary>The estimated memory of its data. Its cache does not count, because that has its own bound.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>The memory of its files, which does not change with its data.</summary>
+    public long NativeBytes { get; init; }
+
     /// <summary>Called when <see cref="IsRefused"/> becomes true.</summary>
     public Action? ShortageBegan { get; set; }
 

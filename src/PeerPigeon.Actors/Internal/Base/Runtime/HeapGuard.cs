@@ -89,13 +89,15 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
             throw new MeshException(MeshErrors.Busy, Shortage!);
     }
 
-    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: another room would exhaust the heap.</exception>
-    public void RequireSpaceForRoom(string room)
+    /// <param name="room">The name of the new room.</param>
+    /// <param name="nativeBytes">The memory that the open rooms hold outside the heap.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: another room would exhaust the memory.</exception>
+    public void RequireSpaceForRoom(string room, long nativeBytes)
     {
         long maxUsed = _usable - RoomBytes;
-        if (measure(false) <= maxUsed)
+        if (measure(false) + nativeBytes <= maxUsed)
             return;
-        long used = MeasureLive(RoomBytes);
+        long used = MeasureLive(RoomBytes) + nativeBytes;
         if (used > maxUsed)
         {
             throw new MeshException(

@@ -134,6 +134,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
             ClockMayBeAhead = true,
             MayOpenLater = true,
             HasExisted = _state.HadRecords,
+            SharesCache = _isRoom,
         };
         SqliteRecordStorage records = await SqliteRecordStorage.OpenAsync(Path.Combine(_path, SqliteRecordStorage.FileName), options, clock.UtcNow);
         if (records.Fault is { } inUse)
@@ -143,7 +144,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
 
     private SqliteDocumentStorage OpenDocuments(MeshSettings settings, HeapGuard? heap, ILoggingAdapter log)
     {
-        SqliteRecordOptions options = new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes };
+        SqliteRecordOptions options = new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, SharesCache = _isRoom };
         SqliteDocumentStorage documents = SqliteDocumentStorage.Of(
             Path.Combine(_path, SqliteDocumentStorage.FileName), options, warning => MeshLog.RecordsDamaged.To(log, warning));
         documents.RefuseIndex = heap is null ? null : heap.RefuseIndex;

@@ -198,7 +198,7 @@ internal sealed partial class MeshHost
         _view.Budget = settings.Memory;
         _view.Heap = HeapGuard.Of(memory);
         if (_room is not null)
-            _view.Heap?.RequireSpaceForRoom(_room);
+            _view.Heap?.RequireSpaceForRoom(_room, _environment.SharedMemory?.NativeBytes ?? 0);
 
         _view.Documents.Settings = settings.Documents;
         if (_view.Handlers is HandlerQueue handlers)

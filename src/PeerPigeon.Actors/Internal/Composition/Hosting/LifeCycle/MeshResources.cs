@@ -29,7 +29,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     public async Task<MeshPorts> OpenAsync(ActorSystem system, MeshSettings settings, string? room)
     {
         if (room is not null)
-            _memory = environment.SharedMemory?.Open(room);
+            _memory = environment.SharedMemory?.Open(room, hasFiles: peer.State is not null);
         if (environment.ForwardsPorts && !peer.Options.IsDrain)
             BindForwardedPorts(settings);
         _connectors = await environment.OpenConnectorsAsync(system, mesh, peer.Options, settings);
