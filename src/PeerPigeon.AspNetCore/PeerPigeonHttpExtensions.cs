@@ -52,7 +52,7 @@ public static class PeerPigeonHttpExtensions
     public static IHttpClientBuilder UseMesh(this IHttpClientBuilder builder, string service, To? to = null)
     {
         ServiceNames.Check(service);
-        return builder.UseSocketsHttpHandler(
-            (handler, services) => new MeshDialer(services.GetRequiredService<IPeerPigeonMesh>(), service, to).Configure(handler));
+        return builder.UseSocketsHttpHandler((handler, services) =>
+            new MeshDialer(services.GetRequiredKeyedService<IPeerPigeonMesh>(MeshRegistry.DefaultName), service, to).Configure(handler));
     }
 }

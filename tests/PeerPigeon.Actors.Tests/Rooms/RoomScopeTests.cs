@@ -74,7 +74,7 @@ public sealed class RoomScopeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Service_that_injects_the_mesh_gets_the_default_one_in_a_rooms_scope()
+    public async Task Mesh_without_a_key_is_that_of_the_scopes_room()
     {
         using IHost host = BuildWithDefaultMesh(_ => { });
         await host.StartAsync();
@@ -84,9 +84,39 @@ public sealed class RoomScopeTests : IAsyncLifetime
         await using AsyncServiceScope ofRoom = registry.CreateScope("acme");
         await using AsyncServiceScope plain = host.Services.CreateAsyncScope();
 
-        Assert.Same(registry.Get(MeshRegistry.DefaultName), ofRoom.ServiceProvider.GetRequiredService<IPeerPigeonMesh>());
+        IPeerPigeonMesh declared = registry.Get(MeshRegistry.DefaultName);
+        Assert.Same(registry.Get("acme"), ofRoom.ServiceProvider.GetRequiredService<IPeerPigeonMesh>());
+        Assert.Same(declared, ofRoom.ServiceProvider.GetRequiredKeyedService<IPeerPigeonMesh>(MeshRegistry.DefaultName));
+        Assert.Same(declared, plain.ServiceProvider.GetRequiredService<IPeerPigeonMesh>());
         Assert.Null(plain.ServiceProvider.GetService<MeshHandle>());
+        CurrentRoom late = plain.ServiceProvider.GetRequiredService<CurrentRoom>();
+        Assert.Contains("has the default mesh", Assert.Throws<InvalidOperationException>(() => late.Select("acme")).Message);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Handler_of_a_room_gets_the_default_mesh_only_by_its_key()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        _world.AddMachine("backend").Attach(builder);
+        builder.Services.AddPeerPigeon(options => options.NetworkName = "office");
+        builder.Services.AddScoped<Checkout>().AddSingleton<Notifier>().AddSingleton<Auditor>();
+        IHost host = builder.Build();
+        await host.StartAsync();
+        MeshOptions connected = new() { SignalingUrl = _world.Hub.Address };
+        MeshHandle room = await host.Services.GetRequiredService<MeshRegistry>().OpenAsync("acme", connected);
+
+        var refusal = Assert.Throws<InvalidOperationException>(() => room.AddHandler("pay", (TopicMessage<int> _, Checkout checkout) => 0));
+        room.AddHandler("audit", (TopicMessage<int> _, Auditor auditor) => auditor.Mesh.NetworkName.Value);
+        room.AddHandler("nest", (TopicMessage<int> _, IServiceScopeFactory scopes) =>
+        {
+            using IServiceScope nested = scopes.CreateScope();
+            return Assert.Throws<InvalidOperationException>(() => nested.ServiceProvider.GetService<IPeerPigeonMesh>()).Message;
+        });
+
+        Assert.Contains("depends on the singleton Notifier", refusal.Message);
+        Assert.Equal("office", await room.Mesh.AskAsync<string>(room.Mesh.PeerId, "audit", 1));
+        Assert.Contains("in a scope without a room", await room.Mesh.AskAsync<string>(room.Mesh.PeerId, "nest", 1));
     }
 
     [Fact]
@@ -109,6 +139,12 @@ public sealed class RoomScopeTests : IAsyncLifetime
 
     private Task<TenantReplica> StartAsync(TenantTable? tenants) =>
         TenantReplica.StartAsync(TenantReplica.WithoutVolume(_world, "replica"), tenants, services => services.AddScoped(Ledger.Create));
+
+    private sealed record Checkout(Notifier Notifier);
+
+    private sealed record Notifier(IPeerPigeonMesh Mesh);
+
+    private sealed record Auditor([FromKeyedServices(MeshRegistry.DefaultName)] IPeerPigeonMesh Mesh);
 
     private sealed record Ledger(MeshHandle Room)
     {

@@ -5,8 +5,8 @@ namespace PeerPigeon.Actors;
 /// <summary>A scoped service that names the room, and so the tenant, for which its scope works.</summary>
 /// <remarks>
 /// The scope of a room's handler has that room. A web request calls <see cref="TrySelect"/> in a middleware, and a background job calls
-/// <see cref="MeshRegistry.CreateScope(string)"/>. Such a scope also provides the room's <see cref="MeshHandle"/>. A service that injects
-/// <see cref="IPeerPigeonMesh"/> gets the default mesh in every scope.
+/// <see cref="MeshRegistry.CreateScope(string)"/>. Such a scope also provides the room's <see cref="MeshHandle"/> and its
+/// <see cref="IPeerPigeonMesh"/>.
 /// </remarks>
 /// <example>
 /// <code>
@@ -44,9 +44,12 @@ public sealed class CurrentRoom
     /// <summary>Whether a service has asked for the room. In a scope without one, that explains why the service could not be created.</summary>
     internal bool WasAsked { get; private set; }
 
+    /// <summary>Whether a service of the scope has got the default mesh, because there was no room yet.</summary>
+    internal bool HasDefaultMesh { get; set; }
+
     /// <summary>Gives the scope a room. Call it before resolving a service that depends on the room.</summary>
     /// <remarks>It checks no rights. Take the name from the authenticated caller, and not from what a request claims.</remarks>
-    /// <exception cref="InvalidOperationException">No such room is open, or the scope already has another one.</exception>
+    /// <exception cref="InvalidOperationException">No such room is open, or the scope already has another one or the default mesh.</exception>
     public void Select(string name)
     {
         if (!TrySelect(name))
@@ -54,7 +57,7 @@ public sealed class CurrentRoom
     }
 
     /// <returns>False if no such room is open.</returns>
-    /// <exception cref="InvalidOperationException">The scope already has another room.</exception>
+    /// <exception cref="InvalidOperationException">The scope already has another room, or the default mesh.</exception>
     /// <inheritdoc cref="Select(string)" />
     public bool TrySelect(string name)
     {
@@ -73,6 +76,13 @@ public sealed class CurrentRoom
         // The services that the scope has already created would go on working for the first room.
         if (IsSelected)
             throw new InvalidOperationException($"this scope works for the room '{_name}', and cannot change to '{name}'; create another scope");
+        if (HasDefaultMesh)
+        {
+            throw new InvalidOperationException(
+                $"a service of this scope has the default mesh, and would not send in the room '{name}'; select the room before IPeerPigeonMesh is "
+                + "resolved, or inject the default mesh with [FromKeyedServices(MeshRegistry.DefaultName)]");
+        }
+
         _name = name;
         _handle = room;
     }

@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors;
 
@@ -106,6 +107,13 @@ public sealed partial class MeshRegistry
 
     /// <summary>The open room with this name, or null.</summary>
     internal MeshHandle? FindRoom(string name) => _rooms.GetValueOrDefault(name) is { IsOpen: true } room ? room.Handle : null;
+
+    /// <summary>The room in one of whose handlers the calling code runs, or null.</summary>
+    internal MeshHandle? FindCallingRoom()
+    {
+        MeshHandle? room = RequestHandler.RunningRoom is { } name ? _rooms.GetValueOrDefault(name)?.Handle : null;
+        return room is not null && RequestHandler.IsRunningIn(((PeerPigeonMesh)room.Mesh).View.Endpoints) ? room : null;
+    }
 
     /// <summary>Opens a room under its network's name and a number, because one actor system may have several peers in a network.</summary>
     internal Task<MeshHandle> OpenUnnamedAsync(MeshOptions options, CancellationToken cancellationToken)

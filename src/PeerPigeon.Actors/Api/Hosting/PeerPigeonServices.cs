@@ -79,7 +79,10 @@ public static partial class PeerPigeonServices
         services.AddScoped(provider => new CurrentRoom(provider.GetRequiredService<MeshRegistry>()));
         services.TryAddScoped(provider => ScopedMeshHandle.Of(provider.GetRequiredService<CurrentRoom>())!);
         OwnActorSystem.Register(services);
-        services.AddSingleton(provider => provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName));
+
+        // A transient service learns its scope, and so its room, and singletons can still inject it.
+        services.AddSingleton(provider => new ScopedMesh(provider, services));
+        services.AddTransient(provider => provider.GetRequiredService<ScopedMesh>().Resolve(provider));
         services.AddKeyedSingleton(
             KeyedService.AnyKey, (provider, key) => provider.GetRequiredService<MeshRegistry>().GetDeclared(key as string ?? key!.ToString()!));
         return services;

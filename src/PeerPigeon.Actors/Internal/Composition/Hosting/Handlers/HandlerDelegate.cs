@@ -124,7 +124,7 @@ internal sealed class HandlerDelegate
 
         public bool IsService => !IsMessage && !IsToken && !IsRoom;
 
-        // The container would supply the default mesh, and so send a room's replies to another network.
+        // A room without a host has no container that could supply it.
         private bool IsRoom => room is not null && Key is null && IsMeshType;
 
         private bool IsMeshType => Type == typeof(MeshHandle) || Type == typeof(IPeerPigeonMesh);

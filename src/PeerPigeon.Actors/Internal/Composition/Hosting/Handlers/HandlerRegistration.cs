@@ -21,6 +21,8 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
     {
         services ??= NoServices;
         RequireServices(services);
+        if (Handler.Room is not null)
+            RefuseDefaultMesh(services);
         Type handler = (Handler.TakesBatch ? typeof(ScopedBatchHandler<>) : typeof(ScopedHandler<>)).MakeGenericType(Handler.ValueType);
         object[] arguments = [mesh.View, this, services.GetRequiredService<IServiceScopeFactory>()];
         mesh.AddHandler((RequestHandler)Activator.CreateInstance(
@@ -57,6 +59,15 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
             : parameter.Type == typeof(MeshHandle) && parameter.Key is null ? HasOwnHandle(services)
             : parameter.Key is null ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.Type) != false
             : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.Type, parameter.Key) != false;
+    }
+
+    private void RefuseDefaultMesh(IServiceProvider services)
+    {
+        foreach (HandlerDelegate.Parameter parameter in Handler.RequiredServices)
+        {
+            if (services.GetService<ScopedMesh>()?.FindRefusal(parameter.Type, parameter.Key) is { } refusal)
+                throw Fault(refusal);
+        }
     }
 
     // The scope of a declared mesh's handler has no room, so only the application's own registration can supply a handle.

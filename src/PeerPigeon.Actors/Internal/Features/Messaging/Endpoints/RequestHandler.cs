@@ -30,6 +30,9 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
 
     private EndpointRegistry Registry => registry;
 
+    /// <summary>The name of the room whose handler has started the calling code, or null.</summary>
+    public static string? RunningRoom => CurrentRun.Value?.Handler.Registry.Context?.Mesh.Room;
+
     private bool HasSlot => _usedSlots < Options.MaxConcurrency;
 
     /// <summary>Whether the calling code is a running handler of a mesh, which a drain of that mesh would wait for.</summary>
