@@ -41,11 +41,6 @@ internal static partial class DatabaseLog
     [LoggerMessage(2206, LogLevel.Warning, "Outbox message {Id} on '{Topic}' keeps failing at its receiver: {Error}")]
     public static partial void OutboxMessageFailing(this ILogger logger, Guid id, string topic, string error);
 
-    /// <summary>A named consumer has found the key of an unnamed one. This is logged once.</summary>
-    /// <remarks>It is harmless if the service has lately been named. If another service shares the database, set its <c>ConsumerName</c>.</remarks>
-    [LoggerMessage(2207, LogLevel.Warning, "The inbox of '{Consumer}' skips a message on '{Topic}', because an unnamed consumer has handled it")]
-    public static partial void InboxHasUnnamedConsumer(this ILogger logger, string consumer, string topic);
-
     /// <summary>The outbox has stopped sending, and could not tell the other instances.</summary>
     [LoggerMessage(2208, LogLevel.Information, "The outbox cannot release its lease, so another instance takes over only after {Timeout}")]
     public static partial void OutboxLeaseKept(this ILogger logger, Exception error, TimeSpan timeout);
@@ -59,9 +54,4 @@ internal static partial class DatabaseLog
     /// <remarks>Check that the tenant's database is up, has room and has the tables. The keys are kept until the next attempt.</remarks>
     [LoggerMessage(2210, LogLevel.Warning, "The inbox of the room '{Room}' cannot delete its old keys")]
     public static partial void RoomInboxCleanupFailed(this ILogger logger, Exception error, string room);
-
-    /// <summary>A scope with a room has added a message to the outbox of the default mesh. This is logged once.</summary>
-    /// <remarks>Set <c>MeshOutboxOptions.UseRooms</c>: to true to send in the room's network, or to false to confirm the default mesh.</remarks>
-    [LoggerMessage(2211, LogLevel.Warning, "The room '{Room}' has added an outbox message that is sent in '{Network}', by the default mesh")]
-    public static partial void OutboxIgnoresRoom(this ILogger logger, string room, string network);
 }

@@ -12,7 +12,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 public static class MeshDatabaseServices
 {
     /// <summary>Adds <see cref="MeshOutbox{TContext}"/>, and the hosted service that sends its messages.</summary>
-    /// <remarks>In a host that has only rooms, each room has an outbox. See <see cref="MeshOutboxOptions.UseRooms"/>.</remarks>
+    /// <remarks>Each room has an outbox of its own. See <see cref="MeshOutboxOptions.UseRooms"/>.</remarks>
     /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshOutbox"/>.</typeparam>
     public static IServiceCollection AddMeshOutbox<TContext>(this IServiceCollection services, Action<MeshOutboxOptions>? configure = null)
         where TContext : DbContext
@@ -33,7 +33,7 @@ public static class MeshDatabaseServices
     }
 
     /// <summary>Adds <see cref="MeshInbox{TContext}"/>, and the hosted service that deletes its old keys.</summary>
-    /// <remarks>Set <see cref="MeshInboxOptions.ConsumerName"/>, so that other services can share the database.</remarks>
+    /// <remarks>The host does not start without a <see cref="MeshInboxOptions.ConsumerName"/>.</remarks>
     /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshInbox"/>.</typeparam>
     public static IServiceCollection AddMeshInbox<TContext>(this IServiceCollection services, Action<MeshInboxOptions>? configure = null)
         where TContext : DbContext
@@ -41,7 +41,6 @@ public static class MeshDatabaseServices
         services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider => new MeshInbox<TContext>(
             provider.GetRequiredService<IOptionsMonitor<MeshInboxOptions>>().Get(NameOf<TContext>()),
             TimeOf(provider),
-            LoggerOf<MeshInbox<TContext>>(provider),
             wakeOutbox: network => provider.GetService<OutboxService<TContext>>()?.Wake(network)));
         return services.AddHostedService<InboxService<TContext>>();
     }

@@ -17,13 +17,10 @@ internal sealed class SqlBatch(DbContext db)
     public void Add(string statement) => _command.Append(statement).AppendLine(";");
 
     /// <returns>The placeholder of a new parameter.</returns>
-    public string Bind(SqlColumn column, object? value)
-    {
-        string name = $"@p{_values.Count}";
-        _values.Add(name, value);
-        _command.AddParameter(name, name, column.Mapping, column.Property.IsNullable);
-        return name;
-    }
+    public string Bind(SqlColumn column, object? value) => Bind(column.Mapping, column.Property.IsNullable, value);
+
+    /// <inheritdoc cref="Bind(SqlColumn, object?)" />
+    public string Bind(long value) => Bind(db.GetService<IRelationalTypeMappingSource>().GetMapping(typeof(long)), isNullable: false, value);
 
     /// <returns>The placeholders of new parameters, separated by commas.</returns>
     public string BindAll<T>(SqlColumn column, IEnumerable<T> values) => string.Join(", ", values.Select(value => Bind(column, value)));
@@ -33,4 +30,12 @@ internal sealed class SqlBatch(DbContext db)
 
     /// <returns>The number of changed rows.</returns>
     public Task<int> ExecuteAsync(CancellationToken cancel) => _command.Build().ExecuteNonQueryAsync(Arguments, cancel);
+
+    private string Bind(RelationalTypeMapping mapping, bool isNullable, object? value)
+    {
+        string name = $"@p{_values.Count}";
+        _values.Add(name, value);
+        _command.AddParameter(name, name, mapping, isNullable);
+        return name;
+    }
 }

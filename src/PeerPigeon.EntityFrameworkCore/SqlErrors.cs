@@ -8,6 +8,8 @@ internal static class SqlErrors
     private const string SerializationFailure = "40001";
     private const string Deadlock = "40P01";
     private const string InFailedTransaction = "25P02";
+    private const string ProtocolViolation = "08P01";
+    private const string UndefinedDatabase = "3D000";
     private const string UndefinedTable = "42P01";
     private const string UniqueViolation = "23505";
 
@@ -23,11 +25,14 @@ internal static class SqlErrors
 
     public static bool IsDuplicateKey(Exception error) => StateOf(error) == UniqueViolation;
 
-    /// <summary>Whether a table or its schema does not exist. SQLite has no code for that.</summary>
-    public static bool IsMissingTable(DbException error) =>
-        StateOf(error) == UndefinedTable || error.Message.Contains("no such table", StringComparison.Ordinal);
+    /// <summary>Whether the server has answered that a table, its schema or its database does not exist. SQLite has no code for that.</summary>
+    public static bool IsMissingStore(DbException error) =>
+        StateOf(error) is UndefinedTable or UndefinedDatabase || error.Message.Contains("no such table", StringComparison.Ordinal);
 
-    /// <summary>The SQLSTATE that PostgreSQL would report.</summary>
+    /// <summary>Whether it is the error that PgBouncer or SQL Server gives both for a database that is gone and for one that is down.</summary>
+    public static bool MayBeMissingDatabase(Exception error) => StateOf(error) == ProtocolViolation;
+
+    /// <summary>The SQLSTATE that PostgreSQL, or its pooler, would report.</summary>
     private static string? StateOf(Exception error)
     {
         if (error.GetBaseException() is not DbException cause)
@@ -40,6 +45,8 @@ internal static class SqlErrors
             (SqlServer, 3960) or (MySql, 1020) => SerializationFailure,      // A row has changed since the snapshot.
             (SqlServer, 2601 or 2627) or (MySql, 1062) => UniqueViolation,
             (SqlServer, 208) or (MySql, 1146) => UndefinedTable,
+            (SqlServer, 4060) => ProtocolViolation,
+            (MySql, 1049) => UndefinedDatabase,
             _ => cause.SqlState,
         };
     }

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 
@@ -46,6 +48,28 @@ internal static class Tables
     public static bool IsOnSqlite(this DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
 
     public static bool IsOnPostgres(this DbContext db) => db.Database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
+
+    /// <summary>Whether the database is a SQLite file that does not exist, and that a statement would create.</summary>
+    /// <remarks>A directory that is missing or unreadable proves nothing, because its volume may not be mounted.</remarks>
+    public static async Task<bool> IsMissingFileAsync(this DbContext db, CancellationToken cancel)
+    {
+        // This also answers false for a file that SQLite cannot open for another reason.
+        if (!db.IsOnSqlite() || await db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancel))
+            return false;
+        try
+        {
+            _ = File.GetAttributes(db.Database.GetDbConnection().DataSource);
+            return false;
+        }
+        catch (FileNotFoundException)
+        {
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>A table without the query filters that an application may give to all entities, and that would hide messages and keys.</summary>
     public static IQueryable<TRow> AllRows<TRow>(this DbContext db)

@@ -1,4 +1,6 @@
 using System.Data;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -30,19 +32,16 @@ public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
     public async Task Rolling_upgrade_to_a_name_repeats_no_effect_in_either_direction(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);
-        Site log = AddSite("log", database);
-        MeshInbox<Store> unnamed = NewInbox(name: null);
-        MeshInbox<Store> named = NewInbox("billing", logger: log.Warnings);
+        MeshInbox<Store> named = NewInbox("billing");
 
-        Assert.True(await BookAsync(unnamed, database, Sale(1)));
+        Assert.True(await BookUnnamedAsync(database, Sale(1)));
         Assert.Equal([ReleasedKeyOfFirstSale], KeysOf(database));
         Assert.False(await BookAsync(named, database, Sale(1)));
         Assert.False(await BookAsync(named, database, Sale(1)));
         Assert.True(await BookAsync(named, database, Sale(2)));
-        Assert.False(await BookAsync(unnamed, database, Sale(2)));
+        Assert.False(await BookUnnamedAsync(database, Sale(2)));
 
         Assert.Equal([1, 2], database.Booked);
-        Assert.Equal(2207, Assert.Single(log.Warnings).Id);
     }
 
     [Theory, OnPostgres]
@@ -56,7 +55,7 @@ public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
             Database database = await NewDatabaseAsync(provider, isAudited ? options => new AuditedStore(options) : null);
             MeshInbox<Store> slow = NewInbox("billing", level);
 
-            Assert.False(await BookAsync(slow, database, Sale(1), _ => BookAsync(NewInbox(name: null), database, Sale(1))));
+            Assert.False(await BookAsync(slow, database, Sale(1), _ => BookUnnamedAsync(database, Sale(1))));
             Assert.True(await BookAsync(slow, database, Sale(2), _ => BookAsync(NewInbox("shipping", level), database, Sale(2))));
 
             Assert.Equal([1, 2, 2], database.Booked);
@@ -80,6 +79,18 @@ public sealed class ConsumerTests(Postgres postgres) : InboxSpec(postgres)
     {
         Assert.Throws<ArgumentException>(() => NewInbox(" "));
         Assert.Throws<ArgumentOutOfRangeException>(() => NewInbox("billing", IsolationLevel.ReadUncommitted));
+    }
+
+    [Fact]
+    public async Task Host_without_a_consumer_name_does_not_start()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddSqlite<Store>("Data Source=:memory:").AddMeshInbox<Store>();
+        using IHost host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("has no ConsumerName", error.Message, StringComparison.Ordinal);
     }
 
     private static Guid[] KeysOf(Database database) => database.Use(db => db.Set<InboxKey>().Select(key => key.Id).ToArray());

@@ -37,7 +37,7 @@ public sealed class InboxBatchTests(Postgres postgres) : InboxSpec(postgres)
     {
         Database database = await NewDatabaseAsync(provider);
 
-        await BookAllAsync(NewInbox("billing"), database, [Sale(1), Sale(2), Sale(3)], _ => BookAsync(NewInbox(name: null), database, Sale(2)));
+        await BookAllAsync(NewInbox("billing"), database, [Sale(1), Sale(2), Sale(3)], _ => BookUnnamedAsync(database, Sale(2)));
 
         Assert.Equal([2, 1, 3], database.Booked);
     }

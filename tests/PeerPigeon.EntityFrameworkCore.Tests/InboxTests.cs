@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.Logging.Abstractions;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -15,7 +14,7 @@ public sealed class InboxTests(Postgres postgres) : InboxSpec(postgres)
     private int _retentionDays = 400;
 
     private MeshInbox<Store> Inbox =>
-        new(new MeshInboxOptions { Retention = TimeSpan.FromDays(_retentionDays) }, _clock, NullLogger.Instance, wakeOutbox: _ => { });
+        new(new MeshInboxOptions { ConsumerName = "billing", Retention = TimeSpan.FromDays(_retentionDays) }, _clock, wakeOutbox: _ => { });
 
     [Theory, OnSqlite, OnPostgres]
     public async Task Two_offices_on_one_database_book_a_message_once(Provider provider)
@@ -169,11 +168,11 @@ public sealed class InboxTests(Postgres postgres) : InboxSpec(postgres)
         return await Inbox.HandleAsync(db, sale, async _ => db.Add(new Booking(sale.Value)));
     }
 
-    /// <returns>The number of keys that are left.</returns>
+    /// <returns>The number of messages whose three keys are left.</returns>
     private async Task<int> CleanUpAsync()
     {
         await using Store db = _database.Open();
         await Inbox.Retention.CleanUpAsync(db, CancellationToken.None);
-        return await db.Set<InboxKey>().CountAsync();
+        return await db.Set<InboxKey>().CountAsync() / 3;
     }
 }

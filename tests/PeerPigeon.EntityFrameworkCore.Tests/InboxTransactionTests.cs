@@ -1,7 +1,6 @@
 using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.Logging.Abstractions;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -15,9 +14,9 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
     public async Task Effect_that_hides_an_aborted_transaction_is_not_confirmed(Provider provider)
     {
         Database database = await NewDatabaseAsync(provider);
-        (string?, TopicMessage<int>)[] cases = [(null, Sale(1)), ("billing", Sale(2)), ("billing", Sale(3) with { MessageId = null })];
+        (string, TopicMessage<int>)[] cases = [("shipping", Sale(1)), ("billing", Sale(2)), ("billing", Sale(3) with { MessageId = null })];
 
-        foreach ((string? name, TopicMessage<int> sale) in cases)
+        foreach ((string name, TopicMessage<int> sale) in cases)
         {
             Exception error = await Assert.ThrowsAsync<InvalidOperationException>(
                 () => BookAsync(NewInbox(name), database, sale, db => db.AbortTransactionAsync()));
@@ -75,8 +74,30 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
 
     [Theory, OnSqlite, OnPostgres]
     [Trait("Category", "Long"), Trait("Tier", "Commit")]
-    public async Task Serializable_effects_lose_none_of_300_concurrent_increments(Provider provider) =>
-        await IncrementAsync(await NewDatabaseAsync(provider), IsolationLevel.Serializable);
+    public async Task Effects_lose_none_of_300_concurrent_increments_by_default(Provider provider) =>
+        await IncrementAsync(await NewDatabaseAsync(provider), level: null);
+
+    [Theory, OnPostgres]
+    [Trait("Tier", "Commit")]
+    public async Task Overlapping_effects_on_different_rows_run_once_each(Provider provider)
+    {
+        const int Count = 10;
+        Database database = await NewDatabaseAsync(provider);
+        MeshInbox<Store> inbox = NewInbox("billing");
+        TaskCompletionSource allRunning = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var runs = 0;
+
+        await Task.WhenAll(Enumerable.Range(1, Count).Select(number => BookAsync(inbox, database, Sale(number), _ => MeetAsync())));
+
+        Assert.Equal(Count, runs);
+
+        Task MeetAsync()
+        {
+            if (Interlocked.Increment(ref runs) == Count)
+                allRunning.SetResult();
+            return allRunning.Task;
+        }
+    }
 
     [Theory, OnPostgres]
     [Trait("Category", "Long")]
@@ -124,7 +145,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
     {
         Database database = await NewDatabaseAsync(provider);
         List<int> visibleRows = [];
-        MeshInbox<Store> inbox = new(new MeshInboxOptions(), TimeProvider.System, NullLogger.Instance, _ => visibleRows.Add(database.Outbox.Length));
+        MeshInbox<Store> inbox = new(new() { ConsumerName = "billing" }, TimeProvider.System, _ => visibleRows.Add(database.Outbox.Length));
 
         await BookAsync(inbox, database, Sale(1));
         await BookAsync(inbox, database, Sale(2), async db => await db.AddAsync(new OutboxMessage()));
@@ -132,7 +153,7 @@ public sealed class InboxTransactionTests(Postgres postgres) : InboxSpec(postgre
         Assert.Equal([1], visibleRows);
     }
 
-    private async Task IncrementAsync(Database database, IsolationLevel level)
+    private async Task IncrementAsync(Database database, IsolationLevel? level)
     {
         MeshInbox<Store> inbox = NewInbox("billing", level);
         await BookAsync(inbox, database, Sale(0));

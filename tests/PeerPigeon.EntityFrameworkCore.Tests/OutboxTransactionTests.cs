@@ -1,3 +1,5 @@
+using System.Data.Common;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
@@ -70,6 +72,104 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
         }
     }
 
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Rollback_drops_only_the_messages_that_its_transaction_has_added(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider) with { Retries = false });
+        await using Store db = shop.Database.Open();
+
+        shop.Outbox.Add(db, shop.Address, "sales.a", 1);
+        await AddInTransactionAsync(-1, options: null, transaction => transaction.RollbackAsync());
+        await AddInTransactionAsync(-2, Keyed, _ => Task.CompletedTask);
+        await AddInTransactionAsync(2, options: null, transaction => transaction.CommitAsync());
+        await db.SaveChangesAsync();
+        shop.Send(shop.Address, [3], options: Keyed);
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([1, 2, 3], shop.Database.Booked.Order());
+
+        async Task AddInTransactionAsync(int value, CallOptions? options, Func<IDbContextTransaction, Task> end)
+        {
+            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
+            shop.Outbox.Add(db, shop.Address, "sales.a", value, options);
+            await end(transaction);
+        }
+    }
+
+    [Theory, OnPostgres]
+    public async Task Transaction_scope_that_is_not_completed_drops_its_message(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", database: await NewDatabaseAsync(provider) with { Retries = false });
+        await using Store db = shop.Database.Open();
+
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+            shop.Outbox.Add(db, shop.Address, "sales.a", 1);
+
+        Assert.Equal(0, await db.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task Message_of_a_transaction_with_an_unknown_outcome_is_refused()
+    {
+        Site shop = await StartSiteAsync("shop");
+        await using Store db = shop.Database.Open();
+        await db.Database.OpenConnectionAsync();
+        await using (DbTransaction transaction = await db.Database.GetDbConnection().BeginTransactionAsync())
+        {
+            await db.Database.UseTransactionAsync(transaction);
+            shop.Outbox.Add(db, shop.Address, "sales.a", 1);
+            await db.Database.UseTransactionAsync(transaction: null);
+        }
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+
+        Assert.Contains("ended outside EF Core", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Discard_frees_the_key_at_once_whether_or_not_its_message_was_saved(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+        await using Store db = shop.Database.Open();
+        CallOptions tomorrow = Keyed with { NotBefore = shop.Clock.GetUtcNow().AddDays(1) };
+
+        Guid saved = shop.Outbox.Add(db, shop.Address, "sales.a", 1, tomorrow);
+        await db.SaveChangesAsync();
+        Assert.True(await shop.Outbox.DiscardAsync(db, saved));
+        Assert.True(await shop.Outbox.DiscardAsync(db, shop.Outbox.Add(db, shop.Address, "sales.a", 2, tomorrow)));
+        Guid moved = shop.Outbox.Add(db, shop.Address, "sales.a", 3, Keyed);
+        await db.SaveChangesAsync();
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([3], shop.Database.Booked);
+        Assert.False(await shop.Outbox.DiscardAsync(db, moved));
+        Assert.Equal([moved], shop.Send(shop.Address, [4], options: Keyed));
+    }
+
+    [Fact]
+    public async Task Cancellation_in_the_queue_frees_the_key_of_its_row()
+    {
+        Site shop = await StartSiteAsync("shop");
+        To absent = To.Tag("role", "absent");
+        Guid cancelled = shop.Send(absent, [1], options: Keyed)[0];
+        await UntilStatesAsync(shop, OutboxState.Enqueued);
+
+        await shop.Mesh.Queue.CancelAsync(shop.Database.Outbox[0].MessageId!);
+        await UntilEmptyAsync(shop);
+
+        Assert.NotEqual(cancelled, shop.Send(absent, [2], options: Keyed)[0]);
+    }
+
+    [Fact]
+    public async Task Option_that_a_durable_message_cannot_honour_is_refused()
+    {
+        Site shop = await StartSiteAsync("shop");
+        CallOptions[] refused =
+            [new() { InGlobal = true }, new() { Idempotent = true }, new() { IncludeAbsent = true }, new() { Timeout = TimeSpan.FromSeconds(1) }];
+
+        Assert.All(refused, options => Assert.Throws<ArgumentException>(() => shop.Send(shop.Address, [1], options: options)));
+    }
+
     [Theory, OnPostgres]
     public async Task Transaction_whose_connection_breaks_sends_once(Provider provider)
     {
@@ -81,7 +181,7 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
         {
             attempt++;
             await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
-            shop.Outbox.Add(db, shop.Address, "sales.a", attempt, Keyed);
+            shop.Outbox.Add(db, shop.Address, "sales.a", attempt);
             if (attempt == 1)
                 shop.Database.Execute($"SELECT pg_terminate_backend({((NpgsqlConnection)db.Database.GetDbConnection()).ProcessID}, 20000)");
             await db.SaveChangesAsync();

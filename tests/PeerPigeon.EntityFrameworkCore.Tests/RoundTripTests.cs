@@ -152,17 +152,17 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
 
     [Theory, OnSqlite, OnPostgres]
     [NotOnMariaDb("It has no ON CONFLICT")]
-    public async Task Inbox_adds_two_commands_to_an_effect_and_needs_one_for_a_repetition(Provider provider)
+    public async Task Inbox_adds_three_commands_to_an_effect_and_needs_one_for_a_repetition(Provider provider)
     {
         (Database database, CommandCounter commands) = await NewCountedDatabaseAsync(provider);
 
-        foreach ((int number, string? name) in ((int, string?)[])[(1, null), (2, "billing"), (2, "shipping")])
+        foreach (string name in (string[])["billing", "shipping"])
         {
             int before = commands.Counts.All;
-            Assert.True(await BookAsync(NewInbox(name), database, Sale(number)));
-            Assert.Equal(before + 3, commands.Counts.All);
-            Assert.False(await BookAsync(NewInbox(name), database, Sale(number)));
+            Assert.True(await BookAsync(NewInbox(name), database, Sale(1)));
             Assert.Equal(before + 4, commands.Counts.All);
+            Assert.False(await BookAsync(NewInbox(name), database, Sale(1)));
+            Assert.Equal(before + 5, commands.Counts.All);
         }
     }
 
@@ -171,7 +171,7 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
     {
         Database database = await NewDatabaseAsync(provider);
         MeshInbox<Store> inbox = NewInbox("billing");
-        await BookAsync(NewInbox(name: null), database, Sale(0));
+        await BookUnnamedAsync(database, Sale(0));
 
         Assert.Equal(SqlClaim.MaxMessages - 1, await HandleAsync(0, SqlClaim.MaxMessages));
         Assert.Equal(2, await HandleAsync(0, SqlClaim.MaxMessages + 2));
@@ -225,7 +225,7 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
     private static OutboxSender SenderOf(Site site)
     {
         IServiceProvider services = site.Machine.Services;
-        return site.Database.Use(db => services.GetRequiredService<OutboxService<Store>>().SenderOf(services, db).Sender);
+        return site.Database.Use(db => services.GetRequiredService<OutboxService<Store>>().SenderOf(new(services, Current: null), db).Sender);
     }
 
     private async Task<(Database, CommandCounter)> NewCountedDatabaseAsync(Provider provider)

@@ -29,6 +29,24 @@ public sealed class SchedulingTests(Postgres postgres) : RoomSpec(postgres)
         Assert.Equal(due, shop.Received.Last().CreatedAt);
     }
 
+    [Theory, OnSqlite, OnPostgres, Trait("Tier", "Commit")]
+    public async Task Overdue_rows_are_read_in_the_order_of_their_times_across_pages(Provider provider)
+    {
+        Site shop = await StartSiteAsync("shop", provider);
+        DateTimeOffset tomorrow = shop.Clock.GetUtcNow().AddDays(1);
+        await using Store db = shop.Database.Open();
+        Guid[] latestFirst = [.. Enumerable.Range(0, OutboxTable.PageSize + 1)
+            .Select(number => shop.Outbox.Add(db, shop.Address, "sales.a", number, new() { NotBefore = tomorrow.AddMinutes(-number) }))];
+        await db.SaveChangesAsync();
+        OutboxTable table = new(db, shop.Mesh.OriginalNetworkName);
+        await shop.Machine.StopAsync();
+
+        await table.ReleaseDueAsync(tomorrow.AddSeconds(1), CancellationToken.None);
+        List<OutboxMessage> page = await table.ReadPendingAsync([], [], long.MaxValue, CancellationToken.None);
+
+        Assert.Equal(Enumerable.Reverse(latestFirst).Take(OutboxTable.PageSize), page.Select(row => row.Id));
+    }
+
     [Fact, Trait("Tier", "Commit")]
     public async Task Contradictions_are_refused_before_anything_is_saved()
     {

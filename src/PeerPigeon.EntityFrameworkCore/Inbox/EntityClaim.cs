@@ -5,12 +5,10 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Claims messages with queries and <c>SaveChanges</c>, which work with every provider and model.</summary>
 internal sealed class EntityClaim(DbContext db, IEnumerable<InboxEntry> candidates) : InboxClaim(db, candidates)
 {
-    public override async Task<bool> TryClaimAsync(InboxEntry[] entries, CancellationToken cancel)
+    public override Task ClaimAsync(InboxEntry[] entries, CancellationToken cancel)
     {
-        await ReadAsync(cancel);
-        Claimed = Array.FindAll(entries, entry => !HasOwnKey(entry) && !IsTakenByUnnamed(entry));
-        await InsertAsync(Array.ConvertAll(Claimed, entry => entry.RowOf(entry.Own)), cancel);
-        return true;
+        Claimed = entries;
+        return InsertAsync(Array.ConvertAll(entries, entry => entry.RowOf(entry.Own)), cancel);
     }
 
     public override async Task<bool> TryConfirmAsync(CancellationToken cancel)

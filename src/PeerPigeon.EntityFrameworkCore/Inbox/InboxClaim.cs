@@ -4,13 +4,11 @@ namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Reads and inserts the keys by which one consumer claims some messages, in the transaction of their effect.</summary>
 /// <remarks>
-/// An unnamed consumer knows only the shared key. It may be an older instance of a named one, so a named consumer both honours that key and
-/// writes it. A marker beside the shared key tells other named consumers that it does not apply to them.
+/// Up to version 0.7.0, a consumer could have no name, and then knew only the shared key. It may be an older instance of this one, which therefore
+/// both honours that key and writes it. A marker beside the shared key tells other named consumers that it does not apply to them.
 /// </remarks>
 internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candidates)
 {
-    private readonly Guid[] _ids = [.. candidates.SelectMany(entry => (Guid[])[entry.Own, entry.Shared, entry.Marker])];
-
     /// <summary>Whether the insertion of a key has failed, perhaps because another transaction was first.</summary>
     public bool HasFailed { get; protected set; }
 
@@ -18,6 +16,9 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
     public bool MayBeBehindHorizon { get; protected set; } = true;
 
     protected DbContext Db => db;
+
+    /// <summary>All keys of the messages.</summary>
+    protected Guid[] Ids { get; } = [.. candidates.SelectMany(entry => (Guid[])[entry.Own, entry.Shared, entry.Marker])];
 
     /// <summary>The keys that the last look at the table has found.</summary>
     protected HashSet<Guid> Stored { get; set; } = [];
@@ -31,17 +32,22 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
             ? new SqlClaim(db, candidates, keys, horizon)
             : new EntityClaim(db, candidates);
 
-    public bool HasOwnKey(InboxEntry entry) => Stored.Contains(entry.Own);
+    public bool IsRepetition(InboxEntry entry) => entry.IsDurable && (HasOwnKey(entry) || IsTakenByUnnamed(entry));
 
-    /// <summary>Whether this consumer is named, and an unnamed one has handled the message.</summary>
-    public bool IsTakenByUnnamed(InboxEntry entry) => entry.IsNamed && Stored.Contains(entry.Shared) && !Stored.Contains(entry.Marker);
+    public bool IsTakenByUnnamed(InboxEntry entry) => Stored.Contains(entry.Shared) && !Stored.Contains(entry.Marker);
 
-    /// <summary>Inserts the missing own keys. Call it before the effect, so that another instance of the consumer waits here.</summary>
-    /// <remarks>Afterwards, <see cref="HasOwnKey"/> and <see cref="IsTakenByUnnamed"/> identify the repetitions.</remarks>
+    /// <summary>Finds the keys that are stored.</summary>
+    public virtual async Task ReadAsync(CancellationToken cancel)
+    {
+        Guid[] ids = Ids;
+        Stored = await db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancel);
+    }
+
+    /// <summary>Inserts the own keys. Call it before the effect, so that another instance of the consumer waits here.</summary>
+    /// <remarks>If that instance was first, the call fails, or its messages count as repetitions afterwards.</remarks>
     /// <param name="entries">At least one durable message. Their keys differ.</param>
     /// <param name="cancel">Cancels the statements.</param>
-    /// <returns>False if it has also inserted the key of a repetition, so that the transaction has to be rolled back.</returns>
-    public abstract Task<bool> TryClaimAsync(InboxEntry[] entries, CancellationToken cancel);
+    public abstract Task ClaimAsync(InboxEntry[] entries, CancellationToken cancel);
 
     /// <summary>Inserts the shared keys. Call it after the effect, so that a slow consumer does not hold up the others.</summary>
     /// <remarks>It always runs a statement, which fails in an aborted transaction. PostgreSQL would take a COMMIT for a rollback.</remarks>
@@ -63,9 +69,5 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
         return !Stored.IsSubsetOf(seen);
     }
 
-    protected async Task ReadAsync(CancellationToken cancel)
-    {
-        Guid[] ids = _ids;
-        Stored = await db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancel);
-    }
+    private bool HasOwnKey(InboxEntry entry) => Stored.Contains(entry.Own);
 }

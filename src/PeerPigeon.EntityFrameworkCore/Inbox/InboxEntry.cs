@@ -4,15 +4,16 @@ using PeerPigeon.Actors.Internal.Features.Messaging;
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>The keys of one message at one consumer. <see cref="InboxClaim"/> explains them.</summary>
-internal abstract class InboxEntry(Guid shared, string? consumer, DateTimeOffset createdAt)
+internal abstract class InboxEntry(Guid shared, string consumer, DateTimeOffset createdAt)
 {
     public Guid Shared { get; } = shared;
 
-    public Guid Own { get; } = consumer is null ? shared : InboxKey.OfConsumer(shared, consumer);
+    public Guid Own { get; } = InboxKey.OfConsumer(shared, consumer);
 
     public Guid Marker { get; } = InboxKey.MarkerOf(shared);
 
-    public bool IsNamed => Own != Shared;
+    /// <summary>The keys of other messages are never stored.</summary>
+    public abstract bool IsDurable { get; }
 
     public DateTimeOffset CreatedAt => createdAt;
 
@@ -20,13 +21,12 @@ internal abstract class InboxEntry(Guid shared, string? consumer, DateTimeOffset
 }
 
 /// <summary>A message with its keys.</summary>
-internal sealed class InboxEntry<T>(TopicMessage<T> message, string? consumer, DateTimeOffset now)
+internal sealed class InboxEntry<T>(TopicMessage<T> message, string consumer, DateTimeOffset now)
     : InboxEntry(InboxKey.IdOf(message), consumer, message.CreatedAt ?? now)
 {
     public TopicMessage<T> Message => message;
 
-    /// <summary>The keys of other messages are never stored.</summary>
-    public bool IsDurable => message.MessageId is not null;
+    public override bool IsDurable => message.MessageId is not null;
 
     public Decline? Decline
     {

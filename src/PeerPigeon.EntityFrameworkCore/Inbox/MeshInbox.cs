@@ -1,7 +1,6 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
-using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -17,18 +16,19 @@ public sealed class MeshInbox<TContext>
     private const string NotCommitted = "the effect has caught an SQL error that aborted the inbox's transaction, or has rolled it back; avoid the "
         + "error, for example with ON CONFLICT DO NOTHING, or roll back to a savepoint after it";
 
-    private readonly MeshInboxOptions _options;
+    private readonly string _consumer;
+    private readonly IsolationLevel _isolation;
     private readonly SharedByKey<TransactionQueue> _queues;      // one for each database
-    private readonly ILogger _logger;
     private readonly Action<string> _wakeOutbox;
-    private bool _hasReportedUnnamed;
 
     /// <param name="wakeOutbox">Called with the network of each message that an effect has committed.</param>
-    internal MeshInbox(MeshInboxOptions options, TimeProvider time, ILogger logger, Action<string> wakeOutbox)
+    internal MeshInbox(MeshInboxOptions options, TimeProvider time, Action<string> wakeOutbox)
     {
-        _options = options;
+        _consumer = options.ConsumerName ?? throw new InvalidOperationException(
+            $"the inbox of {typeof(TContext).Name} has no ConsumerName; name the service, as in AddMeshInbox<{typeof(TContext).Name}>(inbox => "
+            + "inbox.ConsumerName = \"billing\"). Messages that it has handled without a name do not run again");
+        _isolation = options.IsolationLevel;
         _queues = new(() => new TransactionQueue(time));
-        _logger = logger;
         _wakeOutbox = wakeOutbox;
         Retention = new(options.Retention, time);
     }
@@ -88,7 +88,7 @@ public sealed class MeshInbox<TContext>
         }
 
         DateTimeOffset now = Retention.Time.GetUtcNow();
-        Batch<T> batch = new([.. messages.Select(message => new InboxEntry<T>(message, _options.ConsumerName, now))], effect);
+        Batch<T> batch = new([.. messages.Select(message => new InboxEntry<T>(message, _consumer, now))], effect);
         try
         {
             return await CommitAsync(db, batch, cancellationToken);
@@ -143,7 +143,7 @@ public sealed class MeshInbox<TContext>
             var claim = InboxClaim.Create(db, batch.Pending);
             try
             {
-                return await queue.Value.RunAsync(() => AttemptAsync(db, batch, claim, cancel), isExclusive, cancel);
+                return await queue.Value.RunAsync(() => AttemptOnOneConnectionAsync(db, batch, claim, cancel), isExclusive, cancel);
             }
             catch (Exception error) when (attempt < MaxAttempts && SqlErrors.IsConflict(error))
             {
@@ -163,8 +163,32 @@ public sealed class MeshInbox<TContext>
         }
     }
 
+    // Otherwise the pool would reset the connection between the search for the keys and the transaction.
+    private async Task<int> AttemptOnOneConnectionAsync<T>(TContext db, Batch<T> batch, InboxClaim claim, CancellationToken cancel)
+    {
+        if (!db.Database.IsRelational())
+            return await AttemptAsync(db, batch, claim, cancel);
+
+        await db.Database.OpenConnectionAsync(cancel);
+        try
+        {
+            return await AttemptAsync(db, batch, claim, cancel);
+        }
+        finally
+        {
+            await db.Database.CloseConnectionAsync();
+        }
+    }
+
     private async Task<int> AttemptAsync<T>(TContext db, Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
+        // In a serializable transaction, this search would conflict with the keys that unrelated effects insert.
+        await claim.ReadAsync(cancel);
+        batch.DropDeclined();
+        batch.Pending.RemoveAll(claim.IsRepetition);
+        if (batch.Pending.Count == 0)
+            return 0;
+
         await using IDbContextTransaction transaction = await BeginAsync(db, cancel);
         List<InboxEntry<T>> claimed = await ClaimAsync(batch, claim, cancel);
         if (claimed.Count == 0 || await DropTooOldAsync(db, batch, claim, cancel))
@@ -189,7 +213,7 @@ public sealed class MeshInbox<TContext>
         await db.SaveWithoutSavepointAsync(cancel);
         if (!await claim.TryConfirmAsync(cancel))
             throw new InvalidOperationException(NotCommitted);
-        int yielded = batch.Pending.RemoveAll(entry => YieldsToUnnamed(claim, entry));
+        int yielded = batch.Pending.RemoveAll(claim.IsTakenByUnnamed);
         if (yielded > 0)
             return 0;
 
@@ -200,21 +224,21 @@ public sealed class MeshInbox<TContext>
     }
 
     private Task<IDbContextTransaction> BeginAsync(TContext db, CancellationToken cancel) =>
-        _options.IsolationLevel == IsolationLevel.Unspecified || db.IsOnSqlite()
+        _isolation == IsolationLevel.Unspecified || db.IsOnSqlite()
             ? db.Database.BeginTransactionAsync(cancel)
-            : db.Database.BeginTransactionAsync(_options.IsolationLevel, cancel);
+            : db.Database.BeginTransactionAsync(_isolation, cancel);
 
-    /// <summary>Drops the repetitions, and inserts the keys of the other messages.</summary>
-    /// <returns>The messages for the effect; none if the transaction has to be rolled back.</returns>
-    private async Task<List<InboxEntry<T>>> ClaimAsync<T>(Batch<T> batch, InboxClaim claim, CancellationToken cancel)
+    /// <summary>Inserts the keys of the messages, and drops those that another instance has handled meanwhile.</summary>
+    /// <returns>The messages for the effect.</returns>
+    private static async Task<List<InboxEntry<T>>> ClaimAsync<T>(Batch<T> batch, InboxClaim claim, CancellationToken cancel)
     {
-        batch.DropDeclined();
         InboxEntry[] durable = [.. batch.Pending.Where(entry => entry.IsDurable).DistinctBy(entry => entry.Own)];
-        bool isClaimed = durable.Length == 0 || await claim.TryClaimAsync(durable, cancel);
-        batch.Pending.RemoveAll(entry => entry.IsDurable && (claim.HasOwnKey(entry) || YieldsToUnnamed(claim, entry)));
+        if (durable.Length > 0)
+            await claim.ClaimAsync(durable, cancel);
+        batch.Pending.RemoveAll(claim.IsRepetition);
 
         // A repetition within the batch stays pending, because it has to run if the effect rejects the first.
-        return isClaimed ? [.. batch.Pending.DistinctBy(entry => entry.IsDurable ? entry.Own : (object)entry)] : [];
+        return [.. batch.Pending.DistinctBy(entry => entry.IsDurable ? entry.Own : (object)entry)];
     }
 
     /// <returns>Whether a message has become a dead letter, so that its key has to be rolled back.</returns>
@@ -230,16 +254,6 @@ public sealed class MeshInbox<TContext>
         }
 
         return batch.Pending.Count < before;
-    }
-
-    private bool YieldsToUnnamed<T>(InboxClaim claim, InboxEntry<T> entry)
-    {
-        if (!claim.IsTakenByUnnamed(entry))
-            return false;
-        bool hasReported = Interlocked.Exchange(ref _hasReportedUnnamed, true);
-        if (!hasReported)
-            _logger.InboxHasUnnamedConsumer(_options.ConsumerName!, entry.Message.Topic);
-        return true;
     }
 
     /// <summary>The messages of a call that may still need its effect.</summary>

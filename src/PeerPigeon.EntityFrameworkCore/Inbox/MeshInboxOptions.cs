@@ -9,7 +9,7 @@ public sealed class MeshInboxOptions
     /// The name of the service, such as "billing". Each name handles a message once, so give all instances of a service the same one, and other
     /// services on the database different ones. It is case-sensitive, and part of the stored keys, so never change it.
     /// </summary>
-    /// <remarks>The default is null. An unnamed consumer skips what any consumer has handled, and all others skip what it has handled.</remarks>
+    /// <remarks>The host does not start without it.</remarks>
     public string? ConsumerName
     {
         get;
@@ -19,8 +19,8 @@ public sealed class MeshInboxOptions
     }
 
     /// <summary>
-    /// The isolation level of each effect's transaction. The default is that of the database, usually read committed, with which concurrent
-    /// effects that read and then change one row lose updates. <see cref="IsolationLevel.Serializable"/> prevents that.
+    /// The isolation level of each effect's transaction. The default is <see cref="IsolationLevel.Serializable"/>. With
+    /// <see cref="IsolationLevel.ReadCommitted"/>, fewer effects run again, but each must change a shared row in one statement.
     /// </summary>
     /// <remarks>An effect that conflicts with another one runs again. SQLite is always serializable.</remarks>
     public IsolationLevel IsolationLevel
@@ -30,7 +30,7 @@ public sealed class MeshInboxOptions
             ? value
             : throw new ArgumentOutOfRangeException(
                 nameof(value), value, "IsolationLevel must be Unspecified, ReadCommitted or stricter, so that only committed keys count");
-    } = IsolationLevel.Unspecified;
+    } = IsolationLevel.Serializable;
 
     /// <summary>
     /// How long after its creation a message is recognized as a repetition. An older one becomes a dead letter instead of running. The default is

@@ -4,10 +4,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Claims messages on PostgreSQL and SQLite, with one round trip before the effect and one after it.</summary>
+/// <summary>Claims messages on PostgreSQL and SQLite, with one round trip for each step.</summary>
 /// <remarks>
-/// It inserts without looking first, and concludes that the keys which were not inserted are stored. Keys are inserted in their order, so that
-/// overlapping batches do not deadlock.
+/// It concludes that the keys which were not inserted are stored. Keys are inserted in their order, so that overlapping batches do not deadlock.
+/// On PostgreSQL, its transaction never reads the keys, because serializable transactions that read and write one page of an index conflict.
 /// </remarks>
 internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates, SqlTable keys, SqlTable horizon) : InboxClaim(db, candidates)
 {
@@ -16,27 +16,36 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
 
     private readonly SqlColumn _id = keys[nameof(InboxKey.Id)];
 
-    public override async Task<bool> TryClaimAsync(InboxEntry[] entries, CancellationToken cancel)
+    private long? _transactionId;
+
+    public override async Task ReadAsync(CancellationToken cancel)
     {
-        Guid[] shared = [.. entries.SelectMany(SharedIdsOf)];
+        SqlBatch sql = new(Db);
+        sql.Add($"SELECT {_id.Name} FROM {keys.Name} WHERE {_id.Name} IN ({sql.BindAll(_id, Ids)})");
+        await using RelationalDataReader reader = await sql.ReadAsync(cancel);
+        Stored = await ReadIdsAsync(reader.DbDataReader, cancel);
+    }
+
+    public override async Task ClaimAsync(InboxEntry[] entries, CancellationToken cancel)
+    {
         SqlColumn deletedThrough = horizon[nameof(InboxHorizon.DeletedThrough)];
         SqlBatch sql = new(Db);
         AddInsertion(sql, ValuesOf(sql, entries.Select(entry => entry.RowOf(entry.Own))));
 
-        // These are statements of their own, so that they see what was committed while the insertion waited.
-        if (shared.Length > 0)
-            sql.Add($"SELECT {_id.Name} FROM {keys.Name} WHERE {_id.Name} IN ({sql.BindAll(_id, shared)})");
+        // This is a statement of its own, so that it sees what was committed while the insertion waited.
         string oldest = sql.Bind(deletedThrough, entries.Min(entry => entry.CreatedAt));
-        sql.Add($"SELECT 1 FROM {horizon.Name} WHERE {deletedThrough.Name} >= {oldest}");
+        string transactionId = Db.IsOnPostgres() ? "txid_current()" : "NULL";
+        sql.Add($"SELECT EXISTS (SELECT 1 FROM {horizon.Name} WHERE {deletedThrough.Name} >= {oldest}), {transactionId}");
 
         await using RelationalDataReader reader = await sql.ReadAsync(cancel);
-        HashSet<Guid> inserted = await ReadIdsAsync(reader.DbDataReader, cancel);
-        Stored = shared.Length > 0 ? await ReadIdsAsync(reader.DbDataReader, cancel) : [];
-        MayBeBehindHorizon = await reader.DbDataReader.ReadAsync(cancel);
+        DbDataReader rows = reader.DbDataReader;
+        HashSet<Guid> inserted = await ReadIdsAsync(rows, cancel);
+        await rows.ReadAsync(cancel);
+        MayBeBehindHorizon = rows.GetBoolean(0);
+        _transactionId = rows.GetValue(1) as long?;
 
         Stored.UnionWith(entries.Select(entry => entry.Own).Except(inserted));
         Claimed = Array.FindAll(entries, entry => inserted.Contains(entry.Own));
-        return !Array.Exists(Claimed, IsTakenByUnnamed);
     }
 
     public override async Task<bool> TryConfirmAsync(CancellationToken cancel)
@@ -44,7 +53,7 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
         if (Claimed.Length == 0)
             return await IsHeldAsync(cancel);
 
-        InboxKey[] shared = [.. Claimed.SelectMany(entry => SharedIdsOf(entry).Select(entry.RowOf))];
+        InboxKey[] shared = [.. Claimed.SelectMany(entry => (InboxKey[])[entry.RowOf(entry.Shared), entry.RowOf(entry.Marker)])];
         bool hasMissingKeys = Array.Exists(shared, key => !Stored.Contains(key.Id));
         HashSet<Guid> inserted = hasMissingKeys ? await InsertIfHeldAsync(shared, cancel) : [];
         Stored = [.. shared.Select(key => key.Id).Except(inserted)];
@@ -57,9 +66,6 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
         return await reader.DbDataReader.ReadAsync(cancel);
     }
 
-    // The own key of an unnamed consumer is the shared one.
-    private static Guid[] SharedIdsOf(InboxEntry entry) => entry.IsNamed ? [entry.Shared, entry.Marker] : [];
-
     // If the effect has ended the transaction with SQL of its own, these keys must not be committed by themselves.
     private async Task<HashSet<Guid>> InsertIfHeldAsync(InboxKey[] shared, CancellationToken cancel)
     {
@@ -71,6 +77,8 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
 
     private string IsHeldCondition(SqlBatch sql)
     {
+        if (_transactionId is { } id)
+            return $"txid_current() = {sql.Bind(id)}";
         string own = sql.BindAll(_id, Claimed.Select(entry => entry.Own));
         return $"(SELECT count(*) FROM {keys.Name} WHERE {_id.Name} IN ({own})) = {Claimed.Length}";
     }

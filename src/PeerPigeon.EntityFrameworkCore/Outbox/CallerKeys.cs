@@ -1,6 +1,5 @@
 using System.Globalization;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -28,27 +27,26 @@ internal static class CallerKeys
     {
         string name = $"{Prefix}{roomTag}{Tables.Hash($"{message.Network}\n{message.Addressee}\n{message.Topic}\n{key}"):N}";
         Guid? stored = db.AllRows<LeaseRow>().Where(row => row.Network == name).Select(row => (Guid?)row.Version).SingleOrDefault();
-        message.TransactionId = db.Database.CurrentTransaction?.TransactionId.ToString()
-            ?? System.Transactions.Transaction.Current?.TransactionInformation.LocalIdentifier;
-
-        if (FindTracked<LeaseRow, string>(db, nameof(LeaseRow.Network), name) is { } trackedKey)
+        if (TrackedRows.Find<LeaseRow, string>(db, nameof(LeaseRow.Network), name)?.Entity.Version is { } earlier)
         {
-            EntityEntry<OutboxMessage>? earlier = FindTracked<OutboxMessage, Guid>(db, nameof(OutboxMessage.Id), trackedKey.Entity.Version);
-            if (stored is null && IsUnsaved(earlier, message.TransactionId))
-                return trackedKey.Entity.Version;
+            if (stored is null && WillBeSaved(db, earlier))
+                return earlier;
 
-            // A context does not notice a rollback, or a commit whose reply was lost, so only the database knows what became of these.
-            trackedKey.State = EntityState.Detached;
-            earlier?.State = EntityState.Detached;
+            // A context does not notice a discard, or a commit whose reply was lost, so only the database knows what became of it.
+            TrackedRows.Detach(db, earlier);
         }
 
         if (stored is { } id)
             return id;
         OutboxColumns.RequireRoom<LeaseRow>(db, nameof(LeaseRow.Network), name);
         db.Add(new LeaseRow { Network = name, Holder = Never, Version = message.Id });
-        db.Add(message);
+        TrackedRows.Add(db, message);
         return message.Id;
     }
+
+    /// <summary>Deletes the keys of messages that have been withdrawn, so that their callers can use them again.</summary>
+    public static Task FreeAsync(DbContext db, List<Guid> messages, CancellationToken cancel) => db.DeleteInPagesAsync(
+        db.AllRows<LeaseRow>().Where(row => row.Holder == Never && messages.Contains(row.Version)), row => row.Network, row => row.Network, cancel);
 
     /// <summary>Deletes some expired keys, and gives an expiry to some whose message has left the outbox.</summary>
     /// <returns>Whether more may be left.</returns>
@@ -73,22 +71,6 @@ internal static class CallerKeys
     public static string FormatExpiry(DateTimeOffset time) => time.UtcDateTime.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture);
 
     // The value of a message from a failed transaction may refer to rows that were rolled back, so the new attempt replaces it.
-    private static bool IsUnsaved(EntityEntry<OutboxMessage>? message, string? transactionId) =>
-        message is { State: EntityState.Added } && (message.Entity.TransactionId is null || message.Entity.TransactionId == transactionId);
-
-    private static EntityEntry<TRow>? FindTracked<TRow, TValue>(DbContext db, string property, TValue value)
-        where TRow : class
-    {
-        // Otherwise each message would scan all tracked entities.
-        bool detectsChanges = db.ChangeTracker.AutoDetectChangesEnabled;
-        db.ChangeTracker.AutoDetectChangesEnabled = false;
-        try
-        {
-            return db.Set<TRow>().Local.FindEntry(property, value);
-        }
-        finally
-        {
-            db.ChangeTracker.AutoDetectChangesEnabled = detectsChanges;
-        }
-    }
+    private static bool WillBeSaved(DbContext db, Guid id) => TrackedRows.FindUnsaved(db, id) is { } message
+        && (message.Transaction is not { } transaction || (!transaction.IsRolledBack(db) && !transaction.HasEndedUnseen(db)));
 }

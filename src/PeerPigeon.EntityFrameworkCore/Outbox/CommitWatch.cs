@@ -8,7 +8,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Reports when other connections can see what a context has saved. It is thread-safe.</summary>
+/// <summary>Reports the end of a context's transaction, after which other connections see what it has saved. It is thread-safe.</summary>
 /// <remarks>
 /// A context has no event for a commit, and only the application could add an interceptor, so this listens to EF Core's diagnostic events. It
 /// misses a commit that bypasses EF Core, whose rows the next poll finds.
@@ -16,24 +16,35 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class CommitWatch : IObserver<KeyValuePair<string, object?>>
 {
     private static readonly string? Committed = RelationalEventId.TransactionCommitted.Name;
+    private static readonly string? RolledBack = RelationalEventId.TransactionRolledBack.Name;
     private static readonly string? Disposed = RelationalEventId.TransactionDisposed.Name;
 
     // A subscription lasts as long as EF Core's listener, and keeps no host alive.
     private static readonly ConditionalWeakTable<DiagnosticListener, Lazy<IDisposable>> Subscriptions = [];
-    private static readonly ConditionalWeakTable<DbTransaction, HashSet<Action>> Waiting = [];
+    private static readonly ConditionalWeakTable<DbTransaction, Outcome> Open = [];
+
+    /// <summary>Watches the transaction that EF Core has begun for a context, or was given.</summary>
+    /// <returns>Null if there is none.</returns>
+    public static Outcome? Watch(DbContext db)
+    {
+        if (db.Database.CurrentTransaction is not IInfrastructure<DbTransaction> transaction
+            || db.GetService<DiagnosticSource>() is not DiagnosticListener listener)
+        {
+            return null;
+        }
+
+        _ = Subscriptions.GetValue(listener, Subscribe).Value;
+        return Open.GetOrCreateValue(transaction.Instance);
+    }
 
     /// <summary>Call it after <c>SaveChanges</c>.</summary>
     /// <param name="db">The context that has saved.</param>
     /// <param name="onVisible">Called at once, or after the commit. It may also be called needlessly, and must not throw.</param>
     public static void WhenVisible(DbContext db, Action onVisible)
     {
-        if (db.Database.CurrentTransaction is IInfrastructure<DbTransaction> transaction
-            && db.GetService<DiagnosticSource>() is DiagnosticListener listener)
+        if (Watch(db) is { } outcome)
         {
-            _ = Subscriptions.GetValue(listener, Subscribe).Value;
-            HashSet<Action> callbacks = Waiting.GetOrCreateValue(transaction.Instance);
-            lock (callbacks)
-                callbacks.Add(onVisible);
+            outcome.WhenCommitted(onVisible);
             return;
         }
 
@@ -50,14 +61,8 @@ internal sealed class CommitWatch : IObserver<KeyValuePair<string, object?>>
             return;
 
         // Npgsql reuses the object for the connection's next transaction.
-        bool isAwaited = Waiting.Remove(ended.Transaction, out HashSet<Action>? callbacks);
-        if (!isAwaited || value.Key != Committed)
-            return;
-        lock (callbacks!)
-        {
-            foreach (Action callback in callbacks)
-                callback();
-        }
+        Open.Remove(ended.Transaction, out Outcome? outcome);
+        outcome?.End(isCommitted: value.Key == Committed);
     }
 
     public void OnCompleted()
@@ -70,5 +75,32 @@ internal sealed class CommitWatch : IObserver<KeyValuePair<string, object?>>
 
     private static Lazy<IDisposable> Subscribe(DiagnosticListener listener) => new(() => listener.Subscribe(new CommitWatch(), IsEnd));
 
-    private static bool IsEnd(string name) => name == Committed || name == Disposed;
+    private static bool IsEnd(string name) => name == Committed || name == RolledBack || name == Disposed;
+
+    /// <summary>How a transaction has ended.</summary>
+    internal sealed class Outcome
+    {
+        private readonly HashSet<Action> _waiting = [];
+
+        /// <summary>Null until its end has been seen.</summary>
+        public bool? IsCommitted { get; private set; }
+
+        public void WhenCommitted(Action callback)
+        {
+            lock (_waiting)
+                _waiting.Add(callback);
+        }
+
+        public void End(bool isCommitted)
+        {
+            lock (_waiting)
+            {
+                IsCommitted = isCommitted;
+                if (!isCommitted)
+                    return;
+                foreach (Action callback in _waiting)
+                    callback();
+            }
+        }
+    }
 }

@@ -1,6 +1,5 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -19,19 +18,21 @@ internal sealed class DeclaredOutbox<TContext>(
     private long _checkedAt = environment.Time.GetTimestamp();
     private long? _cleanedAt, _signalReadAt;
 
+    /// <summary>Whether the rooms send their own rows, which may be in the same table.</summary>
+    public bool IsBesideRooms { get; init; }
+
     public override void RequireNetwork(NetworkName home) => _networks.Require(home);
 
     public override void RequireRelay(DbContext db, IServiceProvider scope) => _databases.RequireRelay(db);
 
-    public override IQueryable<OutboxMessage> RowsOf(DbContext db) => db.Set<OutboxMessage>();
+    public override IQueryable<OutboxMessage> RowsOf(DbContext db) => OwnOf(db.Set<OutboxMessage>());
 
-    public async Task<HealthCheckResult> CheckAsync(IServiceProvider scope, CancellationToken cancel)
+    public async Task<OutboxReport> CheckAsync(IServiceProvider scope, CancellationToken cancel)
     {
         TContext db = scope.GetRequiredService<TContext>();
         NetworkName home = Mesh.OriginalNetworkName;
         int foreign = await CountForeignAsync(db, home, cancel);
-        OutboxReport report = await Monitor.CheckAsync(new OutboxTable(db, home), foreign, _networks.FindRefusal(home), cancel);
-        return report.ToHealth();
+        return await Monitor.CheckAsync(new OutboxTable(db, home), foreign, _networks.FindRefusal(home), cancel);
     }
 
     public async Task RunAsync(CancellationToken stop)
@@ -61,8 +62,10 @@ internal sealed class DeclaredOutbox<TContext>(
         await ReleaseLeaseAsync();
     }
 
-    private static Task<int> CountForeignAsync(TContext db, NetworkName home, CancellationToken cancel) =>
-        db.AllRows<OutboxMessage>().CountAsync(row => row.Network != home.WireName, cancel);
+    private IQueryable<OutboxMessage> OwnOf(IQueryable<OutboxMessage> rows) => IsBesideRooms ? RoomRows.WithoutRoom(rows) : rows;
+
+    private Task<int> CountForeignAsync(TContext db, NetworkName home, CancellationToken cancel) =>
+        OwnOf(db.AllRows<OutboxMessage>()).CountAsync(row => row.Network != home.WireName, cancel);
 
     private async Task<RelayProgress> StepAsync(CancellationToken stop)
     {

@@ -10,8 +10,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Saves durable messages in the application's database, in the same transaction as its own rows. It is thread-safe.</summary>
 /// <remarks>
 /// A hosted service sends each saved message until it is handled, and only then deletes its row. A message never expires, and can arrive twice,
-/// so receive it with <see cref="MeshInbox{TContext}"/>. With <see cref="MeshOutboxOptions.UseRooms"/>, every call works for the
-/// <see cref="CurrentRoom"/> of the scope that has resolved the outbox or the context, and sees only that room's messages.
+/// so receive it with <see cref="MeshInbox{TContext}"/>. If the scope that has resolved the outbox or the context has a
+/// <see cref="CurrentRoom"/>, a call works for that room, and sees only its messages.
 /// </remarks>
 /// <typeparam name="TContext">The context that has the outbox.</typeparam>
 public sealed class MeshOutbox<TContext>
@@ -21,22 +21,23 @@ public sealed class MeshOutbox<TContext>
     private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
 
     private readonly OutboxService<TContext> _service;
-    private readonly IServiceProvider _scope;
+    private readonly OutboxScope _scope;
 
-    internal MeshOutbox(OutboxService<TContext> service, IServiceProvider scope)
+    internal MeshOutbox(OutboxService<TContext> service, OutboxScope scope)
     {
         _service = service;
         _scope = scope;
     }
 
     /// <summary>Adds a message for the current home network to a context. The next <c>SaveChanges</c> stores it with the other changes.</summary>
+    /// <remarks>If the call is inside a transaction that is rolled back, no later <c>SaveChanges</c> stores the message.</remarks>
     /// <param name="db">The context that has the changes which the message reports. It must use a database that a relay reads.</param>
     /// <param name="to">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. It is resolved when the message is sent.</param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB. It is serialized at once, so it cannot contain a key that the database generates.</param>
     /// <param name="options">
-    /// As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. Give a <see cref="CallOptions.DeduplicationKey"/> in a transaction that may be retried.
-    /// The call then queries the context, and adds nothing if its database already has that key for the addressee and topic.
+    /// As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. With a <see cref="CallOptions.DeduplicationKey"/>, the call queries the context,
+    /// and adds nothing if its database already has that key for the addressee and topic.
     /// </param>
     /// <returns>The <see cref="OutboxMessage.Id"/> of the message, or of the earlier one with its key.</returns>
     /// <exception cref="MeshException">The topic is not valid, or the value cannot be serialized or is too large.</exception>
@@ -106,6 +107,7 @@ public sealed class MeshOutbox<TContext>
     }
 
     /// <summary>Gives up a message: the outbox cancels it, and deletes its row. One that is already on its way may still be handled.</summary>
+    /// <remarks>Its deduplication key is free at once. A message that <paramref name="db"/> has not saved yet is taken out of it.</remarks>
     /// <param name="db">Any instance of the context. The database changes at once, without <c>SaveChanges</c>.</param>
     /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
     /// <param name="cancellationToken">Cancels the update.</param>
@@ -115,12 +117,17 @@ public sealed class MeshOutbox<TContext>
         IQueryable<OutboxMessage> message = GetMessages(db).Where(row => row.Id == id);
         OutboxSender sender = SenderOf(db);
         string network = sender.Mesh.OriginalNetworkName.WireName;
+        bool isUnsaved = TrackedRows.FindUnsaved(db, id) is not null;
+        if (isUnsaved)
+            TrackedRows.Detach(db, id);
 
         // No relay may ever come for a row of another network.
         bool isFound = await db.DeleteAsync(message.Where(row => row.Network != network), cancellationToken) > 0
             || await message.ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Discarding), cancellationToken) > 0;
+        if (isFound)
+            await CallerKeys.FreeAsync(db, [id], cancellationToken);
         sender.Wake();
-        return isFound;
+        return isFound || isUnsaved;
     }
 
     private OutboxSender SenderOf(TContext db) => _service.SenderOf(_scope, db ?? throw new ArgumentNullException(nameof(db))).Sender;
@@ -139,12 +146,11 @@ public sealed class MeshOutbox<TContext>
 
         NetworkName home = sender.Mesh.OriginalNetworkName;
         sender.RequireNetwork(home);
-        _service.WarnOfIgnoredRoom(_scope, db);
 
         TopicPayload payload = Payloads.Create(topic, value, sender.View.Serializer.Or(options.Serializer));
-        StoredOptions stored = sender.Label(StoredOptions.Of(options, payload));
         DateTimeOffset now = _service.Time.GetUtcNow();
         long dueAt = Scheduling.DueTimeOf(options, now.ToUnixTimeMilliseconds());
+        StoredOptions stored = sender.Label(StoredOptions.Of(options, payload) with { IsScheduled = dueAt != 0 });
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),
@@ -161,7 +167,7 @@ public sealed class MeshOutbox<TContext>
         sender.WakeWhenSaved(db);
         if (options.DeduplicationKey is { } key)
             return CallerKeys.Add(db, row, key, stored.Room);
-        db.Add(row);
+        TrackedRows.Add(db, row);
         return row.Id;
     }
 

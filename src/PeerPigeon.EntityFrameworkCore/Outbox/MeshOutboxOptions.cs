@@ -10,8 +10,8 @@ public sealed class MeshOutboxOptions
     public string MeshName { get; set => field = value ?? throw new ArgumentNullException(nameof(value)); } = MeshRegistry.DefaultName;
 
     /// <summary>
-    /// Whether each room has an outbox. A message is then sent in the network of its scope's <see cref="CurrentRoom"/>, and a scope without a room
-    /// cannot add one. If it is false, <see cref="MeshName"/> sends all messages. By default it is true only in a host without a declared mesh.
+    /// By default, a message is sent in the network of its scope's <see cref="CurrentRoom"/>, and without a room by the default mesh. If it is true,
+    /// a scope without a room cannot add one. If it is false, or <see cref="MeshName"/> is set, that mesh sends all messages, also those of rooms.
     /// </summary>
     public bool? UseRooms { get; set; }
 

@@ -46,9 +46,9 @@ public class OutboxMessage
     /// <summary>The JSON of <see cref="StoredOptions"/>.</summary>
     internal string Options { get; set; } = "";
 
-    /// <summary>For a message with a caller's key, the transaction in which it was added, if any.</summary>
+    /// <summary>The transaction in which it was added to its context, if any.</summary>
     [NotMapped]
-    internal string? TransactionId { get; set; }
+    internal RowTransaction? Transaction { get; set; }
 }
 
 /// <summary>The state of a row of the outbox. A handled message has no row. The values are stored.</summary>

@@ -236,6 +236,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
             return;
         List<Guid> ids = discarded.ConvertAll(row => row.Id);
         await table.RecordWithdrawalAsync(ids, environment.Time.GetUtcNow(), cancel);
+        await table.FreeKeysAsync(ids, cancel);
         await table.DeleteAsync(ids, cancel);
         discarded.ForEach(row => environment.Logger.OutboxMessageDiscarded(row.Id, row.Topic));
     }

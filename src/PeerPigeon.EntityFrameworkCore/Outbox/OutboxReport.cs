@@ -7,6 +7,10 @@ internal sealed record OutboxReport(int Messages, int Failed, int Failing, int D
 {
     public static OutboxReport Empty { get; } = new(0, 0, 0, 0, 0, []);
 
+    public OutboxReport Plus(OutboxReport other) => new(
+        Messages + other.Messages, Failed + other.Failed, Failing + other.Failing, Deferred + other.Deferred, OtherNetworks + other.OtherNetworks,
+        [.. Problems, .. other.Problems]);
+
     public HealthCheckResult ToHealth()
     {
         Dictionary<string, object> data = new(StringComparer.Ordinal)

@@ -29,10 +29,14 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <returns>Whether more may be left.</returns>
     public Task<bool> ResetSomeAsync(CancellationToken cancel) => MakePendingAsync(Rows.Where(row => row.State == OutboxState.Enqueued), cancel);
 
-    /// <summary>Makes scheduled rows pending.</summary>
+    /// <summary>Makes scheduled rows pending, those with the earliest time first.</summary>
     /// <inheritdoc cref="ResetSomeAsync" />
-    public Task<bool> ReleaseDueAsync(DateTimeOffset now, CancellationToken cancel) =>
-        MakePendingAsync(Rows.Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now), cancel);
+    public async Task<bool> ReleaseDueAsync(DateTimeOffset now, CancellationToken cancel)
+    {
+        IQueryable<OutboxMessage> due = Rows.Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now);
+        List<long> first = await ByDueTime(due).Select(row => row.Sequence).Take(Pages.MaxRows).ToListAsync(cancel);
+        return first.Count > 0 && await MakePendingAsync(due.Where(row => first.Contains(row.Sequence)), cancel);
+    }
 
     /// <summary>Makes the rows pending again that a relay of version 0.6.0 has failed, because they are events or have an ordering key.</summary>
     /// <inheritdoc cref="ResetSomeAsync" />
@@ -47,6 +51,8 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     public async Task<List<OutboxMessage>> ReadPendingAsync(string[] skippedAddressees, string[] skippedTopics, long bytes, CancellationToken cancel)
     {
         List<PendingRow> page = await OutboxQueries.Of(db).ReadPending(db, _network, skippedAddressees, skippedTopics).ToListAsync(cancel);
+        if (page.Exists(IsScheduled))
+            page = await SortScheduledAsync(page, skippedAddressees, skippedTopics, cancel);
         List<OutboxMessage> chosen = [];
         var isComplete = true;
         foreach (PendingRow found in page)
@@ -63,8 +69,8 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         if (isComplete)
             return chosen;
         List<long> sequences = chosen.ConvertAll(row => row.Sequence);
-        IQueryable<OutboxMessage> pending = Rows.Where(row => row.State == OutboxState.Pending).OrderBy(row => row.Sequence);
-        return await pending.Where(row => sequences.Contains(row.Sequence)).ToListAsync(cancel);
+        List<OutboxMessage> whole = await Rows.Where(row => row.State == OutboxState.Pending && sequences.Contains(row.Sequence)).ToListAsync(cancel);
+        return [.. whole.OrderBy(row => sequences.IndexOf(row.Sequence))];
     }
 
     /// <summary>Reads a page of the rows that the application has retried or discarded.</summary>
@@ -105,15 +111,48 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     public Task RecordWithdrawalAsync(List<Guid> deleted, DateTimeOffset now, CancellationToken cancel) =>
         Withdrawals.RecordAsync(db, network, deleted, now, cancel);
 
+    /// <inheritdoc cref="CallerKeys.FreeAsync" />
+    public Task FreeKeysAsync(List<Guid> ids, CancellationToken cancel) => CallerKeys.FreeAsync(db, ids, cancel);
+
     /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
     public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
         ids.Count == 0 ? Task.CompletedTask : db.DeleteAsync(db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id)), cancel);
+
+    private static bool IsScheduled(PendingRow found) => found.Row.Options.EndsWith(StoredOptions.ScheduledSuffix, StringComparison.Ordinal);
+
+    private static IQueryable<OutboxMessage> ByDueTime(IQueryable<OutboxMessage> rows) =>
+        rows.OrderBy(row => row.CreatedAt).ThenBy(row => row.Sequence);
 
     private static Task<bool> MakePendingAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.ChangePageAsync(
         row => row.Sequence, row => row.Sequence,
         page => page.ExecuteUpdateAsync(
             set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel),
         cancel);
+
+    /// <summary>Gives the places of a page's scheduled rows to those that were due first. These are read again with their content.</summary>
+    private async Task<List<PendingRow>> SortScheduledAsync(
+        List<PendingRow> page, string[] skippedAddressees, string[] skippedTopics, CancellationToken cancel)
+    {
+        // EndsWith would become LIKE, which some collations refuse.
+        int length = StoredOptions.ScheduledSuffix.Length;
+        IQueryable<OutboxMessage> scheduled = Rows.Where(row => row.State == OutboxState.Pending)
+            .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
+            .Where(row => row.Options.Substring(row.Options.Length - length, length) == StoredOptions.ScheduledSuffix);
+        Queue<PendingRow> earliest = new(await ByDueTime(scheduled).Take(page.Count(IsScheduled))
+            .Select(row => new PendingRow(new OutboxMessage { Sequence = row.Sequence, Network = row.Network }, row.Payload.Length, null))
+            .ToListAsync(cancel));
+
+        List<PendingRow> sorted = [];
+        foreach (PendingRow found in page)
+        {
+            if (!IsScheduled(found))
+                sorted.Add(found);
+            else if (earliest.Count > 0)
+                sorted.Add(earliest.Dequeue());
+        }
+
+        return sorted;
+    }
 
     // The names of networks are case-sensitive, but the default collations of MySQL and SQL Server are not.
     private void RequireOwn(string rowNetwork)

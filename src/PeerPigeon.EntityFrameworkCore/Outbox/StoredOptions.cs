@@ -15,6 +15,9 @@ internal sealed partial record StoredOptions(
     /// <summary>Ends the JSON of a row with an ordering key. Version 0.6.0 would ignore the key, but cannot parse this, and fails the row.</summary>
     public const string KeyedSuffix = ",\"strictOrder\":\"by orderingKey\"}";
 
+    /// <summary>Ends the JSON of a row that <see cref="IsScheduled"/>, which has no ordering key.</summary>
+    public const string ScheduledSuffix = "\"isScheduled\":true}";
+
     /// <summary>The <see cref="RoomRows.Tag"/> of the room that has added the row. Queries expect it at the start of the JSON.</summary>
     [JsonPropertyOrder(-2)]
     public string? Room { get; init; }
@@ -27,6 +30,10 @@ internal sealed partial record StoredOptions(
 
     /// <summary>The subscribers that have handled an event, so that the next sender of its row leaves them out.</summary>
     public string[]? HandledBy { get; init; }
+
+    /// <summary>Whether the row was added with a due time, which its state no longer shows once it is due. Queries expect it last.</summary>
+    [JsonPropertyOrder(1)]
+    public bool IsScheduled { get; init; }
 
     /// <summary>Whether no earlier row of its addressee may be left out when it is enqueued.</summary>
     [JsonIgnore]

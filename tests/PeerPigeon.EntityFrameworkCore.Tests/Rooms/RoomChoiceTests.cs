@@ -50,11 +50,10 @@ public sealed class RoomChoiceTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     [Theory]
-    [Trait("Category", "Long")]
-    [InlineData(null, "headquarters", 1)]
-    [InlineData(false, "headquarters", 0)]
-    [InlineData(true, "acme", 0)]
-    public async Task Beside_a_default_mesh_rooms_are_an_option(bool? usesRooms, string network, int warnings)
+    [InlineData(null, "acme")]
+    [InlineData(false, "headquarters")]
+    [InlineData(true, "acme")]
+    public async Task Outbox_of_a_room_beside_a_default_mesh_keeps_its_network_beyond_its_scope(bool? usesRooms, string network)
     {
         Tenant acme = AddTenant("acme", await NewDatabaseAsync(), hasKey: false);
         Backend backend = AddBackendWithDefaultMesh();
@@ -62,36 +61,65 @@ public sealed class RoomChoiceTests(Postgres postgres) : RoomSpec(postgres)
             services.AddDbContext<Store>(acme.Database.Configure).AddMeshOutbox<Store>(outbox => outbox.UseRooms = usesRooms);
         await backend.StartAsync();
         await backend.OpenAsync(acme);
+        await backend.SendAsync(acme, [1]);
+        await UntilAsync(() => usesRooms == false || acme.Database.Outbox[0].Error is not null);
+        MeshOutbox<Store> kept = await backend.UseAsync(acme, (outbox, _) => Task.FromResult(outbox));
 
-        await backend.SendAsync(acme, [1, 2]);
+        await using Store db = acme.Database.Open();
+        kept.Add(db, To.Any, "sales.a", 2);
+        await db.SaveChangesAsync();
 
         Assert.Equal([network, network], acme.Database.Outbox.Select(row => row.Network));
-        Assert.Equal(warnings, backend.Warnings.Count(warning => warning.Id == 2211));
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    [Trait("Tier", "Commit")]
+    public async Task Default_mesh_and_room_share_a_table_and_see_only_their_own_rows(Provider provider)
+    {
+        Tenant acme = AddTenant("acme", await NewDatabaseAsync(provider));
+        Backend backend = AddBackendWithDefaultMesh();
+        backend.Machine.Settings["PeerPigeon:StatePath"] = Path.Combine(World.Directory, "state");
+        backend.Configure = services => services.AddDbContext<Store>(acme.Database.Configure);
+        await backend.StartAsync();
+        await backend.OpenAsync(acme);
+        var unscoped = backend.Services.GetRequiredService<MeshOutbox<Store>>();
+        await using Store db = acme.Database.Open();
+
+        Guid ofRoom = (await backend.SendAsync(acme, [1], To.Any))[0];
+        Guid own = unscoped.Add(db, To.Any, "sales.a", 2);
+        await db.SaveChangesAsync();
+        await UntilAsync(() => acme.Database.Outbox.All(row => row.State == OutboxState.Enqueued));
+
+        Assert.Equal([own], unscoped.GetMessages(db).Select(row => row.Id));
+        Assert.False(await unscoped.DiscardAsync(db, ofRoom));
+        Assert.Equal(0, (await backend.CheckHealthAsync()).Data["outbox.otherNetworks"]);
     }
 
     [Fact]
-    public async Task Outbox_of_a_default_mesh_outlives_the_scope_of_a_room()
+    public async Task Handler_of_a_room_cannot_use_the_outbox_of_the_default_mesh_by_accident()
     {
         Tenant acme = AddTenant("acme", await NewDatabaseAsync());
         Backend backend = AddBackendWithDefaultMesh();
         backend.Configure = services => services.AddDbContext<Store>(acme.Database.Configure);
         await backend.StartAsync();
-        await backend.OpenAsync(acme);
-        MeshOutbox<Store> kept;
-        await using (AsyncServiceScope scope = backend.Rooms.CreateScope("acme"))
-            kept = scope.ServiceProvider.GetRequiredService<MeshOutbox<Store>>();
+        MeshHandle room = await backend.OpenAsync(acme);
+        await using Store unscoped = acme.Database.Open();
+        room.AddHandler("check", (TopicMessage<int> _) => AssertRefused("an outbox without a room", backend.Services, unscoped));
 
-        await using Store db = acme.Database.Open();
-        kept.Add(db, To.Any, "sales.a", 1);
-
-        Assert.Equal("headquarters", Assert.Single(db.Set<OutboxMessage>().Local).Network);
+        await room.Mesh.AskAsync<object>(room.Mesh.PeerId, "check", 1);
     }
 
     [Fact]
-    public async Task Context_that_needs_a_room_cannot_have_the_outbox_of_a_default_mesh()
+    public async Task Context_that_needs_a_room_has_no_outbox_for_the_default_mesh()
     {
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(AddBackendWithDefaultMesh().StartAsync);
+        Backend backend = AddBackendWithDefaultMesh();
+        await backend.StartAsync();
+        await using Store unscoped = (await NewDatabaseAsync()).Open();
+        AssertRefused("this call has none", backend.Services, unscoped);
 
+        Backend forced = AddBackendWithDefaultMesh();
+        forced.Configure = services => services.AddMeshOutbox<Store>(outbox => outbox.UseRooms = false);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(forced.StartAsync);
         Assert.Contains("UseRooms", error.Message, StringComparison.Ordinal);
     }
 

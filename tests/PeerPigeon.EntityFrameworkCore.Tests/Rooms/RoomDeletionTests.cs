@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore.Tests;
@@ -91,6 +93,37 @@ public sealed class RoomDeletionTests(Postgres postgres) : RoomSpec(postgres)
         await backend.Rooms.DeleteAsync("globex");
 
         Assert.False(acme.Database.Use(db => db.Database.CanConnect()));
+    }
+
+    [Fact]
+    public async Task File_that_SQLite_cannot_reach_fails_the_deletion()
+    {
+        AddTenant("unmounted", new Database(Provider.Sqlite, $"Data Source={Path.Combine(World.Directory, "volume", "acme.db")}"));
+        AddTenant("unreadable", new Database(Provider.Sqlite, $"Data Source={World.Directory}"));
+        Backend backend = await StartBackendAsync();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => backend.Rooms.DeleteAsync("unmounted"));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => backend.Rooms.DeleteAsync("unreadable"));
+    }
+
+    [Fact]
+    public async Task Server_that_resets_its_connections_fails_the_deletion()
+    {
+        using TcpListener proxy = new(IPAddress.Loopback, port: 0);
+        proxy.Start();
+        string connection = $"Host=127.0.0.1;Port={((IPEndPoint)proxy.LocalEndpoint).Port};Username=test;Database=acme;SSL Mode=Disable";
+        AddTenant("acme", new Database(Provider.Postgres, connection) { Retries = false });
+        Backend backend = await StartBackendAsync();
+
+        Task deletion = backend.Rooms.DeleteAsync("acme");
+        while (await Task.WhenAny(deletion, proxy.AcceptSocketAsync()) is Task<Socket> accepted)
+        {
+            using Socket client = await accepted;
+            await client.ReceiveAsync(new byte[1]);
+            client.Close(timeout: 0);
+        }
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => deletion);
     }
 
     [Theory, OnPostgres]

@@ -1,6 +1,5 @@
 using System.Data;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -13,8 +12,24 @@ public abstract class InboxSpec(Postgres postgres) : DatabaseSpec(postgres)
 
     private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
 
-    protected static MeshInbox<Store> NewInbox(string? name, IsolationLevel level = IsolationLevel.Unspecified, ILogger? logger = null) =>
-        new(new MeshInboxOptions { ConsumerName = name, IsolationLevel = level }, TimeProvider.System, logger ?? NullLogger.Instance, _ => { });
+    protected static MeshInbox<Store> NewInbox(string name, IsolationLevel? level = null)
+    {
+        MeshInboxOptions options = new() { ConsumerName = name };
+        options.IsolationLevel = level ?? options.IsolationLevel;
+        return new(options, TimeProvider.System, wakeOutbox: _ => { });
+    }
+
+    /// <summary>Does what an inbox of version 0.7.0 does without a name.</summary>
+    protected static async Task<bool> BookUnnamedAsync(Database database, TopicMessage<int> sale)
+    {
+        await using Store db = database.Open();
+        InboxKey key = new() { Id = InboxKey.IdOf(sale), CreatedAt = sale.CreatedAt!.Value };
+        if (await db.Set<InboxKey>().AnyAsync(stored => stored.Id == key.Id))
+            return false;
+        db.AddRange(key, new Booking(sale.Value));
+        await db.SaveChangesAsync();
+        return true;
+    }
 
     protected static async Task<bool> BookAsync(MeshInbox<Store> inbox, Database database, TopicMessage<int> sale, Func<Store, Task>? then = null)
     {

@@ -56,9 +56,7 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
         List<string> problems = [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(text => $"room '{one.Room}': {text}"))];
         if (troubled.Length > MaxNamedRooms)
             problems.Add($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox");
-        return new OutboxReport(
-            all.Sum(one => one.Report.Messages), all.Sum(one => one.Report.Failed), all.Sum(one => one.Report.Failing),
-            all.Sum(one => one.Report.Deferred), all.Sum(one => one.Report.OtherNetworks), [.. problems]);
+        return all.Aggregate(OutboxReport.Empty, (sum, one) => sum.Plus(one.Report with { Problems = [] })) with { Problems = [.. problems] };
     }
 
     /// <exception cref="InvalidOperationException">The rows may still exist.</exception>
@@ -71,11 +69,18 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
         {
             await new RoomRows(room).DeleteAsync(environment.ContextOf(scope), cancel);
         }
+        catch (Exception error) when (SqlErrors.MayBeMissingDatabase(error))
+        {
+            throw new InvalidOperationException(
+                $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; this server or pooler does not say "
+                + "whether the database is down or gone. Repeat the call, and delete a room before you drop its database; if you have dropped it, "
+                + "create an empty one for this call");
+        }
         catch (Exception error) when (!cancel.IsCancellationRequested)
         {
             throw new InvalidOperationException(
                 $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; repeat the call when "
-                + $"{environment.ContextType.Name} can be created for that name, and can reach its database server",
+                + $"{environment.ContextType.Name} can be created for that name, and can reach its database",
                 error);
         }
     }

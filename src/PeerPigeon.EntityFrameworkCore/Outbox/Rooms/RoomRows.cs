@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using PeerPigeon.Protocol;
 
@@ -29,6 +28,10 @@ internal sealed class RoomRows(string room)
     public string SubscriberPrefix => $"sub:{Tag}";
 
     private string Label => $"{AnyRoomLabel}\"{Tag}\"";
+
+    /// <summary>The messages that no room has added. It avoids <c>LIKE</c>, which some collations refuse.</summary>
+    public static IQueryable<OutboxMessage> WithoutRoom(IQueryable<OutboxMessage> rows) =>
+        rows.Where(row => row.Options.Substring(0, AnyRoomLabel.Length) != AnyRoomLabel);
 
     /// <summary>The messages that the room has added, and those that a declared mesh has left in its network.</summary>
     public IQueryable<OutboxMessage> VisibleIn(DbContext db, NetworkName home)
@@ -74,14 +77,14 @@ internal sealed class RoomRows(string room)
     /// <summary>The most closed kind of network that the room has had; null if it has no record, as in a database that does not exist yet.</summary>
     public async Task<NetworkKind?> FindKindAsync(DbContext db, CancellationToken cancel)
     {
-        if (!await db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancel))
+        if (await db.IsMissingFileAsync(cancel))
             return null;
         try
         {
             LeaseRow? record = await Named(db, RecordName).AsNoTracking().SingleOrDefaultAsync(cancel);
             return record is null or { Holder: Deleted } ? null : KindOf(record);
         }
-        catch (DbException error) when (SqlErrors.IsMissingTable(error))
+        catch (DbException error) when (SqlErrors.IsMissingStore(error))
         {
             return null;
         }
@@ -98,13 +101,13 @@ internal sealed class RoomRows(string room)
     /// <summary>Deletes the room's messages, keys and leases. A database or a schema that has been dropped has none.</summary>
     public async Task DeleteAsync(DbContext db, CancellationToken cancel)
     {
-        if (!await db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancel))
+        if (await db.IsMissingFileAsync(cancel))
             return;
         try
         {
             await WriteTombstoneAsync(db, cancel);
         }
-        catch (DbException error) when (SqlErrors.IsMissingTable(error))
+        catch (DbException error) when (SqlErrors.IsMissingStore(error))
         {
             return;
         }

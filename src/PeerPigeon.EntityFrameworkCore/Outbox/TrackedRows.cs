@@ -1,0 +1,71 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Adds messages to a context, and takes them out again if they are withdrawn or rolled back before they are saved.</summary>
+/// <remarks>A context ignores a rollback. It would save the message of a failed transaction together with that of the next attempt.</remarks>
+internal static class TrackedRows
+{
+    public static void Add(DbContext db, OutboxMessage message)
+    {
+        message.Transaction = RowTransaction.Of(db);
+        db.Add(message);
+        if (message.Transaction is null)
+            return;
+
+        // Removing the handler first subscribes it only once, however many messages the context gets.
+        db.SavingChanges -= DropRolledBack;
+        db.SavingChanges += DropRolledBack;
+    }
+
+    /// <returns>The message, if the context has not saved it yet; otherwise null.</returns>
+    public static OutboxMessage? FindUnsaved(DbContext db, Guid id) =>
+        Find<OutboxMessage, Guid>(db, nameof(OutboxMessage.Id), id) is { State: EntityState.Added } entry ? entry.Entity : null;
+
+    /// <summary>Makes a context forget a message and its key.</summary>
+    public static void Detach(DbContext db, Guid id)
+    {
+        EntityEntry<OutboxMessage>? message = Find<OutboxMessage, Guid>(db, nameof(OutboxMessage.Id), id);
+        message?.State = EntityState.Detached;
+        EntityEntry<LeaseRow>? key = Find<LeaseRow, Guid>(db, nameof(LeaseRow.Version), id);
+        key?.State = EntityState.Detached;
+    }
+
+    public static EntityEntry<TRow>? Find<TRow, TValue>(DbContext db, string property, TValue value)
+        where TRow : class => WithoutDetection(db, () => db.Set<TRow>().Local.FindEntry(property, value));
+
+    private static void DropRolledBack(object? sender, SavingChangesEventArgs saving)
+    {
+        var db = (DbContext)sender!;
+        List<EntityEntry<OutboxMessage>> tracked = WithoutDetection(db, () => db.ChangeTracker.Entries<OutboxMessage>().ToList());
+        foreach (OutboxMessage message in tracked.Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity))
+        {
+            if (message.Transaction?.IsRolledBack(db) == true)
+            {
+                Detach(db, message.Id);
+            }
+            else if (message.Transaction?.HasEndedUnseen(db) == true)
+            {
+                throw new InvalidOperationException(
+                    $"the message on '{message.Topic}' was added in a transaction that has ended outside EF Core, perhaps with a rollback; save "
+                    + "it before the commit, and call ChangeTracker.Clear() after a rollback");
+            }
+        }
+    }
+
+    // Otherwise each search would scan all tracked entities for changes.
+    private static T WithoutDetection<T>(DbContext db, Func<T> search)
+    {
+        bool detectsChanges = db.ChangeTracker.AutoDetectChangesEnabled;
+        db.ChangeTracker.AutoDetectChangesEnabled = false;
+        try
+        {
+            return search();
+        }
+        finally
+        {
+            db.ChangeTracker.AutoDetectChangesEnabled = detectsChanges;
+        }
+    }
+}
