@@ -215,7 +215,7 @@ public sealed class MeshException : Exception
 
     internal MeshException(string code, IOException cause) : base(cause.Message, cause) => Code = code;
 
-    internal MeshException(string code, string message, Exception cause) : base(message, cause) => Code = code;
+    private MeshException(Exception cause, string message) : base(message, cause) => Code = MeshErrors.BadContent;
 
     private MeshException(string message, MeshException cause) : base(message, cause) => Code = cause.Code;
 
@@ -247,4 +247,6 @@ public sealed class MeshException : Exception
 
     /// <summary>The same error, with a text that names that message.</summary>
     internal MeshException ForBatch() => new($"nothing was enqueued, because of messages[{BatchIndex}]: {Message}", this) { BatchIndex = BatchIndex };
+
+    internal static MeshException BadContent(string message, Exception cause) => new(cause, message);
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using Akka.Routing;
 using Akka.Streams;
 using Akka.Streams.Dsl;

@@ -186,6 +186,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     {
         private static readonly List<int> All = [7, 19];
 
+        [System.Diagnostics.CodeAnalysis.SuppressMessage("Performance", "CA1822", Justification = "Serializers see only instance members.")]
         public IReadOnlyList<int> Rates => All;
     }
 

@@ -74,7 +74,8 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
             throw new InvalidOperationException(
                 $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; this server or pooler does not say "
                 + "whether the database is down or gone. Repeat the call, and delete a room before you drop its database; if you have dropped it, "
-                + "create an empty one for this call");
+                + "create an empty one for this call",
+                error);
         }
         catch (Exception error) when (!cancel.IsCancellationRequested)
         {

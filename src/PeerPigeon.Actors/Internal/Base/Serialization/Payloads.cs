@@ -42,7 +42,7 @@ internal static class Payloads
         }
         catch (Exception error)
         {
-            throw new MeshException(MeshErrors.BadContent, DescribeUnreadable(typeof(T), error), error);
+            throw MeshException.BadContent(DescribeUnreadable(typeof(T), error), error);
         }
     }
 

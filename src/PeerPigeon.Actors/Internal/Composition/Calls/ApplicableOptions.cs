@@ -113,7 +113,9 @@ internal static class ApplicableOptions
 
     private static void RefuseIf(bool isSet, string option, string call, string uses)
     {
+#pragma warning disable MA0015 // The message names the option, and the parameter is the caller's.
         if (isSet)
             throw new ArgumentException($"{option} does not apply to {call}, but only to {uses}; omit it, or use such a call");
+#pragma warning restore MA0015
     }
 }

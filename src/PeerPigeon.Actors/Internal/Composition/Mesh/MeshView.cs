@@ -6,7 +6,6 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Base.State;
-using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Monitoring;
 using PeerPigeon.Actors.Internal.Composition.Ports;

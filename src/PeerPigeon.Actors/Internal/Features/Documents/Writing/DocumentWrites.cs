@@ -1,6 +1,5 @@
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Serialization;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
