@@ -108,6 +108,14 @@ groups:
           summary: "{{ $labels.member }} in {{ $labels.network }} has a problem with the roster"
           remedy: "See `pigeon status --member {{ $labels.member }}`, and `pigeon members` and `pigeon repair` at an admin."
 
+      - alert: PeerPigeonOutdatedKey
+        expr: member:peerpigeon_member_problems:max{code="outdated_key"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} in {{ $labels.network }} has missed a rotation of the network key"
+          remedy: "Give that member the current key file, and restart it."
+
       - alert: PeerPigeonUnknownProblem
         expr: member:peerpigeon_member_problems:max{code="(other)"}
         for: 5m

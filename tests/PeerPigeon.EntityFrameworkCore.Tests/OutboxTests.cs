@@ -257,6 +257,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     {
         Site office = AddSite("office", await NewDatabaseAsync());
         office.Machine.Settings.Remove("PeerPigeon:NetworkName");
+        office.Machine.Settings.Remove("PeerPigeon:AllowGlobalFallback");
         if (network is not null)
             office.Machine.Settings["PeerPigeon:NetworkName"] = network;
         await office.StartAsync();

@@ -330,7 +330,7 @@ public sealed class DurableLifecycleTests : DurableSpec
     {
         Hang(Edge, seconds: 3000);
         Hang(Carrier, seconds: 3000);
-        EnqueuedMessage work = Enqueue(1, to: To.Any);
+        EnqueuedMessage work = Enqueue(1, to: To.Any, options: new() { WorkTimeout = TimeSpan.FromMinutes(5), CancelOnWorkTimeout = false });
         Pass(330);
 
         Cancel(work);

@@ -201,14 +201,14 @@ public sealed class EventDeliveryTests() : EventSpec("peerpigeon.storage.queue-w
     }
 
     [Fact]
-    public void Handler_of_a_subscriber_still_takes_ordinary_work_and_requests()
+    public void Handler_of_a_subscriber_takes_ordinary_work_but_no_request()
     {
         AddReplica("billing");
 
         AwaitReceipt(Enqueue(1, Paid, to: To.Any));
-        World.Run(() => Office.Mesh.AskAsync<int>(To.Any, Paid, 2));
+        Fails(MeshErrors.NoHandler, () => World.Run(() => Office.Mesh.AskAsync<int>(To.Any, Paid, 2)));
 
-        Assert.Equal([(1, null), (2, null)], Handled.Select(message => (message.Value, message.Subscriber)));
+        Assert.Equal([(1, null)], Handled.Select(message => (message.Value, message.Subscriber)));
     }
 
     [Fact]

@@ -149,7 +149,7 @@ public sealed class PolicyTests : ManagedSpec
         World.Run(call);
         Pass(3);
 
-        Assert.Equal(1, received + World.Run(() => Office.Mesh.Dht.GetAsync<int>("record")));
+        Assert.Equal(1, received + (World.Run(() => Office.Mesh.Dht.GetAsync<int?>("record")) ?? 0));
     }
 
     [Fact]

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class LastStepTests : MessagingSpec
 {
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(40);
+    private static readonly StoreOptions Shared = new() { Space = DocumentSpace.Shared };
 
     private readonly Listener _warnings = new();
     private readonly TestPeer _leaver, _other;
@@ -125,7 +126,7 @@ public sealed class LastStepTests : MessagingSpec
     public void Update_that_began_before_the_stop_completes()
     {
         Pass(5);
-        Task update = World.Runtime.Begin(() => _leaver.Mesh.Storage.UpdateAsync("state", _ => "stopped"));
+        Task update = World.Runtime.Begin(() => _leaver.Mesh.Storage.UpdateAsync("state", _ => "stopped", Shared));
 
         _leaver.Leave();
 
@@ -244,7 +245,7 @@ public sealed class LastStepTests : MessagingSpec
         "ping" => mesh.PingAsync(to),
         "stream" => mesh.OpenAsync(to, "echo"),
         "durable" => mesh.EnqueueAsync(to, "work", tick, TimeSpan.FromHours(1)),
-        "document" => mesh.Storage.StoreAsync($"tick/{tick}", new JValue(tick)),
+        "document" => mesh.Storage.StoreAsync($"tick/{tick}", new JValue(tick), Shared),
         "record" => mesh.Dht.PutAsync($"tick/{tick}", tick),
         "broadcast" => mesh.SendMessageAsync($"{tick}"),
         _ => mesh.SendDirectMessageAsync(to, new JValue(tick)),

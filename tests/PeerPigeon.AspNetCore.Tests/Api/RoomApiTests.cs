@@ -36,7 +36,7 @@ public sealed class RoomApiTests
         foreach (MeshHandle room in await Task.WhenAll(names.Select(host.OpenAsync)))
         {
             JToken status = (await host.SendAsync("GET", $"{RoomHost.PathOf(room.Name)}/api/status", 200)).Body;
-            await host.SendAsync("PUT", $"{RoomHost.PathOf(room.Name)}/api/storage/x%2Fy", 200, "1");
+            await host.SendAsync("PUT", $"{RoomHost.PathOf(room.Name)}/api/storage/x%2Fy?space=shared", 200, "1");
 
             Assert.Equal(room.Mesh.PeerId.ToString(), (string?)status["peerId"]);
             Assert.NotNull(await room.Mesh.Storage.GetAsync("x/y"));
@@ -81,7 +81,7 @@ public sealed class RoomApiTests
         await host.OpenAsync("acme");
         string large = $"\"{new string('x', NodeApiEndpoints.MaxBodyBytes)}\"";
 
-        await host.SendAsync("PUT", "/rooms/acme/api/storage/large", 200, large);
+        await host.SendAsync("PUT", "/rooms/acme/api/storage/large?space=shared", 200, large);
         await host.SendAsync("POST", "/rooms/acme/api/publish", 413, large);
     }
 

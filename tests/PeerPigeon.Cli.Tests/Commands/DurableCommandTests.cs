@@ -122,12 +122,14 @@ public sealed class DurableCommandTests : IAsyncLifetime
     public async Task Duplicate_of_a_finished_message_gets_its_receipt()
     {
         EnqueuedMessage earlier = await _peers.First.EnqueueAsync(To.Any, "jobs", 1, TimeSpan.FromHours(1), new() { DeduplicationKey = "k" });
-        Assert.Equal("cancelled", (string?)(await _office.RunAsync("queueCancel", new { messageId = earlier.MessageId }))["state"]);
+        await _edge.RunAsync("serve", new { topic = "jobs" });
+        await _edge.RunAsync("answer", new { requestId = await RequestAsync(attempt: 1), content = true });
+        await _peers.First.WaitForReceiptAsync(earlier.MessageId).WaitAsync(TestTimeouts.Mesh);
         Assert.Equal(
             MeshErrors.BadCommand, await _office.FailAsync("enqueue", new { name = "edge", topic = "jobs", content = 1, expiresInSeconds = 9 }));
 
         await EnqueueAsync(new { topic = "jobs", content = 1, expiresInSeconds = 600, dedupKey = "k" });
-        Assert.Equal(earlier.MessageId, await ReceiptAsync(MeshErrors.Cancelled));
+        Assert.Equal(earlier.MessageId, await ReceiptAsync(code: null));
     }
 
     private async Task<string> EnqueueAsync(object fields) => (string)(await _office.RunAsync("enqueue", fields))["messageId"]!;

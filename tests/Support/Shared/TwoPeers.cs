@@ -97,6 +97,7 @@ internal sealed class TwoPeers : IAsyncDisposable
     {
         await Host.DisposeAsync();
         _temporary?.Delete(recursive: true);
+        _temporary = null;
     }
 
     private static Task LinkedAsync(IPeerPigeonMesh mesh)

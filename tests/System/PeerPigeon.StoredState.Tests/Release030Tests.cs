@@ -48,7 +48,7 @@ public sealed class Release030Tests() : SampleTests("0.3.0")
         await kiosk.Counter("visits").AddAsync();
         await office.Storage.Counter("visits").AddAsync();
         await kiosk.Set("fruit").RemoveAsync(7);
-        await kiosk.UpdateAsync("motto", _ => "settled");
+        await kiosk.StoreAsync("motto", "settled", new StoreOptions { Space = DocumentSpace.Shared });
         await kiosk.DeleteAsync("again");
         await EventuallyAsync(async () =>
         {

@@ -9,13 +9,13 @@ internal static class Inbox
     public static TopicMessage<Note> MessageOf(Guid row, string topic, NetworkName network) =>
         new(topic, new("again"), default, network) { MessageId = "a repetition", DeduplicationKey = $"outbox/{row}" };
 
-    /// <summary>Asserts that the named consumer and an unnamed one skip the messages, and that a consumer with another name runs them.</summary>
+    /// <summary>Asserts that the named consumer skips the messages, and that a consumer with another name runs them.</summary>
     public static async Task AssertHandledOnlyByAsync(Sample sample, string database, string consumer, IEnumerable<TopicMessage<Note>> messages)
     {
-        (string? Name, bool Runs)[] consumers = [(consumer, false), (null, false), ("another", true)];
-        foreach ((string? name, bool runs) in consumers)
+        (string Name, bool Runs)[] consumers = [(consumer, false), ("another", true)];
+        foreach ((string name, bool runs) in consumers)
         {
-            TestMachine machine = sample.AddMachine(name ?? "unnamed");
+            TestMachine machine = sample.AddMachine(name);
             await machine.StartOfflineAsync(services => services
                 .AddScoped(_ => Books.Open(sample.PathOf(database)))
                 .AddMeshInbox<Books>(options => options.ConsumerName = name));
