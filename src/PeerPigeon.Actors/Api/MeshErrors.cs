@@ -109,7 +109,7 @@ public static class MeshErrors
     /// <summary>The member name or tag is invalid. A name has 1 to 64 characters without white space.</summary>
     public const string BadName = "bad_name";
 
-    /// <summary>Several members claim the name; the message lists their ids.</summary>
+    /// <summary>Several members match where one is needed; the message lists their ids.</summary>
     public const string AmbiguousName = "ambiguous_name";
 
     /// <summary>No matching member handles the topic; the request did not run.</summary>
@@ -188,7 +188,7 @@ public static class MeshErrors
         (PeerUnreachable, "a peer is known, but cannot be reached; the message names the likely cause and the remedy"),
         (BadTopic, "not a topic: up to 256 bytes of tokens separated by dots, with wildcards only in subscriptions and handlers"),
         (BadName, "not a member name (1 to 64 characters without white space) or not a tag"),
-        (AmbiguousName, "several members claim the name; the message lists their ids"),
+        (AmbiguousName, "several members match where one is needed; the message lists their ids"),
         (NoHandler, "no matching member handles the topic; the request did not run"),
         (HandlerFailed, "the handler of the request threw an exception"),
         (OutcomeUnknown, "the request was sent but no reply arrived, so it may or may not have run"),

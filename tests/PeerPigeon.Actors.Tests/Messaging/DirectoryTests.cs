@@ -38,6 +38,19 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
     }
 
     [Fact]
+    public void Stream_to_a_tag_of_several_members_is_an_error_that_asks_for_a_choice()
+    {
+        TestPeer office = Add("office"), one = Add("edge-1"), two = Add("edge-2");
+        Pass(10);
+
+        MeshException error = Fails(
+            MeshErrors.AmbiguousName, () => World.Run(() => office.Mesh.SendStreamAsync(To.Tag("role", "edge"), Stream.Null)));
+
+        Assert.All([$"edge-1 ({one.Id})", $"edge-2 ({two.Id})", "FindMembers"], part => Assert.Contains(part, error.Message));
+        Assert.DoesNotContain("its own name", error.Message);
+    }
+
+    [Fact]
     public void Missing_member_error_mentions_the_hub_only_while_the_caller_has_no_link()
     {
         World.Hub.Crash();

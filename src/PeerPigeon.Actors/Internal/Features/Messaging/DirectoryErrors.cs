@@ -18,12 +18,13 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
     {
         if (to.RequiredRole is { } role && network.Access is null)
             return new(topic is null ? MeshErrors.UnknownPeer : MeshErrors.NoHandler, UnmanagedRoles.Explain(role));
-        PeerId[] matching = [.. directory.Members.Where(member => member.IsPresent && member.Matches(to)).Select(member => member.Id)];
+        string[] matching = [.. directory.Members.Where(member => member.IsPresent && member.Matches(to)).Select(member => member.Label)];
         if (matching.Length > 1 && (to.IsSingle || topic is null))
         {
-            return new(
-                MeshErrors.AmbiguousName,
-                $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
+            string remedy = to.IsSingle
+                ? "use an id, or give each member its own name"
+                : "this call needs exactly one, so choose it with FindMembers, and pass its name or id";
+            return new(MeshErrors.AmbiguousName, $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; {remedy}");
         }
 
         if (ServiceNames.IsBuiltIn(topic) && matching.Length > 0)
