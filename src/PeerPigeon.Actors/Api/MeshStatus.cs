@@ -101,6 +101,9 @@ public sealed partial record MeshStatus
     /// <summary>Whether the mesh relies on LAN discovery, and has no hub to connect to.</summary>
     internal bool IsLanOnly => LanPeerCount is not null && SignalingUrl is null;
 
+    /// <summary>Whether the mesh is meant to connect by itself, but has neither a hub nor LAN discovery.</summary>
+    internal bool LacksDiscovery => AutoConnect && SignalingUrl is null && LanPeerCount is null;
+
     /// <summary>An exposed or forwarded TCP port, with its figures since the start.</summary>
     /// <param name="Service">The service's name.</param>
     /// <param name="Address">Where an exposed service is connected to, or where a forwarded port listens.</param>

@@ -17,6 +17,9 @@ internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, i
     /// <summary>The latest loss that no operator has cleared; null if there is none.</summary>
     public string? StorageLoss { get; init; }
 
+    /// <inheritdoc cref="MeshStatus.LacksDiscovery" />
+    public bool LacksDiscovery { get; init; }
+
     /// <summary>The most urgent problem of the storage.</summary>
     public (string Status, string? Detail) Storage => StorageFault is not null ? ("failing", StorageFault)
         : StorageLoss is not null ? ("damaged", StorageLoss)
@@ -82,6 +85,7 @@ internal sealed class MeshHealth
             detail = "waiting";
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {
+            LacksDiscovery = status.LacksDiscovery,
             StorageShortage = MeshProbe.StorageShortageOf(_mesh),
             StorageLoss = status.StorageLosses.Max(StringComparer.Ordinal),      // each begins with its time
         };

@@ -78,8 +78,9 @@ public static class PeerPigeonHealthChecks
             var data = queues.Figures.ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
             if (problems is not null)
                 data["problems"] = problems;      // the description of a failed check is only its state
+            string state = ready.LacksDiscovery ? $"{ready.Detail} (no hub to connect to; set SignalingUrl or LanDiscovery)" : ready.Detail;
             return Task.FromResult(
-                !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail, data: data)
+                !ready.IsReady ? new(context.Registration.FailureStatus, state, data: data)
                 : trouble is null ? HealthCheckResult.Healthy(ready.Detail, data)
                 : HealthCheckResult.Degraded(trouble, data: data));
         }

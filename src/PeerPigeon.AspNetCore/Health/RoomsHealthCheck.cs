@@ -50,10 +50,10 @@ internal sealed class RoomsHealthCheck(
         if (parts.Count == 0)
             return new HealthCheckResult(own.Status, own.Description, data: data);
 
-        // Otherwise a rolling deployment with a wrong hub address would replace every working replica.
+        // Otherwise a rolling deployment with a wrong or missing hub address would replace every working replica.
         string summary = string.Join(". ", parts);
         bool haveAllFailed = results.Length > 0 && Array.TrueForAll(results, result => result.Status == HealthStatus.Unhealthy);
-        if (declared.Length == 0 && haveAllFailed && rooms.All(IsIsolated))
+        if (declared.Length == 0 && haveAllFailed && AreIsolated(rooms))
             return HealthCheckResult.Unhealthy(summary, data: data);
 
         return own.Status == HealthStatus.Healthy
@@ -79,7 +79,12 @@ internal sealed class RoomsHealthCheck(
             : null;
     }
 
-    private static bool IsIsolated(MeshHandle room) => room.Mesh.GetStatus() is { IsActive: true, Connected: false, ConnectedCount: 0 };
+    // A room that the application keeps disconnected shows neither that the host can reach others, nor that it cannot.
+    private static bool AreIsolated(IReadOnlyList<MeshHandle> rooms)
+    {
+        MeshStatus[] wanted = [.. rooms.Select(room => room.Mesh.GetStatus()).Where(status => status.IsActive || status.LacksDiscovery)];
+        return wanted.Length > 0 && Array.TrueForAll(wanted, status => status is { Connected: false, ConnectedCount: 0 });
+    }
 
     private static string? Describe(MeshHandle room, HealthCheckResult result) =>
         room.Mesh.GetStatus() is { IsActive: true, Connected: false, SignalingUrl: { } hub }
