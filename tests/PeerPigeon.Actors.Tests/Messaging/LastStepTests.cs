@@ -189,7 +189,26 @@ public sealed class LastStepTests : MessagingSpec
 
         _leaver.Leave();
 
-        Assert.NotEmpty(Losses);
+        Assert.Contains("its members have been unreachable since", Assert.Single(Losses));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(109)]
+    public void Report_of_a_crashed_subscriber_says_since_when_it_is_unreachable(int secondsAgo)
+    {
+        Subscribe<int>(_other, "ticks");
+        Pass(5);
+        IPeerPigeonMesh mesh = _leaver.Mesh;
+        Repeat(tick => mesh.PublishAsync("ticks", tick));
+        DateTimeOffset crash = World.Time.GetUtcNow();
+        _other.Crash();
+        Pass(secondsAgo);
+
+        _leaver.Leave();
+
+        string warning = Assert.Single(Losses);
+        Assert.Contains(Enumerable.Range(0, 3), delay => warning.Contains($"it has been unreachable since {crash.AddSeconds(delay):u}"));
     }
 
     [Theory]
@@ -234,7 +253,7 @@ public sealed class LastStepTests : MessagingSpec
 
         _leaver.Leave();
 
-        Assert.NotEmpty(Losses);
+        Assert.Contains("it left the network at", Assert.Single(Losses));
     }
 
     private static Func<int, Task> CallOf(string kind, IPeerPigeonMesh mesh, PeerId to) => tick => kind switch

@@ -207,6 +207,7 @@ internal sealed class NetworkMessaging
         _requests.FailAll();
         _lookups.FailAll();
         _confirmations.Stop();
+        _publisher.NoteOutages();
         _directory.Stop();
         _publisher.Stop();
         Sessions.CloseAll();

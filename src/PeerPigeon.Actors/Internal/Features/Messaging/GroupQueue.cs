@@ -27,6 +27,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     private int _outstanding;
     private int _held;
     private MonotonicTime _progressAt = MonotonicTime.Start;
+    private MonotonicTime? _unreachableSince;
 
     public string Group => group;
 
@@ -148,8 +149,18 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         Drop(offer, $"{member.Label} vanished before it confirmed them");
     }
 
-    public void Discard(string reason)
+    /// <summary>Records why a stop will discard the messages, while the directory still has the members.</summary>
+    public void NoteOutage()
     {
+        MemberQueue[] members = [.. directory.Members.Where(member => member.LeftAt is null && member.IsInGroup(group))];
+        _unreachableSince = Array.Exists(members, member => member.IsHealthy) ? null : members.Max(member => member.UnreachableSince);
+    }
+
+    public void Discard()
+    {
+        string reason = _unreachableSince is { } since
+            ? $"its members have been unreachable since {network.Context.ToUtc(since):u}"
+            : "this peer left the network before a member took them";
         if (passesOn && _waiting.Count + _parked.Count is > 0 and var lost)
             network.Context.ReportLost($"group '{group}'", lost, $"the reader of '{pattern}' left {lost} unread, and no other member took them");
         while (_waiting.Count + _parked.Count > 0)

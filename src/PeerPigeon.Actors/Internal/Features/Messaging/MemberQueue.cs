@@ -7,10 +7,13 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <summary>One run of a member in the <see cref="ServiceDirectory"/>: its profile, the messages that wait for it, and the session to it.</summary>
 internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfile profile) : ISessionClient
 {
+    public const string Restarted = "it has restarted";
+
     private const int MaxWithdrawn = 256;
 
     private readonly ProfileDelivery _ownProfile = new(network);
     private long? _unconfirmedVersion;
+    private MonotonicTime? _unhealthySince;
     private bool _hasGreeted;
     private int _turn;
 
@@ -47,6 +50,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     /// <summary>When this peer learned that it has stopped or disconnected; null if it is present, or has vanished without notice.</summary>
     public MonotonicTime? LeftAt { get; set; }
+
+    /// <summary>When this peer noticed that it does not answer; null if it does, or has announced its departure.</summary>
+    public MonotonicTime? UnreachableSince => LeftAt is null && !IsHealthy ? _unhealthySince ?? network.Now : null;
 
     /// <summary>When it last joined or returned.</summary>
     public MonotonicTime PresentSince { get; private set; } = MonotonicTime.Start;
@@ -108,6 +114,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         Session is { } session && session.ServerRun == Profile.Run && session.ActiveAt >= time;
 
     public bool Matches(To to) => to.Matches(id, Profile);
+
+    public bool IsInGroup(string group) => Profile.Subscriptions.Any(interest => Topics.Comparer.Equals(interest.Group, group));
 
     /// <summary>When it last withdrew a handler of a topic; null if that is not known.</summary>
     public MonotonicTime? WithdrawalOf(string topic) =>
@@ -248,6 +256,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public void OnTick()
     {
+        _unhealthySince = IsHealthy ? null : _unhealthySince ?? network.Now;
         if (!PacesPublishers)
             Backlog.StopPacing();
         if (!IsHealthy)
@@ -260,7 +269,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public void Close(string reason)
     {
         AbsentSince ??= network.Now;
-        Displaced?.Close(reason);
+        Displaced?.Close(Restarted);
         Backlog.Discard(reason);
         Interests.Clear();
         if (network.IsLeaving && Session is { IsDrained: true })

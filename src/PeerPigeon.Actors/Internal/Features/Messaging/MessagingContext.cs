@@ -24,6 +24,8 @@ internal sealed class MessagingContext(MeshContext mesh, IMeshClock clock, ISche
 
     public DateTimeOffset UtcNow => clock.UtcNow;
 
+    public DateTimeOffset ToUtc(MonotonicTime time) => UtcNow - (Now - time);
+
     public Task DelayAsync(TimeSpan delay, CancellationToken stop) => scheduler.DelayAsync(delay, stop);
 
     /// <summary>Whether a buffer holds more than its limit, or than the memory of a room allows at present.</summary>

@@ -12,7 +12,6 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 {
     private const int MaxAbsent = 1024;
-    private const string Restarted = "it has restarted";
     private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromMilliseconds(300);
 
@@ -127,8 +126,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     public MemberQueue[] MembersOfGroup(string group, string topic) =>
         [.. GroupsOf(topic).Where(entry => Topics.Comparer.Equals(entry.Interest.Group, group)).Select(entry => entry.Member)];
 
-    public bool HasGroup(string group) =>
-        Members.Any(member => member.Profile.Subscriptions.Any(interest => Topics.Comparer.Equals(interest.Group, group)));
+    public bool HasGroup(string group) => Members.Any(member => member.IsInGroup(group));
 
     /// <summary>The present member of a group that is closest to a publisher. All members with the same view choose the same one.</summary>
     public PeerId Elect(string group, string topic, PeerId publisher)
@@ -271,13 +269,20 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     public void Stop()
     {
         foreach (MemberQueue member in Members.ToArray())
-            Remove(member, "this peer left the network before they were acknowledged");
+            Remove(member, ExplainLossAtStop(member));
     }
 
     private static bool HasSummary(MemberQueue[] members) => Array.Exists(members, static member => member.Profile.IsSummary);
 
     private static MemberQueue[] NarrowSubscribers(MemberQueue[] members, string topic) =>
         Array.FindAll(members, member => member.Interests.MaySubscribe(topic));
+
+    private string ExplainLossAtStop(MemberQueue member) => member switch
+    {
+        { UnreachableSince: { } since } => $"it has been unreachable since {network.Context.ToUtc(since):u}",
+        { LeftAt: { } left } => $"it left the network at {network.Context.ToUtc(left):u}, before it had acknowledged them",
+        _ => "this peer left the network before they were acknowledged",
+    };
 
     private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation, bool hasMessaging2)
     {
@@ -290,7 +295,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
             former.Displaced = null;
             if (member?.Profile.Run != profile.Run)
             {
-                member?.Close(Restarted);
+                member?.Close(MemberQueue.Restarted);
                 member = null;
             }
 
@@ -346,7 +351,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         if (member.Displaced is not { AbsentSince: { } since, AwaitsLaterRun: false }
             || !(member.HasAnsweredSince(since) || network.IsDue(since + network.Context.Settings.BacklogAge)))
             return;
-        member.Displaced.Close(Restarted);
+        member.Displaced.Close(MemberQueue.Restarted);
         member.Displaced = null;
         Invalidate();
     }

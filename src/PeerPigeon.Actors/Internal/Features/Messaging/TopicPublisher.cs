@@ -99,6 +99,13 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         }
     }
 
+    /// <inheritdoc cref="GroupQueue.NoteOutage" />
+    public void NoteOutages()
+    {
+        foreach (GroupQueue group in _groups.Values)
+            group.NoteOutage();
+    }
+
     /// <summary>Stops waiting for subscribers to become known, and for members of groups.</summary>
     public void Stop()
     {
@@ -106,7 +113,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         while (_unclaimed.TryDequeue(out Publication? publication))
             publication.Unhold();
         foreach (GroupQueue group in _groups.Values)
-            group.Discard("this peer left the network before a member took them");
+            group.Discard();
     }
 
     private void CountDenied(Publication publication, MemberQueue[] permitted)
