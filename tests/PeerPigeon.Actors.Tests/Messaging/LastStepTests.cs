@@ -161,6 +161,24 @@ public sealed class LastStepTests : MessagingSpec
         Assert.Empty(Losses);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0.1)]
+    public void Subscriber_that_stops_while_the_publisher_joins_is_not_reported(double pause)
+    {
+        Subscribe<int>(_other, "ticks");
+        Pass(5);
+        TestPeer newcomer = AddPublisherThatJoinsLate();
+        World.WaitUntil(() => _leaver.Mesh.FindMembers(To.Name("newcomer")).Count > 0);
+        Pass(pause);
+        _other.Leave();
+        Pass(8);
+
+        newcomer.Leave();
+
+        Assert.Empty(Losses);
+    }
+
     [Fact]
     public void Stopped_replica_of_a_group_is_not_reported()
     {
@@ -269,6 +287,17 @@ public sealed class LastStepTests : MessagingSpec
         "broadcast" => mesh.SendMessageAsync($"{tick}"),
         _ => mesh.SendDirectMessageAsync(to, new JValue(tick)),
     };
+
+    private TestPeer AddPublisherThatJoinsLate()
+    {
+        World.Hub.Crash();
+        TestPeer newcomer = Add("newcomer");
+        IPeerPigeonMesh mesh = newcomer.Mesh;
+        Repeat(tick => mesh.PublishAsync("ticks", tick));
+        Pass(2);
+        World.Hub.Start();
+        return newcomer;
+    }
 
     private TestPeer AddLeaf()
     {

@@ -18,11 +18,11 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     // How long the notice of a member's departure may take to reach this peer.
     private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(2);
 
-    private readonly Queue<(TopicScope Scope, TimedCount Publications, long Segment)> _unacknowledged = [];
+    private readonly Queue<(Sent Message, long Segment)> _unacknowledged = [];
     private readonly OrderedDictionary<TopicScope, TimedCount> _skipped = [];
     private readonly OrderedDictionary<TopicScope, TimedCount> _denied = [];
     private Queue<Entry> _queue = [];
-    private (TopicScope Scope, TimedCount Publications)? _writing;
+    private Sent? _writing;
     private long _bytes;
     private int _held;
     private long? _reportAfter;     // the subscriptions above this version need their sequence numbers
@@ -52,7 +52,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     public void Add(Publication publication, long after, bool isReplay, bool isForMonitor, bool pacesPublisher)
     {
-        Entry entry = new(publication, new TopicScope(publication.Payload.Topic, after, member.Profile.Version), isReplay, isForMonitor);
+        TopicScope scope = new(publication.Payload.Topic, after, member.Profile.Version);
+        Entry entry = new(publication, scope, isReplay, isForMonitor, QueuedAt: network.Now);
         _queue.Enqueue(entry);
         _bytes += publication.Payload.Cost;
         if (pacesPublisher && !isForMonitor && !publication.IsReleased)
@@ -100,7 +101,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         if (_report is { } report)
         {
             _report = null;
-            _writing = (TopicScope.None, TimedCount.None);
+            _writing = new(TopicScope.None, TimedCount.None, now);
             return report;
         }
 
@@ -167,7 +168,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     public void OnPreviousWritten(long segment)
     {
         if (_writing is { } written)
-            _unacknowledged.Enqueue((written.Scope, written.Publications, segment));
+            _unacknowledged.Enqueue((written, segment));
         _writing = null;
     }
 
@@ -187,10 +188,10 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         Context.ReportDropped(member.Label, CountUnacknowledged(), "the session ended before they were acknowledged");
         if (!IsAcknowledged || _report is not null)
             ReportSequences(after: 0);
-        while (_unacknowledged.TryDequeue(out (TopicScope Scope, TimedCount Publications, long) lost))
+        while (_unacknowledged.TryDequeue(out (Sent Message, long) lost))
         {
             if (!member.HasMessaging2)
-                AddSkipped(lost.Scope, lost.Publications);
+                AddSkipped(lost.Message.Scope, lost.Message.Publications);
         }
 
         _query = null;
@@ -207,7 +208,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     public void Discard(string reason)
     {
         OnPreviousWritten(segment: 0);
-        Context.ReportDropped(member.Label, _queue.Count(entry => IsOwed(entry.Publication.PublishedAt)) + CountUnacknowledged(), reason);
+        Context.ReportDropped(member.Label, _queue.Count(entry => IsOwed(entry.QueuedAt)) + CountUnacknowledged(), reason);
         StopPacing();
         _queue.Clear();
         _unacknowledged.Clear();
@@ -219,16 +220,17 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         _takenSinceUncounted = null;
     }
 
-    private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None && IsOwed(sent.Publications.First));
+    private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Message.Scope != TopicScope.None && IsOwed(sent.Message.QueuedAt));
 
     // A member that has left on purpose is no subscriber. Later publications are kept in case it reconnects, but dropping them is no loss.
-    private bool IsOwed(MonotonicTime publishedAt) => member.LeftAt is not { } leftAt || publishedAt + NoticeTime < leftAt;
+    // The age of a publication does not show a backlog, because a replay queues old ones for a member that has only just become known.
+    private bool IsOwed(MonotonicTime queuedAt) => member.LeftAt is not { } leftAt || queuedAt + NoticeTime < leftAt;
 
     private SessionMessage.Skipped TakeSkipped(MonotonicTime now)
     {
         (TopicScope scope, TimedCount lost) = _skipped.GetAt(0);
         _skipped.RemoveAt(0);
-        _writing = (scope, lost);
+        _writing = new(scope, lost, lost.First);
         return new(scope.Topic, lost.Count) { Scope = member.HasMessaging2 ? (scope.After, scope.Version, now - lost.First, now - lost.Last) : null };
     }
 
@@ -247,7 +249,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         if (!entry.IsForMonitor)
             publication.Release();
         Forget(entry);
-        _writing = (entry.Scope, new(publication.PublishedAt));
+        _writing = new(entry.Scope, new(publication.PublishedAt), entry.QueuedAt);
         return new(entry.Scope.After, entry.Scope.Version, now - publication.PublishedAt, member.Readable(publication.Payload));
     }
 
@@ -270,7 +272,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         Entry entry = _queue.Dequeue();
         Forget(entry);
         AddSkipped(entry.Scope, new TimedCount(entry.Publication.PublishedAt));
-        if (IsOwed(entry.Publication.PublishedAt))
+        if (IsOwed(entry.QueuedAt))
             Context.ReportDropped(member.Label, 1, reason);
     }
 
@@ -314,7 +316,9 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         entry.Publication.Unhold();
     }
 
-    private sealed record Entry(Publication Publication, TopicScope Scope, bool IsReplay, bool IsForMonitor)
+    private readonly record struct Sent(TopicScope Scope, TimedCount Publications, MonotonicTime QueuedAt);
+
+    private sealed record Entry(Publication Publication, TopicScope Scope, bool IsReplay, bool IsForMonitor, MonotonicTime QueuedAt)
     {
         /// <summary>Whether the publisher may be waiting for this member to take it.</summary>
         public bool IsHeld { get; set; }
