@@ -25,16 +25,26 @@ public static class PeerPigeonApiExtensions
     /// <see cref="PeerPigeonApiOptions.AuthorizeRoom"/>.
     /// </remarks>
     /// <param name="endpoints">The host.</param>
-    /// <param name="options">The mesh and the access token. The host's configured options apply if this is null, and their token
-    /// if this has none. Without either, the default mesh is served to local callers only.</param>
-    /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
+    /// <param name="options">The mesh and the credentials. The host's configured options apply if this is null, and their token and policy
+    /// if this has none.</param>
+    /// <exception cref="InvalidOperationException">
+    /// No mesh of that name is registered, or the API has neither a token nor an authorization policy outside Development.
+    /// </exception>
     /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static void MapPeerPigeonApi(this IEndpointRouteBuilder endpoints, PeerPigeonApiOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         IServiceProvider services = endpoints.ServiceProvider;
         PeerPigeonApiOptions configured = services.GetRequiredService<IOptions<PeerPigeonApiOptions>>().Value;
-        options = options is null ? configured : options with { Token = options.Token ?? configured.Token };
+        options ??= configured;
+        options = options with
+        {
+            Token = options.Token ?? configured.Token,
+            AuthorizationPolicy = options.AuthorizationPolicy ?? configured.AuthorizationPolicy,
+        };
+        if (options is { Token: null, AuthorizationPolicy: null })
+            Callers.RequireDevelopment(services, "the HTTP API", "set Token or AuthorizationPolicy in PeerPigeonApiOptions");
+
         MeshRegistry registry = services.GetRequiredService<MeshRegistry>();
         TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         bool hasOnlyRooms = options is { AuthorizeRoom: not null, Mesh: MeshRegistry.DefaultName } && !registry.TryGet(options.Mesh, out _);
@@ -42,17 +52,15 @@ public static class PeerPigeonApiExtensions
             MapWithoutMesh(endpoints, options, time);
         else
             MapMesh(endpoints, registry.Get(options.Mesh), options, time);
-        if (options.AuthorizeRoom is not { } authorize)
-            return;
-        NodeAccess access = new(options.Token) { AdmitsUsers = options.AdmitUsersToRooms };
-        new RoomApi(registry, authorize, access, time).Map(endpoints);
+        if (options.AuthorizeRoom is { } authorize)
+            new RoomApi(registry, authorize, options.CreateAccess(options.AdmitUsersToRooms), time).Map(endpoints);
     }
 
     private static void MapWithoutMesh(IEndpointRouteBuilder endpoints, PeerPigeonApiOptions options, TimeProvider time)
     {
         MetricReader metrics = new(namesRooms: true);
         OnStopped(endpoints, metrics.Dispose);
-        RequestGuard guard = new(new NodeAccess(options.Checked().Token), time);
+        RequestGuard guard = new(options.CreateAccess(), time);
         ApiMapping.Map(endpoints, [MetricsRoute.Of(metrics)], guard);
         ApiMapping.MapRest(endpoints, "/api", "this host has only rooms; use --room NAME, or put /rooms/NAME before the path", guard);
     }

@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Options for the node API: which mesh it serves, and the token that callers need.</summary>
+/// <summary>Options for the node API: which mesh it serves, and the credentials that callers need.</summary>
 public sealed record PeerPigeonApiOptions
 {
     /// <summary>The minimum length of a token, in characters, so that it cannot be guessed.</summary>
@@ -13,11 +13,16 @@ public sealed record PeerPigeonApiOptions
     public string Mesh { get; init; } = MeshRegistry.DefaultName;
 
     /// <summary>
-    /// The token that every caller must send as <c>Authorization: Bearer</c>; at least <see cref="MinTokenLength"/> characters. If null, the default,
-    /// the API serves only callers on this machine. Set it behind a proxy or a tunnel: callers through one that adds no forwarding headers look
-    /// local.
+    /// The token that every caller must send as <c>Authorization: Bearer</c>; at least <see cref="MinTokenLength"/> characters. Outside
+    /// Development, it or <see cref="AuthorizationPolicy"/> is required. With neither, the API serves only callers on this machine.
     /// </summary>
     public string? Token { get; init; }
+
+    /// <summary>
+    /// The name of the host's authorization policy that every caller must satisfy, except for health probes. If <see cref="Token"/> is set too,
+    /// callers need both. Backups and roster changes always need the token.
+    /// </summary>
+    public string? AuthorizationPolicy { get; init; }
 
     /// <summary>
     /// Decides whether a request may use the room with this name. If it is set, the API of each open room is served under <c>/rooms/NAME</c>, and
@@ -31,10 +36,13 @@ public sealed record PeerPigeonApiOptions
     public Func<HttpContext, string, ValueTask<bool>>? AuthorizeRoom { get; init; }
 
     /// <summary>
-    /// Whether a user whom the host has authenticated needs no token for a room, and need not be local. <see cref="AuthorizeRoom"/> alone then
-    /// decides. Backups, roster changes and the routes outside <c>/rooms</c> keep their check. The default is false.
+    /// Whether a user whom the host has authenticated needs no token for a room, and need not be local. <see cref="AuthorizeRoom"/> and any
+    /// <see cref="AuthorizationPolicy"/> then decide. Backups, roster changes and the routes outside <c>/rooms</c> keep their check.
+    /// The default is false.
     /// </summary>
     public bool AdmitUsersToRooms { get; init; }
+
+    internal NodeAccess CreateAccess(bool admitsUsers = false) => new(Checked().Token) { Policy = AuthorizationPolicy, AdmitsUsers = admitsUsers };
 
     internal PeerPigeonApiOptions Checked() => Token is { Length: < MinTokenLength }
         ? throw new System.ComponentModel.DataAnnotations.ValidationException(

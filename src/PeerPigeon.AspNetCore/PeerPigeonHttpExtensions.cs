@@ -13,7 +13,7 @@ public static class PeerPigeonHttpExtensions
 {
     /// <summary>
     /// The authentication scheme that <see cref="ListenOnMesh"/> adds. Its identity has the calling member's proven id as its name identifier, and in
-    /// a managed network also its name and roles.
+    /// a managed network also its name and roles. It authenticates only in private and managed networks.
     /// </summary>
     public const string AuthenticationScheme = "PeerPigeon";
 

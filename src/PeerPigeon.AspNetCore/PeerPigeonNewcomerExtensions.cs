@@ -22,8 +22,10 @@ public static class PeerPigeonNewcomerExtensions
     /// <param name="pattern">The path. At <c>/</c>, WebSocket requests go to this endpoint and all others to the host's page. A host that has a hub
     /// there needs another path.</param>
     /// <param name="options">The mesh and the access rules. The host's configured options apply if this is null, and their token
-    /// if this has none. Without either, the default mesh admits only peers on this machine.</param>
-    /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
+    /// if this has none.</param>
+    /// <exception cref="InvalidOperationException">
+    /// No mesh of that name is registered, or neither a token nor <see cref="PeerPigeonNewcomerOptions.Everybody"/> is set outside Development.
+    /// </exception>
     /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static IEndpointConventionBuilder MapPeerPigeonNewcomers(
         this IEndpointRouteBuilder endpoints, string pattern = "/", PeerPigeonNewcomerOptions? options = null)
@@ -32,7 +34,9 @@ public static class PeerPigeonNewcomerExtensions
         IServiceProvider services = endpoints.ServiceProvider;
         PeerPigeonNewcomerOptions configured = services.GetRequiredService<IOptions<PeerPigeonNewcomerOptions>>().Value;
         options = options is null ? configured : options with { Token = options.Token ?? configured.Token };
-        NodeAccess access = new(new PeerPigeonApiOptions { Token = options.Token }.Checked().Token);
+        if (options is { Token: null, Everybody: false })
+            Callers.RequireDevelopment(services, "the newcomer endpoint", "set Token or Everybody in PeerPigeonNewcomerOptions");
+        NodeAccess access = new PeerPigeonApiOptions { Token = options.Token }.CreateAccess();
         IPeerPigeonMesh member = services.GetRequiredService<MeshRegistry>().Get(options.Mesh);
         NewcomerAccess who = options.Token is null ? new(options.Everybody, newcomers: null, access) : new(options.Everybody, access, api: null);
         NewcomerHub hub = new(member, services.GetRequiredService<ActorSystem>(), who);

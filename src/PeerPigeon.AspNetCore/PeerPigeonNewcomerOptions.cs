@@ -10,7 +10,7 @@ public sealed record PeerPigeonNewcomerOptions
 
     /// <summary>
     /// The token that newcomers must send as <c>Authorization: Bearer</c>, as for a hub; at least <see cref="PeerPigeonApiOptions.MinTokenLength"/>
-    /// characters. If null, the default, only peers on this machine are admitted.
+    /// characters. Outside Development, it or <see cref="Everybody"/> is required. With neither, only peers on this machine are admitted.
     /// </summary>
     /// <remarks>It can differ from the API's token, which allows its holder to act as this peer.</remarks>
     public string? Token { get; init; }

@@ -43,6 +43,6 @@ app.MapPost("/chat", async (ChatRequest request, CancellationToken stop) =>
 });
 
 // The node API: pigeon status --node http://127.0.0.1:5000, /health/ready for a load balancer, /metrics.
-app.MapPeerPigeonApi();
+app.MapPeerPigeonApi(new() { Token = app.Configuration["ApiToken"] });
 
 app.Run();

@@ -12,7 +12,8 @@ else
     builder.AddShop(settings);
 
 WebApplication app = builder.Build();
-app.MapPeerPigeonApi(new() { Token = app.Configuration["ApiToken"] });
+if (app.Configuration["ApiToken"] is { } token)
+    app.MapPeerPigeonApi(new() { Token = token });
 if (settings.Role is Role.Office)
     app.UseOffice(settings);
 else

@@ -10,21 +10,32 @@ internal static class ApiMapping
 {
     public static void Map(IEndpointRouteBuilder host, IEnumerable<ApiRoute> table, RequestGuard guard)
     {
+        IEndpointRouteBuilder guarded = WithPolicy(host, guard);
         foreach (IGrouping<string, ApiRoute> path in table.GroupBy(route => route.Path))
         {
             foreach (ApiRoute route in path)
-                route.Map(host, route.IsOpen ? route.Serve : http => guard.RunAsync(http, route.Serve, isPage: !route.IsStreaming(http.Request)));
+            {
+                if (route.IsOpen)
+                    route.Map(host, route.Serve);
+                else
+                    route.Map(guarded, http => guard.RunAsync(http, route.Serve, isPage: !route.IsStreaming(http.Request)));
+            }
+
             ApiRoute[] routes = [.. path];
-            bool isOpen = routes.All(route => route.IsOpen);
-            host.Map(path.Key, http => isOpen ? ServeOtherAsync(http, routes) : guard.RunAsync(http, other => ServeOtherAsync(other, routes)))
-                .WithDisplayName($"node API {path.Key}").ExcludeFromDescription();
+            IEndpointConventionBuilder otherMethods = routes.All(route => route.IsOpen)
+                ? host.Map(path.Key, http => ServeOtherAsync(http, routes))
+                : guarded.Map(path.Key, http => guard.RunAsync(http, other => ServeOtherAsync(other, routes)));
+            otherMethods.WithDisplayName($"node API {path.Key}").ExcludeFromDescription();
         }
     }
 
     /// <summary>Answers all other paths below a prefix with a problem document.</summary>
     public static void MapRest(IEndpointRouteBuilder host, string prefix, string detail, RequestGuard guard) =>
-        host.Map(prefix + "/{**rest}", http => guard.RunAsync(http, _ => throw new MeshException(MeshErrors.NotFound, detail)))
+        WithPolicy(host, guard).Map(prefix + "/{**rest}", http => guard.RunAsync(http, _ => throw new MeshException(MeshErrors.NotFound, detail)))
             .WithDisplayName("node API").ExcludeFromDescription();
+
+    private static IEndpointRouteBuilder WithPolicy(IEndpointRouteBuilder host, RequestGuard guard) =>
+        guard.Policy is { } policy ? host.MapGroup("").RequireAuthorization(policy) : host;
 
     // Handles methods without a route: HEAD like GET, OPTIONS with the allowed methods, and all others with 405.
     private static async Task ServeOtherAsync(HttpContext http, ApiRoute[] routes)

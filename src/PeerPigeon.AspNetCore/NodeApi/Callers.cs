@@ -1,5 +1,8 @@
 using System.Net;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -15,6 +18,24 @@ internal static class Callers
     };
 
     private static readonly string[] ProxyPrefixes = ["X-Forwarded-", "X-Original-"];
+
+    /// <summary>Refuses a host outside Development, where a proxy or a tunnel can make every caller look local.</summary>
+    /// <param name="what">The endpoints that have no credential.</param>
+    /// <param name="remedy">The options that give them one.</param>
+    public static void RequireDevelopment(IServiceProvider services, string what, string remedy)
+    {
+        IHostEnvironment environment = services.GetRequiredService<IHostEnvironment>();
+        if (environment.IsDevelopment())
+            return;
+        throw new InvalidOperationException(
+            $"{what} has no token in the environment '{environment.EnvironmentName}'; only Development serves local callers without one; {remedy}");
+    }
+
+    /// <summary>Whether the authorization middleware has applied the policy to the request. It skips endpoints that allow anonymous users.</summary>
+    public static bool HasPassed(HttpContext http, string policy) =>
+        http.GetEndpoint()?.Metadata is { } metadata
+        && metadata.GetMetadata<IAllowAnonymous>() is null
+        && metadata.GetOrderedMetadata<IAuthorizeData>().Any(required => required.Policy == policy);
 
     /// <summary>Whether the caller appears to be on this machine.</summary>
     /// <remarks>

@@ -6,7 +6,8 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>
-/// Authorizes requests to a peer's HTTP API: by token, or without a token only from this machine. Pages of other sites are always refused.
+/// Authorizes requests to a peer's HTTP API: by token and by the host's policy, or with neither only from this machine. Pages of other sites are
+/// always refused.
 /// </summary>
 internal sealed class NodeAccess
 {
@@ -14,8 +15,11 @@ internal sealed class NodeAccess
 
     private readonly byte[]? _token;
 
-    /// <param name="token">Required from every caller, because behind a proxy all of them look local. If null, only local callers are served.</param>
+    /// <param name="token">Required from every caller, because behind a proxy all of them look local.</param>
     public NodeAccess(string? token) => _token = token is null ? null : Hash(token);
+
+    /// <summary>The host's authorization policy that every caller must satisfy, if any.</summary>
+    public string? Policy { get; init; }
 
     /// <summary>Whether a user whom the host has authenticated needs no token. The caller of the check must then authorize that user.</summary>
     public bool AdmitsUsers { get; init; }
@@ -30,12 +34,16 @@ internal sealed class NodeAccess
         HttpRequest request = http.Request;
         CheckHost(request);
         CheckOrigin(request, isPage);
+        if (Policy is not null && !Callers.HasPassed(http, Policy))
+            throw new MeshException(MeshErrors.Forbidden, $"the host does not apply the policy '{Policy}' to this route; remove AllowAnonymous");
         if (AdmitsUsers && http.User.Identity is { IsAuthenticated: true })
             return;
-        if (_token is null ? Callers.IsLocal(http) && Callers.IsLoopback(request.Host.Host) : HasToken(request))
+        if (HasToken(request))
             return;
         if (_token is not null)
             throw new MeshException(MeshErrors.Unauthorized, "the API requires a token; send the header Authorization: Bearer TOKEN");
+        if (Policy is not null || (Callers.IsLocal(http) && Callers.IsLoopback(request.Host.Host)))
+            return;
         throw Foreign(Callers.IsLoopback(request.Host.Host)
             ? "this API accepts only local requests; configure a token to allow remote access"
             : $"host '{Printable.Brief(request.Host.Value ?? "")}' is not this machine; use 127.0.0.1 or localhost, or configure an API token");

@@ -32,7 +32,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     /// <param name="options">The access options; if null, only local callers are served.</param>
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)
-        : this(mesh, commands, events, time, new NodeAccess(options?.Checked().Token)) =>
+        : this(mesh, commands, events, time, options?.CreateAccess() ?? new NodeAccess(token: null)) =>
         _metrics = new MetricReader(namesRooms: options?.AuthorizeRoom is not null);
 
     private NodeApiEndpoints(IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, NodeAccess access)

@@ -18,6 +18,9 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
     // Up to 16 MiB of an oversized body are read and discarded, because a client that is disconnected while writing never sees the error.
     private const int MaxDiscardedBytes = 16 << 20;
 
+    /// <inheritdoc cref="NodeAccess.Policy" />
+    public string? Policy => access.Policy;
+
     /// <summary>Serves a request, or writes a problem document.</summary>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     public async Task RunAsync(HttpContext http, RequestDelegate serve, bool isPage = true)

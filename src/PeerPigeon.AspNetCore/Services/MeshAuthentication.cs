@@ -12,7 +12,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Authenticates a request as the member behind its connection. A change of roles applies to the next request.</summary>
+/// <summary>
+/// Authenticates a request as the member behind its connection, in a private or managed network. A change of roles applies to the next request.
+/// </summary>
 internal sealed class MeshAuthentication : IAuthenticationHandler
 {
     private const string Scheme = PeerPigeonHttpExtensions.AuthenticationScheme;
@@ -29,11 +31,15 @@ internal sealed class MeshAuthentication : IAuthenticationHandler
     public Task InitializeAsync(AuthenticationScheme scheme, HttpContext context) => Task.FromResult(_http = context);
 
     public Task<AuthenticateResult> AuthenticateAsync() => Task.FromResult(
-        _http.Features.Get<ServiceStream>() is { } stream ? AuthenticateResult.Success(new(UserOf(stream), Scheme)) : AuthenticateResult.NoResult());
+        FindMemberStream(_http) is { } stream ? AuthenticateResult.Success(new(UserOf(stream), Scheme)) : AuthenticateResult.NoResult());
 
     public Task ChallengeAsync(AuthenticationProperties? properties) => RefuseAsync(StatusCodes.Status401Unauthorized);
 
     public Task ForbidAsync(AuthenticationProperties? properties) => RefuseAsync(StatusCodes.Status403Forbidden);
+
+    // Anyone can join an open network with a new id, so membership there is no credential.
+    private static ServiceStream? FindMemberStream(HttpContext http) =>
+        http.Features.Get<ServiceStream>() is { Tunnel.Network.IsPrivate: true } stream ? stream : null;
 
     private static ClaimsPrincipal UserOf(ServiceStream stream) => new(new ClaimsIdentity(ClaimsOf(stream.Tunnel.Peer, stream.Access), Scheme));
 
@@ -78,7 +84,7 @@ internal sealed class MeshAuthentication : IAuthenticationHandler
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(async (http, inner) =>
         {
-            if (http.Features.Get<ServiceStream>() is { } stream
+            if (FindMemberStream(http) is { } stream
                 && (await schemes.GetDefaultAuthenticateSchemeAsync())?.HandlerType == typeof(MeshAuthentication))
             {
                 http.User = UserOf(stream);

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.AspNetCore.DataProtection.XmlEncryption;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Dashboard;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -20,6 +21,7 @@ internal static class DashboardSetup
     public static void AddDashboard(this IServiceCollection services, Action<DashboardOptions> configure)
     {
         services.AddPeerPigeonDashboard(configure);
+        services.AddSingleton(new LoopbackAccess());
         services.AddDataProtection();
         services.Configure<KeyManagementOptions>(options =>
         {

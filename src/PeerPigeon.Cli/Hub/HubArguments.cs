@@ -4,7 +4,7 @@ namespace PeerPigeon.Cli.Hub;
 
 /// <summary>The parsed arguments of <c>pigeon hub</c>.</summary>
 /// <param name="Listen">The URLs to listen on.</param>
-/// <param name="PageToken">The token that browsers need for the dashboard. If null, only local browsers can see it.</param>
+/// <param name="PageToken">The token that browsers need for the dashboard. If null, the hub has no dashboard.</param>
 /// <param name="Tokens">The access tokens that the hub accepts from peers, or null for an open hub.</param>
 /// <param name="Config">The file that overrides the built-in settings.</param>
 /// <param name="Cluster">The cluster options, or null for a single-process hub.</param>

@@ -22,7 +22,7 @@ internal static class HubCommand
     };
 
     private static readonly Option<FileInfo?> Token = HubTokenFile.HubOption();
-    private static readonly Option<FileInfo?> PageToken = HttpAddress.TokenOption("dashboard users");
+    private static readonly Option<FileInfo?> PageToken = HttpAddress.TokenOption("dashboard users", requiredFor: "the dashboard");
     private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "HOCON settings that override the built-in reference.conf; see hocon/hub.conf");
     private static readonly Option<bool> Json = new("--json") { Description = "Events as JSON Lines on standard output" };
@@ -48,7 +48,7 @@ internal static class HubCommand
             [
                 "WebSocket on any path; GET /health, /health/live, /health/ready, /hubs, /networks, /networks/NAME, /metrics",
                 "STUN over UDP on the port numbers of --listen, and the relay on the WebSocket port: open both TCP and UDP in the firewall",
-                "the dashboard at /dashboard: for local browsers, or with --http-token-file only for those that have the token",
+                "with --http-token-file, the dashboard at /dashboard, for browsers that have the token",
                 "With --token-file, peers use --hub-token-file, and browsers use ws://HOST:PORT/?access_token=TOKEN.",
                 "The token also protects /hubs and /networks; health and metrics stay open.",
             ]),

@@ -42,13 +42,16 @@ internal static class HubVerb
             Logging = log.Configure,
             Services = services =>
             {
-                services.AddPeerPigeonHub().AddDashboard(page => page.Token = arguments.PageToken);
+                // A hub usually runs behind a proxy, whose clients look local.
+                if (arguments.PageToken is not null)
+                    services.AddDashboard(page => page.Token = arguments.PageToken);
                 if (arguments.Tokens is { } tokens)
                     services.AddPeerPigeonHubTokens(tokens);
             },
             Endpoints = endpoints =>
             {
-                endpoints.MapPeerPigeonDashboard("/dashboard");
+                if (arguments.PageToken is not null)
+                    endpoints.MapPeerPigeonDashboard("/dashboard");
                 // This runs before the server listens. Peers that wait for a restarting hub connect as soon as it does.
                 watcher = StartWatcher(endpoints.ServiceProvider.GetRequiredService<ActorSystem>());
             },

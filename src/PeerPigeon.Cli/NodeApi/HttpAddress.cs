@@ -30,9 +30,9 @@ internal static class HttpAddress
 
     /// <summary><c>--http-token-file FILE</c>.</summary>
     /// <param name="who">The clients that need the token, for the help text.</param>
-    public static Option<FileInfo?> TokenOption(string who) => CliOptions.File(
+    public static Option<FileInfo?> TokenOption(string who, string requiredFor = "remote access") => CliOptions.File(
         "--http-token-file",
-        $"File with the token that all {who} must present, at least {PeerPigeonApiOptions.MinTokenLength} characters; required for remote access");
+        $"File with the token that all {who} must present, at least {PeerPigeonApiOptions.MinTokenLength} characters; required for {requiredFor}");
 
     /// <summary><c>--newcomer-token-file FILE</c>.</summary>
     public static Option<FileInfo?> NewcomerTokenOption() => CliOptions.File(

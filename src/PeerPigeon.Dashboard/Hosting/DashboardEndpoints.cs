@@ -8,6 +8,7 @@ using PeerPigeon.Dashboard.Browser;
 using PeerPigeon.Dashboard.Pages;
 using PeerPigeon.Dashboard.Rooms;
 using PeerPigeon.Dashboard.Security;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard;
 
@@ -27,7 +28,7 @@ public static class DashboardEndpoints
     /// <param name="endpoints">The host.</param>
     /// <param name="path">The base path, such as <c>/pigeon</c>, without a trailing slash; <c>/</c> by default.</param>
     /// <exception cref="InvalidOperationException"><see cref="DashboardServices.AddPeerPigeonDashboard"/> was
-    /// not called, or there is neither a mesh nor a hub.</exception>
+    /// not called, there is neither a mesh nor a hub, or the dashboard has neither a token nor a policy outside Development.</exception>
     public static void MapPeerPigeonDashboard(this IEndpointRouteBuilder endpoints, string path = "/")
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -48,6 +49,11 @@ public static class DashboardEndpoints
     /// <summary>Maps every address of the dashboard below a path without a slash at its end.</summary>
     internal static void Map(IEndpointRouteBuilder endpoints, DashboardState state, string prefix, RequestDelegate serve, int order)
     {
+        if (state.Options.AuthorizationPolicy is { } policy)
+            endpoints = endpoints.MapGroup("").RequireAuthorization(policy);
+        else if (state.Options.Token is null && endpoints.ServiceProvider.GetService<LoopbackAccess>() is null)
+            Callers.RequireDevelopment(endpoints.ServiceProvider, "the dashboard", "set Token or AuthorizationPolicy in DashboardOptions");
+
         foreach (string pattern in state.ServesRooms ? Paths.Concat(RoomPaths) : Paths)
             endpoints.Map(pattern == "/" && prefix.Length > 0 ? prefix : prefix + pattern, serve)
                 .WithDisplayName($"PeerPigeon dashboard {prefix}{pattern}")
@@ -63,9 +69,13 @@ public static class DashboardEndpoints
         {
             if (prefix.Length > 0 && http.Request.Path.StartsWithSegments(prefix, StringComparison.OrdinalIgnoreCase, out PathString rest))
                 (http.Request.PathBase, http.Request.Path) = (http.Request.PathBase.Add(prefix), rest);
+            return gate.ServeAsync(http, next);
+        });
+        app.Use(next => http =>
+        {
             http.SetEndpoint(null);
             http.Request.RouteValues = [];
-            return gate.ServeAsync(http, next);
+            return next(http);
         });
         app.UseRouting();
         app.UseAntiforgery();

@@ -21,10 +21,17 @@ public sealed class DashboardOptions
     public IReadOnlyDictionary<string, IPeerPigeonMesh> Neighbourhood { get; set; } = new Dictionary<string, IPeerPigeonMesh>(StringComparer.Ordinal);
 
     /// <summary>
-    /// The token that every browser must present, at least 16 characters. Local browsers need it too, because behind a proxy all look local. If null,
-    /// the default, only browsers on this machine are served, without a login. The token is never logged.
+    /// The token that every browser must present, at least 16 characters. Local browsers need it too, because behind a proxy all look local.
+    /// Outside Development, it or <see cref="AuthorizationPolicy"/> is required. With neither, only browsers on this machine are served. The token is
+    /// never logged.
     /// </summary>
     public string? Token { get; set; }
+
+    /// <summary>
+    /// The name of the host's authorization policy that every user must satisfy. If <see cref="Token"/> is set too, users need both. Roster changes
+    /// always need the token.
+    /// </summary>
+    public string? AuthorizationPolicy { get; set; }
 
     /// <summary>
     /// Decides whether a user may view and operate the room with this name. If it is set, the tabs of each open room are served under

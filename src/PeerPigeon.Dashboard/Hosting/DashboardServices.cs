@@ -17,7 +17,7 @@ public static class DashboardServices
     /// only this call, because <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps the page at <see cref="HubEndpointExtensions.PagePath"/>.
     /// </summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options. By default, the host's mesh is shown to browsers on this machine.</param>
+    /// <param name="configure">Sets the options. Outside Development, they need a token or an authorization policy.</param>
     public static IServiceCollection AddPeerPigeonDashboard(this IServiceCollection services, Action<DashboardOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -27,8 +27,10 @@ public static class DashboardServices
         {
             // A delegate that assigns a missing configuration value must not remove the login.
             string? token = options.Token;
+            string? policy = options.AuthorizationPolicy;
             configure?.Invoke(options);
             options.Token ??= token;
+            options.AuthorizationPolicy ??= policy;
         });
         services.AddSingleton(provider =>
         {

@@ -7,7 +7,7 @@ using PeerPigeon.AspNetCore;
 namespace PeerPigeon.Dashboard.Security;
 
 /// <summary>
-/// Middleware for all dashboard requests, including its WebSocket. It checks the host, origin and token, and sets security headers.
+/// Middleware for all dashboard requests, including its WebSocket. It checks the host, origin and credentials, and sets security headers.
 /// </summary>
 internal sealed class DashboardGate(DashboardOptions options)
 {
@@ -41,14 +41,22 @@ internal sealed class DashboardGate(DashboardOptions options)
             return;
         }
 
+        if (options.AuthorizationPolicy is { } policy && !Callers.HasPassed(http, policy))
+        {
+            await GatePages.WriteAsync(
+                http, StatusCodes.Status403Forbidden, "Not authorized",
+                $"The host does not apply the policy {policy} to this page. Remove AllowAnonymous from its routes.");
+            return;
+        }
+
         if (http.Request.Path == "/token")
         {
             await LogInAsync(http);
             return;
         }
 
-        if ((options.Token is null ? IsLocal(http) : HasToken(http))
-            || http.Request.Path.StartsWithSegments("/_dashboard", StringComparison.Ordinal))
+        bool isAdmitted = options.Token is null ? options.AuthorizationPolicy is not null || IsLocal(http) : HasToken(http);
+        if (isAdmitted || http.Request.Path.StartsWithSegments("/_dashboard", StringComparison.Ordinal))
         {
             await next(http);
             return;

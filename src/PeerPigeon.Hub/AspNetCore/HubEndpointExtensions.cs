@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -33,13 +34,13 @@ public static class HubEndpointExtensions
 
     /// <summary>
     /// Maps the hub's WebSocket endpoint and <c>/health</c>, <c>/health/live</c>, <c>/health/ready</c>, <c>/hubs</c>, <c>/networks</c>,
-    /// <c>/networks/{name}</c> and <c>/metrics</c>. The host's own endpoints take precedence. The exception is a WebSocket request to <c>/</c> on a
-    /// <see cref="WebApplication"/>, which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at
-    /// <see cref="PagePath"/>.
+    /// <c>/networks/{name}</c> and <c>/metrics</c>. The host's own endpoints take precedence. The exception is a WebSocket request to <c>/</c>,
+    /// which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at <see cref="PagePath"/>.
     /// </summary>
     /// <remarks>Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB, unless the host has set it.</remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="pattern">The route that clients connect to; <see cref="AnyPath"/> matches every path that no other endpoint matches.</param>
+    /// <returns>A builder whose conventions, such as <c>RequireAuthorization</c>, apply to all of these routes.</returns>
     public static IEndpointConventionBuilder MapPeerPigeonHub(this IEndpointRouteBuilder endpoints, string pattern = "/")
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -60,18 +61,20 @@ public static class HubEndpointExtensions
             () => gate.Value, services.GetService<IHubAdmission>(),
             services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Hub") ?? NullLogger.Instance, services);
         HubHttp http = new(() => gate.Value, time);
-        Map(endpoints, "/health", http.HealthAsync);
-        Map(endpoints, "/health/live", http.LiveAsync);
-        Map(endpoints, "/health/ready", http.ReadyAsync);
-        Map(endpoints, "/hubs", filter.Guard(http.HubsAsync));
-        Map(endpoints, "/networks", filter.Guard(http.NetworksAsync));
-        Map(endpoints, "/networks/{name}", filter.Guard(http.NetworkAsync));
-        Map(endpoints, "/metrics", http.MetricsAsync);
+        RouteGroupBuilder routes = endpoints.MapGroup("");
+        Map(routes, "/health", http.HealthAsync);
+        Map(routes, "/health/live", http.LiveAsync);
+        Map(routes, "/health/ready", http.ReadyAsync);
+        Map(routes, "/hubs", filter.Guard(http.HubsAsync));
+        Map(routes, "/networks", filter.Guard(http.NetworksAsync));
+        Map(routes, "/networks/{name}", filter.Guard(http.NetworkAsync));
+        Map(routes, "/metrics", http.MetricsAsync);
         if (services.GetService<IHubPage>() is { } page)
-            page.Map(endpoints, PagePath, () => gate.Value);
+            page.Map(routes, PagePath, () => gate.Value);
         else if (pattern != AnyPath)
-            Map(endpoints, PagePath, HubHttp.NoPageAsync);
-        return MapSockets(endpoints, pattern, new(() => gate.Value, filter, time));
+            Map(routes, PagePath, HubHttp.NoPageAsync);
+        MapSockets(routes, pattern, new(() => gate.Value, filter, time));
+        return routes;
     }
 
     /// <summary>Maps only the hub's WebSocket endpoint. At <c>/</c>, it takes precedence over a page of the host.</summary>
@@ -80,9 +83,16 @@ public static class HubEndpointExtensions
         QueryTokenFilter.Install(endpoints.ServiceProvider);
         ReadAhead.Limit(endpoints.ServiceProvider);
         RequestDelegate sockets = endpoint.Build(endpoints);
-        if (endpoints is IApplicationBuilder app && pattern is "/" or AnyPath)
-            app.Use(next => request => IsSocketAtRoot(request) ? sockets(request) : next(request));
-        return Map(endpoints, pattern, sockets);
+        RouteGroupBuilder routes = endpoints.MapGroup("");
+        Map(routes, pattern, sockets);
+        if (pattern is "/" or AnyPath)
+        {
+            RouteValueDictionary constraints = new() { ["upgrade"] = new WebSocketConstraint() };
+            RoutePattern root = RoutePatternFactory.Parse("/", defaults: null, constraints);
+            routes.Map(root, sockets).WithDisplayName("PeerPigeon hub WebSocket /").WithOrder(int.MinValue);
+        }
+
+        return routes;
     }
 
     // A hub that has nothing to start here is still created by its first request.
@@ -95,9 +105,12 @@ public static class HubEndpointExtensions
         gate.Value.OnListening(addresses, hasAdmission: services.GetService<IHubAdmission>() is not null, time);
     }
 
-    private static bool IsSocketAtRoot(HttpContext http) =>
-        http.Request.Path == "/" && http.Request.Headers.Upgrade.ToString().Equals("websocket", StringComparison.OrdinalIgnoreCase);
-
-    private static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, RequestDelegate answer) =>
+    private static void Map(IEndpointRouteBuilder endpoints, string pattern, RequestDelegate answer) =>
         endpoints.Map(pattern, answer).WithDisplayName($"PeerPigeon hub {pattern}").WithOrder(int.MaxValue);
+
+    private sealed class WebSocketConstraint : IRouteConstraint
+    {
+        public bool Match(HttpContext? httpContext, IRouter? route, string routeKey, RouteValueDictionary values, RouteDirection routeDirection) =>
+            string.Equals(httpContext?.Request.Headers.Upgrade.ToString(), "websocket", StringComparison.OrdinalIgnoreCase);
+    }
 }

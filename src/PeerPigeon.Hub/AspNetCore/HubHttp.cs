@@ -31,7 +31,10 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
     public static Task NoPageAsync(HttpContext http)
     {
         http.Response.StatusCode = StatusCodes.Status404NotFound;
-        return WriteTextAsync(http, "text/plain", "This hub runs without a dashboard. Add one with the package PeerPigeon.Dashboard: services.AddPeerPigeonDashboard(). The command 'pigeon hub' includes it.\n");
+        return WriteTextAsync(
+            http, "text/plain",
+            "This hub runs without a dashboard. Start 'pigeon hub' with --http-token-file FILE, "
+            + "or in your own host call services.AddPeerPigeonDashboard() from the package PeerPigeon.Dashboard.\n");
     }
 
     public Task HealthAsync(HttpContext http) => AnswerAsync(http, (json, hub, snapshot) =>

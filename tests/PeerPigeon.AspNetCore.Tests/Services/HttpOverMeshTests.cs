@@ -148,7 +148,7 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
             await (_office = office.Build()).StartAsync();
 
             string invitation = await Office.Roster.InviteAsync("Shop-31", ["shop"]);
-            WebApplicationBuilder shop = WebApplication.CreateSlimBuilder();
+            WebApplicationBuilder shop = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
             shop.Logging.ClearProviders();
             shop.Services.AddPeerPigeon(mesh => (mesh.StatePath, mesh.Invitation) = (Path.Combine(_directory, "shop"), invitation));
             shop.Services.AddHttpsRedirection(redirection => redirection.HttpsPort = 8443);

@@ -9,10 +9,11 @@ using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.AspNetCore.Tests.Services;
 
-/// <summary>A member of an open network calls an application. Each route answers with the schemes that authenticated the request.</summary>
+/// <summary>A member of a private network calls an application. Each route answers with the schemes that authenticated the request.</summary>
 [Trait("Tier", "Commit")]
 public sealed class MeshAuthenticationTests : IAsyncLifetime
 {
@@ -71,12 +72,22 @@ public sealed class MeshAuthenticationTests : IAsyncLifetime
         Assert.Equal([expected], await GetAsync("default"));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Member_of_an_open_network_is_not_authenticated(bool usesAuthentication)
+    {
+        await StartAsync(_ => { }, usesAuthentication: usesAuthentication, isPrivate: false);
+        string caller = _host.Services.GetRequiredKeyedService<IPeerPigeonMesh>("caller").PeerId.ToString();
+
+        Assert.Equal(["200 ", "401 ", "401 ", $"200 {caller}"], await GetAsync("open", "default", "member", "caller"));
+    }
+
     private static string Schemes(ClaimsPrincipal user) =>
         string.Join(' ', user.Identities.Select(identity => identity.AuthenticationType).Order(StringComparer.Ordinal));
 
     private static void Map(IApplicationBuilder app) => app.UseRouting().UseAuthorization().UseEndpoints(routes =>
     {
         routes.MapGet("/open", Schemes);
+        routes.MapGet("/caller", (HttpContext http) => http.Features.Get<ServiceStream>()?.Member.PeerId.ToString());
         routes.MapGet("/default", Schemes).RequireAuthorization();
         routes.MapGet("/member", Schemes).RequireAuthorization(policy => policy.AddAuthenticationSchemes(Mesh).RequireAuthenticatedUser());
         routes.MapGet("/either", Schemes).RequireAuthorization(policy => policy.AddAuthenticationSchemes("Login", Mesh).RequireAuthenticatedUser());
@@ -84,9 +95,12 @@ public sealed class MeshAuthenticationTests : IAsyncLifetime
             policy.AddAuthenticationSchemes("Login", Mesh).RequireAssertion(context => context.User.Identities.Count() == 2));
     });
 
-    private async Task StartAsync(Action<IServiceCollection> before, Action<IServiceCollection>? after = null, bool usesAuthentication = true)
+    private async Task StartAsync(
+        Action<IServiceCollection> before, Action<IServiceCollection>? after = null, bool usesAuthentication = true, bool isPrivate = true)
     {
-        void Join(MeshOptions mesh) => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl) = ("team", false, new(_hub.Urls[0]));
+        string? key = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
+        void Join(MeshOptions mesh) =>
+            (mesh.NetworkName, mesh.NetworkKey, mesh.AllowGlobalFallback, mesh.SignalingUrl) = ("team", key, false, new(_hub.Urls[0]));
         _host = await new HostBuilder()
             .ConfigureServices(services => services.AddRouting().AddAkka("test", akka => akka
                 .AddHocon(HoconConfig.Parse("peerpigeon.links = [direct], akka.loglevel = OFF"), HoconAddMode.Prepend)

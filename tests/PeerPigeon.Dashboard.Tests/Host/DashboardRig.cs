@@ -50,12 +50,13 @@ internal sealed class DashboardRig : IAsyncDisposable
             Services = services => services.AddPeerPigeonHub().AddPeerPigeonDashboard(configure),
             Endpoints = endpoints =>
             {
+                endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>().EnvironmentName = Environments.Development;
                 proxy?.Use((IApplicationBuilder)endpoints);
                 if (withHubPage)
                     endpoints.MapPeerPigeonDashboard("/dashboard");
             },
         });
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>

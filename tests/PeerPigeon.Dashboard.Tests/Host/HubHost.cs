@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
@@ -20,9 +21,10 @@ internal sealed class HubHost : IAsyncDisposable
     public IServiceProvider Services => _service.Services;
 
     public static async Task<HubHost> StartAsync(
-        Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection> services, Action<WebApplication> map)
+        Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection> services, Action<WebApplication> map, bool isProduction = false)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
+            new WebApplicationOptions { EnvironmentName = isProduction ? Environments.Production : Environments.Development });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddAkka("hub", akka);

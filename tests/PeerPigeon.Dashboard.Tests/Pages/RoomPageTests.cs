@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Playwright;
 using PeerPigeon.Actors;
@@ -118,7 +119,7 @@ public sealed class RoomPageTests(Chromium chromium)
     public async Task Host_without_a_mesh_shows_why_its_permitted_rooms_are_not_open()
     {
         BrokenTenants tenants = new();
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(tenants).AddMeshRooms<BrokenTenants>().AddPeerPigeonDashboard(HideSecret);
         await using WebApplication app = builder.Build();

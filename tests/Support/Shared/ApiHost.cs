@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
@@ -27,9 +28,10 @@ internal sealed class ApiHost : IAsyncDisposable
 
     public string Url => _web.Urls.First();
 
-    public static async Task<ApiHost> StartAsync(Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
+    public static async Task<ApiHost> StartAsync(Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map, bool isProduction = false)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
+            new WebApplicationOptions { EnvironmentName = isProduction ? Environments.Production : Environments.Development });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         services(builder.Services);

@@ -35,7 +35,11 @@ public sealed partial class SampleTests
     }
 
     private static Process Start(string hub) => Process.Start(new ProcessStartInfo(
-        "dotnet", [Path.Combine(AppContext.BaseDirectory, "ChatService.dll"), "--urls", "http://127.0.0.1:0", "--hub", hub.Replace("http", "ws", StringComparison.Ordinal)])
+        "dotnet",
+        [
+            Path.Combine(AppContext.BaseDirectory, "ChatService.dll"), "--environment", "Development", "--urls", "http://127.0.0.1:0",
+            "--hub", hub.Replace("http", "ws", StringComparison.Ordinal),
+        ])
     {
         UseShellExecute = false,
         RedirectStandardOutput = true,

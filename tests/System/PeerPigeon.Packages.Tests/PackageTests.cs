@@ -19,7 +19,7 @@ public sealed class PackageTests(Feed feed)
     {
         string assembly = await feed.BuildAsync($"page-{package}", Web, [("Program.cs", Code(package))], (package, null));
 
-        await using RunningService service = await RunningService.StartAsync(assembly);
+        await using RunningService service = await RunningService.StartAsync(assembly, "Development");
 
         Assert.Equal(status, (await service.GetAsync(path)).Status);
         Assert.Equal(0, await service.StopAsync());
@@ -114,7 +114,7 @@ public sealed class PackageTests(Feed feed)
             "chat", Web, Directory.EnumerateFiles(sample, "*.cs").Select(file => (Path.GetFileName(file), File.ReadAllText(file))),
             ("PeerPigeon.AspNetCore", null));
 
-        await using RunningService service = await RunningService.StartAsync(assembly);
+        await using RunningService service = await RunningService.StartAsync(assembly, "Development");
 
         Assert.Equal((200, "[]"), await service.GetAsync("/chat"));
         Assert.Equal(0, await service.StopAsync());

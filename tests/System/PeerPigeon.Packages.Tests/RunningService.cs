@@ -17,9 +17,9 @@ internal sealed partial class RunningService : IAsyncDisposable
 
     public Uri Address { get; }
 
-    public static async Task<RunningService> StartAsync(string assembly)
+    public static async Task<RunningService> StartAsync(string assembly, string environment = "Production")
     {
-        ProcessStartInfo start = new("dotnet", [assembly, "--urls", "http://127.0.0.1:0"])
+        ProcessStartInfo start = new("dotnet", [assembly, "--environment", environment, "--urls", "http://127.0.0.1:0"])
         {
             WorkingDirectory = Path.GetDirectoryName(assembly), UseShellExecute = false, RedirectStandardOutput = true
         };

@@ -108,6 +108,7 @@ public sealed class ServiceTests : IAsyncLifetime
     [Fact]
     public async Task Shop_cannot_use_the_routes_of_the_operator()
     {
+        _chain.Settings["ApiToken"] = "a-token-for-this-test";
         await _chain.AddOfficeAsync();
         TestMachine shop = await _chain.AddShopAsync();
         await SellAsync(shop, "1041", 9.99m);
@@ -116,7 +117,7 @@ public sealed class ServiceTests : IAsyncLifetime
 
         Assert.Equal(HttpStatusCode.Forbidden, (await office.GetAsync("sales")).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await office.PutAsync("update", new ByteArrayContent([1]))).StatusCode);
-        Assert.Equal(HttpStatusCode.Forbidden, (await office.GetAsync("api/status")).StatusCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await office.GetAsync("api/status")).StatusCode);
     }
 
     private static async Task<HttpStatusCode> SellAsync(TestMachine shop, string? receipt, decimal amount)

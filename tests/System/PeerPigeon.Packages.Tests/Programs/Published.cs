@@ -5,6 +5,8 @@ using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
 using PeerPigeon.Hub;
 
+const string Token = "a-token-for-this-test";
+
 WebApplicationBuilder builder = Builder();
 builder.Services.AddAkka("hub", akka => akka.WithPeerPigeonHub());
 await using WebApplication hub = builder.Build();
@@ -36,7 +38,7 @@ await sender.Storage.StoreAsync("order", order, new() { Space = DocumentSpace.Sh
 await sender.Storage.WaitForCopiesAsync(1, TimeSpan.FromMinutes(2));
 Console.WriteLine($"document: {await receiver.Storage.GetAsync<Order>("order")}");
 
-using HttpClient http = new();
+using HttpClient http = new() { DefaultRequestHeaders = { Authorization = new("Bearer", Token) } };
 Console.WriteLine($"hub: {await http.GetStringAsync($"{hub.Urls.Single()}/networks")}");
 Console.WriteLine($"status: {await http.GetStringAsync($"{second.Urls.Single()}/api/status")}");
 await StopAsync();
@@ -55,7 +57,7 @@ async Task<WebApplication> StartPeerAsync(string statePath)
     peer.Services.AddMeshHandler(
         "orders", (TopicMessage<Order> order, ILogger<Order> log, CancellationToken cancel) => ValueTask.FromResult(order.Value));
     WebApplication app = peer.Build();
-    app.MapPeerPigeonApi();
+    app.MapPeerPigeonApi(new() { Token = Token });
     await app.StartAsync();
     return app;
 }
