@@ -150,7 +150,8 @@ public partial interface IPeerPigeonMesh
     /// </summary>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.UnknownPeer"/>: no peer with that id was found; <see cref="MeshErrors.NotAcknowledged"/>: a native peer did not
-    /// acknowledge in time, or delivery to a legacy peer could not be confirmed; and the codes of <see cref="SendMessageAsync"/>.
+    /// acknowledge in time, or delivery to a legacy peer could not be confirmed; <see cref="MeshErrors.NotEncrypted"/>: the
+    /// recipient's key did not arrive in time; and the codes of <see cref="SendMessageAsync"/>.
     /// </exception>
     Task<SentDirectMessage> SendDirectMessageAsync(
         PeerId to, JToken content, SendOptions? options = null, CancellationToken cancellationToken = default);

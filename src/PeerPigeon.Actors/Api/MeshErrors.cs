@@ -8,7 +8,7 @@ public static class MeshErrors
     /// <summary>The target did not acknowledge in time.</summary>
     public const string NotAcknowledged = "not_acknowledged";
 
-    /// <summary>Encryption was required, but the target does not support it.</summary>
+    /// <summary>Encryption was required, but the target has no key or its key has not arrived.</summary>
     public const string NotEncrypted = "not_encrypted";
 
     /// <summary>A record is encrypted for other peers, or with a key that this peer does not have.</summary>
@@ -155,7 +155,7 @@ public static class MeshErrors
     public static ImmutableArray<(string Code, string Meaning)> All { get; } =
     [
         (NotAcknowledged, "the peer did not acknowledge the direct message in time"),
-        (NotEncrypted, "encryption was required, but the target does not support it"),
+        (NotEncrypted, "encryption was required, but the target has no key or its key has not arrived"),
         (NotReadable, "the record is encrypted for others, or with a key that this peer does not have"),
         (UnknownPeer, "the peer is unknown, or the operation needs a link to it and there is none"),
         (ConnectedAlready, "the peer must be disconnected first"),

@@ -7,7 +7,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RouteNotice
 {
-    private static readonly JsonFieldNames Names = new("message", "handed", "search", "found");
+    private static readonly JsonFieldNames Names = new("message", "handed", "search", "found", "keyed");
 
     private RouteNotice()
     {
@@ -37,10 +37,14 @@ public abstract record RouteNotice
     /// <param name="Peer">The peer that was searched for.</param>
     public sealed record Found(FrameId Search, PeerId Peer) : RouteNotice
     {
+        /// <summary>Whether the peer is a leaf of the sender that has a key, and not a legacy peer.</summary>
+        internal bool HasKey { get; init; }
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("search"u8, Search.ToString());
             output.Peer("found"u8, Peer);
+            output.Boolean("keyed"u8, HasKey ? true : null);
         }
     }
 
@@ -64,7 +68,7 @@ public abstract record RouteNotice
         if (message is not null)
             notice = handed is { } to ? new Handed(FrameId.FromText(message), to) : new Arrived(FrameId.FromText(message));
         else if (search is not null && found is { } peer)
-            notice = new Found(FrameId.FromText(search), peer);
+            notice = new Found(FrameId.FromText(search), peer) { HasKey = fields.OptionalBoolean("keyed") == true };
         return fields.Done(out _) && notice is not null;
     }
 

@@ -15,6 +15,7 @@ public sealed class DirectMessageTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Link(_other);
+        _bench.ListWithoutEncryption((_far, IsProven: false), (_key.Id, IsProven: true));
     }
 
     public void Dispose()
@@ -152,6 +153,7 @@ public sealed class DirectMessageTests : IDisposable
         using RouterBench small = new("router.routes = 2");
         small.Link(_near);
         small.Link(_other);
+        small.ListWithoutEncryption((_key.Id, IsProven: true));
         small.Tell(new LearnRoute(_key.Id, _near, 1, 1));
         Probe asker = small.Direct(_key.Id, "hello");
         FrameId message = small.SentTo(_near).First(frame => frame.Subtype == Subtypes.DirectMessage).Message!.Value;

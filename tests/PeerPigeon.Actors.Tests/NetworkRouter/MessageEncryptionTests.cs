@@ -1,3 +1,4 @@
+using System.Globalization;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
@@ -78,6 +79,49 @@ public sealed class MessageEncryptionTests : IDisposable
         Announce();
 
         Assert.Equal("\"hello\"", Open(Assert.Single(_bench.SentTo(_key.Id))));
+    }
+
+    [Fact]
+    public void Messages_to_a_distant_peer_wait_for_its_key_and_keep_their_order()
+    {
+        _bench.Link(_other);
+        string[] numbers = ["9007199254740993", "2", "3", "4"];
+        foreach (string number in numbers)
+            _bench.Tell(new PublishDirect(_key.Id, RawJson.From(long.Parse(number, CultureInfo.InvariantCulture)), SendOptions.Default));
+        _bench.Advance(3);
+        Assert.Empty(Forwarded());
+
+        Announce();
+
+        Assert.Equal(numbers, Forwarded().Select(Open));
+        Assert.False(NumberCommitment.IsIn(Forwarded().First().Message!.Value));
+    }
+
+    [Fact]
+    public void Message_to_an_absent_peer_is_never_sent()
+    {
+        _bench.Link(_other);
+
+        Probe asker = _bench.Direct(_key.Id, "hello");
+        _bench.Advance(11);
+
+        Assert.Equal(MeshErrors.UnknownPeer, asker.Only<PublishFailed>().Code);
+        Assert.Empty(Forwarded());
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Peer_that_its_neighbour_finds_gets_plaintext_only_if_it_has_no_key(bool hasKey)
+    {
+        _bench.Link(_other);
+        Probe asker = _bench.Direct(_key.Id, "hello");
+        RouteNotice found = new RouteNotice.Found(Assert.Single(_bench.SentTo(_other)).Id, _key.Id) { HasKey = hasKey };
+
+        _bench.Arrive(Frames.Json(_other, found.Encode().ToString(), Subtypes.Ack, "found", more: Frames.To(_bench.Actors.Self)), _other);
+        Assert.Empty(Forwarded());
+        _bench.Advance(11);
+
+        Assert.Equal(hasKey ? null : "\"hello\"", Forwarded().FirstOrDefault()?.Content.ToString());
+        Assert.Equal(hasKey ? MeshErrors.NotEncrypted : MeshErrors.NotAcknowledged, asker.Only<PublishFailed>().Code);
     }
 
     [Fact]
@@ -177,6 +221,8 @@ public sealed class MessageEncryptionTests : IDisposable
         Assert.DoesNotContain(_bench.SentTo(_key.Id).Concat(_bench.SentTo(_other)), sent => sent.Subtype == Subtypes.Ack);
         Assert.Equal(3, _bench.Actors.Drops(DropReason.NotOpened));
     }
+
+    private IEnumerable<GossipFrame> Forwarded() => _bench.SentTo(_other).Where(frame => frame.Subtype == Subtypes.DirectMessage);
 
     private void Announce()
     {

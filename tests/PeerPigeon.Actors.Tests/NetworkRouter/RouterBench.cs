@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -62,6 +63,14 @@ public sealed class RouterBench : IDisposable, IFrameOwner
         Link(peer, isNative: false);
         Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, Capabilities.LazyGossip]));
         Forget(peer);
+    }
+
+    /// <summary>Lists members that have announced no support for encryption.</summary>
+    public void ListWithoutEncryption(params (PeerId Id, bool IsProven)[] members)
+    {
+        IEnumerable<MemberFact> facts = members.Select(member =>
+            new MemberFact(member.Id, RingPosition.OfPeer(member.Id), Understood, Agent: null, IsSuspected: false, member.IsProven, Incarnation: 1));
+        Actors.Tell(Router, new MembersProtocol.MembersChanged([.. facts], Estimate: members.Length + 1));
     }
 
     public IReadOnlyList<GossipFrame> SentTo(PeerId peer) =>

@@ -10,7 +10,7 @@ public sealed class LegacyAddresseeTests : DocumentBench
     [Fact]
     public void Request_and_durable_message_to_a_legacy_neighbour_advise_a_direct_message()
     {
-        PeerId legacy = AddLegacyPeer();
+        PeerId legacy = AddLegacyPeer().Id;
         IPeerPigeonMesh mesh = Members(1)[0].Mesh;
 
         MeshException[] errors =
@@ -23,17 +23,20 @@ public sealed class LegacyAddresseeTests : DocumentBench
         Assert.All(errors, error => Assert.Contains("1.1.3, which has no requests", error.Message, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Direct_message_to_a_legacy_peer_without_a_native_neighbour_fails_and_may_have_arrived()
+    [Theory, InlineData(true), InlineData(false)]
+    public void Direct_message_to_a_legacy_peer_without_a_native_neighbour_fails_and_may_have_arrived_if_it_was_heard(bool wasHeard)
     {
-        PeerId[] legacy = [.. Enumerable.Range(0, 8).Select(_ => AddLegacyPeer())];
+        LegacyPeer[] legacy = [.. Enumerable.Range(0, 8).Select(_ => AddLegacyPeer())];
         SimulatedPeer service = Members(1)[0];
-        PeerId far = legacy.Except(service.Mesh.GetPeers().Select(link => link.PeerId)).First();
+        LegacyPeer far = legacy.First(peer => service.Mesh.GetPeers().All(link => link.PeerId != peer.Id));
+        if (wasHeard)
+            far.Broadcast("here");
 
-        MeshException error = Assert.Throws<MeshException>(() => Do(() => service.Mesh.SendDirectMessageAsync(far, "hello")));
+        MeshException error = Assert.Throws<MeshException>(() => Do(() => service.Mesh.SendDirectMessageAsync(far.Id, "hello")));
 
-        Assert.Contains("may have arrived", error.Message, StringComparison.Ordinal);
+        Assert.Equal(wasHeard ? MeshErrors.NotAcknowledged : MeshErrors.UnknownPeer, error.Code);
+        Assert.Equal(wasHeard, error.Message.Contains("may have arrived", StringComparison.Ordinal));
     }
 
-    private PeerId AddLegacyPeer() => World.AddLegacyPeer(NetworkName.Parse("family"), TimeSpan.Zero).Id;
+    private LegacyPeer AddLegacyPeer() => World.AddLegacyPeer(NetworkName.Parse("family"), TimeSpan.Zero);
 }

@@ -25,6 +25,9 @@ public sealed class ValuesThroughTabsTests(ChromiumBrowser chromium) : IClassFix
         NativePeer receiver = await testbed.NativeAsync("bank", "webrtc", "--no-fallback", "--config", _passive, "--peer-id", new string('e', 40));
         await testbed.PhaseAsync("links", () => tab.LinkedAsync([sender.PeerId, receiver.PeerId], testbed.LinkTimeout));
         await receiver.LinkedAsync([tab.PeerId], testbed.LinkTimeout);
+        // Its unsigned broadcast shows the sender that it has no key.
+        await receiver.BroadcastAsync("here");
+        await sender.ReceivesAsync(["here"]);
         var content = new JObject { ["id"] = 9_007_199_254_740_993, ["7"] = new JArray(new JValue(BigInteger.Pow(7, 40)), JValue.CreateNull(), 0.5) };
 
         await sender.Process.CommandAsync("dm", ("to", receiver.PeerId), ("content", content));

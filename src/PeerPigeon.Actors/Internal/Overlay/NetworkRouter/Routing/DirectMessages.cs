@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Sends this peer's direct messages and retries them until they are acknowledged or time out. Each retry uses another first hop and a new frame id,
-/// and keeps the message id.
+/// and keeps the message id. A message waits for its recipient's key, unless the recipient is known to have none.
 /// </summary>
 internal sealed class DirectMessages
 {
@@ -36,6 +36,7 @@ internal sealed class DirectMessages
     private readonly SortedDictionary<FrameId, PendingMessage> _pending = [];
     private readonly RecentPeers _keyless;
     private readonly RecentPeers _legacy;
+    private long _accepted;
 
     /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
     public DirectMessages(RouterContext context, RoutedFrames routed, RouteSearches searches)
@@ -78,11 +79,16 @@ internal sealed class DirectMessages
             return;
         }
 
-        // The first frame has the message's id, because it may go to a legacy neighbour under that id and must keep its signature.
-        // Ids travel in clear, so the id of an encrypted message must not depend on its content: a forwarder could test guesses against it.
-        FrameId salt = _frames.NewId();
-        FrameId message = IsEndToEnd(command) || _encryption.IsPrivate ? salt : NumberCommitment.IdOf(command.Content, salt);
-        GossipFrame? frame = Make(command, message, salt);
+        MonotonicTime now = _clock.Now;
+        var pending = new PendingMessage(command, replyTo, now + _settings.AcknowledgeTimeout)
+        {
+            Number = _accepted++, MustSign = HasKey(command.To), Salt = _frames.NewId(),
+        };
+
+        // Another actor learns the keys, so a frame made before this check could be in clear although the check finds a key.
+        bool mustWait = MustWait(pending, now);
+        pending.Message = IdOf(command, pending.Salt);
+        GossipFrame? frame = Make(command, pending.Message, pending.Salt);
         if ((CheckUncompressedSize(command) ?? (frame is null ? null : OwnFrames.CheckSize(frame))) is { } tooLarge)
         {
             replyTo.Tell(tooLarge);
@@ -92,38 +98,26 @@ internal sealed class DirectMessages
         if (!_clock.IsRunning("direct"))
             _clock.Every("direct", Tick, Check);
         _mesh.Counters.CountPublished();
-        MonotonicTime now = _clock.Now;
-        var pending =
-            new PendingMessage(message, command, replyTo, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
-        _pending.Add(message, pending);
+        _pending.Add(pending.Message, pending);
         Count(RoutingEvent.DirectSent);
-        if (MayHaveUnknownKey(command.To, now))
-        {
-            pending.AwaitsKey = true;
-            pending.NextAt = now + _settings.RetryAfter;
-            _members.Fetch(command.To);
-            return;
-        }
+        Attempt(pending, mustWait ? null : frame, first: null, now);
 
-        if (frame is not null)
-            Attempt(pending, frame, first: null, now);
-        // Without a known route, search at once instead of after the first attempt has failed.
-        if (!pending.IsOnLink && _routes.NextHopsTo(command.To).IsEmpty)
+        // Without a known route, search at once instead of after the first attempt has failed. A fetched announcement brings its route.
+        bool isFetching = pending.AwaitsKey && _members.MayOmit(command.To);
+        if (!pending.IsOnLink && !isFetching && _routes.NextHopsTo(command.To).IsEmpty)
             _searches.Search(command.To);
     }
 
-    /// <summary>Sends the messages that were waiting for the key of a member that has now announced itself.</summary>
-    public void OnAnnounced(PeerId peer)
+    /// <summary>Sends the waiting messages whose recipient has announced its key, or is now known to have none.</summary>
+    /// <param name="to">Selects the messages to one recipient; null for all.</param>
+    public void SendWaiting(PeerId? to = null)
     {
-        foreach (PendingMessage pending in PendingTo(peer).Where(pending => pending.Attempts == 0))
-            Attempt(pending, frame: null, first: null, _clock.Now);
-    }
-
-    /// <summary>Sends the messages whose recipient has entered the member list.</summary>
-    public void OnMembers()
-    {
-        foreach (PendingMessage pending in _pending.Values.Where(pending => pending.AwaitsKey && !_members.MayOmit(pending.Command.To)).ToArray())
-            Attempt(pending, frame: null, first: null, _clock.Now);
+        MonotonicTime now = _clock.Now;
+        foreach (PendingMessage pending in InOrder(pending => pending.AwaitsKey && to?.SameBytes(pending.Command.To) != false))
+        {
+            if (!MustWait(pending, now))
+                Attempt(pending, frame: null, first: null, now);
+        }
     }
 
     /// <summary>Handles an acknowledgement, a report of delivery to a legacy peer, or the response to a search.</summary>
@@ -165,6 +159,7 @@ internal sealed class DirectMessages
     private void Check()
     {
         MonotonicTime now = _clock.Now;
+        SendWaiting();
         foreach (PendingMessage pending in _pending.Values.ToArray())
         {
             PeerId to = pending.Command.To;
@@ -199,17 +194,44 @@ internal sealed class DirectMessages
         return mayWait && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
     }
 
-    // A message must not go unencrypted just because this peer does not keep every member's announcement.
-    private bool MayHaveUnknownKey(PeerId to, MonotonicTime now)
-    {
-        if (_mesh.Ports.Cipher is null || _encryption.HasKey(to) || _neighbours.Contains(to))
-            return false;
+    private bool MustWait(PendingMessage pending, MonotonicTime now) =>
+        pending.Attempts == 0 && _mesh.Ports.Cipher is not null && !_encryption.HasKey(pending.Command.To) && !HasNoKey(pending, now);
 
-        bool isKnownToHaveNoKey = _keyless.Contains(to, now.ToCore()) || _legacy.Contains(to, now.ToCore());
-        return !isKnownToHaveNoKey && _members.MayOmit(to);
+    // Whether the recipient is known to be unable to decrypt.
+    private bool HasNoKey(PendingMessage pending, MonotonicTime now)
+    {
+        PeerId to = pending.Command.To;
+        if (_neighbours.Find(to) is { } link)
+            return link.IsNative ? !link.OpensMessages : !link.IsSealed;
+        if (_members.Find(to) is { } member)
+            return !member.Capabilities.Contains(Capabilities.Hpke) && (member.IsProven || !HasKey(to));
+        if (HasKey(to))
+            return false;
+        if (_keyless.Contains(to, now.ToCore()) || _legacy.Contains(to, now.ToCore()))
+            return true;
+
+        // An unsigned frame or a neighbour's search reply proves nothing, so an announcement or a signed reply gets time to contradict it.
+        bool hasWaited = now - (pending.Deadline - _settings.AcknowledgeTimeout) >= _settings.RetryAfter;
+        return hasWaited && _routes.Knows(to) && !_routes.IsKeyed(to);
     }
 
-    private PendingMessage[] PendingTo(PeerId peer) => [.. _pending.Values.Where(pending => pending.Command.To.SameBytes(peer))];
+    private PendingMessage[] PendingTo(PeerId peer) => InOrder(pending => pending.Command.To.SameBytes(peer));
+
+    private PendingMessage[] InOrder(Func<PendingMessage, bool> isSelected) =>
+        _pending.Count == 0 ? [] : [.. _pending.Values.Where(isSelected).OrderBy(pending => pending.Number)];
+
+    // The first frame has the message's id, because it may go to a legacy neighbour under that id and must keep its signature.
+    // Ids travel in clear, so the id of an encrypted message must not depend on its content: a forwarder could test guesses against it.
+    private FrameId IdOf(PublishDirect command, FrameId salt) =>
+        IsEndToEnd(command) || _encryption.IsPrivate ? salt : NumberCommitment.IdOf(command.Content, salt);
+
+    // The key may have arrived since the message was accepted.
+    private void RenewId(PendingMessage pending)
+    {
+        _pending.Remove(pending.Message);
+        pending.Message = IdOf(pending.Command, pending.Salt);
+        _pending.Add(pending.Message, pending);
+    }
 
     private bool IsEndToEnd(PublishDirect command) => command.Options.RequireEncryption || _encryption.IsRequired(command.To);
 
@@ -235,15 +257,30 @@ internal sealed class DirectMessages
         _mesh.Ports.Cipher is null
             ? "this peer has no key, because it has an explicit id (PeerId, --peer-id); omit the id, or send without RequireEncryption"
             : $"peer {to} has announced no key for messages: legacy peers, version 0.1.0 and peers with an explicit id never do; "
-            + "try again if it has just joined, or omit RequireEncryption if others may read the message");
+            + "omit RequireEncryption if others may read the message");
+
+    private PublishFailed KeyNotReceived(PeerId to) => new(
+        MeshErrors.NotEncrypted,
+        $"the key of peer {to} did not arrive within {_settings.AcknowledgeTimeout.TotalSeconds:0.###} s (direct-message.acknowledge-timeout), "
+        + "so nothing was sent; try again when it is among the members, which needs a path of native peers");
 
     private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, MonotonicTime now)
     {
-        pending.AwaitsKey = false;
+        pending.AwaitsKey = MustWait(pending, now);
+        if (pending.AwaitsKey)
+        {
+            pending.NextAt = now + _settings.RetryAfter;
+            if (_members.MayOmit(pending.Command.To))
+                _members.Fetch(pending.Command.To);
+            return;
+        }
+
         pending.IsHeld = !_searches.TrySend(pending.Command.To);
         pending.NextAt = pending.IsHeld ? now : now + _settings.RetryAfter;
         if (pending.IsHeld)
             return;
+        if (frame is null && pending.Attempts == 0)
+            RenewId(pending);
         if ((frame ?? Make(pending.Command, pending.Message, pending.Attempts == 0 ? pending.Salt : null)) is not { } next)
             return;
 
@@ -275,9 +312,9 @@ internal sealed class DirectMessages
         _pending.Remove(pending.Message);
         PeerId to = pending.Command.To;
         bool isUnknown = IsUnknown(pending);
-        if (!isUnknown && pending is { Attempts: 0, IsHeld: false } && pending.Command.Options.RequireEncryption)
+        if (!isUnknown && pending is { Attempts: 0, IsHeld: false })
         {
-            pending.ReplyTo.Tell(NotEncrypted(to));
+            pending.ReplyTo.Tell(pending.AwaitsKey ? KeyNotReceived(to) : NotEncrypted(to));
             return;
         }
 
@@ -311,7 +348,7 @@ internal sealed class DirectMessages
         foreach (PendingMessage pending in PendingTo(peer))
         {
             pending.WasFound = true;
-            if (pending is { UnverifiedAckAt: null, AwaitsKey: false })
+            if (pending.UnverifiedAckAt is null && !MustWait(pending, _clock.Now))
                 Attempt(pending, frame: null, via, _clock.Now);
         }
     }
@@ -387,12 +424,15 @@ internal sealed class DirectMessages
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
 
-    private sealed class PendingMessage(FrameId message, PublishDirect command, IActorRef replyTo, MonotonicTime until)
+    private sealed class PendingMessage(PublishDirect command, IActorRef replyTo, MonotonicTime until)
     {
         /// <summary>The value from which the id of the first frame is derived.</summary>
         public FrameId Salt { get; init; }
 
-        public FrameId Message => message;
+        public FrameId Message { get; set; }
+
+        /// <summary>Its position among the accepted messages, which is the order in which waiting ones are sent.</summary>
+        public long Number { get; init; }
 
         public PublishDirect Command => command;
 

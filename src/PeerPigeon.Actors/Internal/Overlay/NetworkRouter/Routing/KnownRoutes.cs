@@ -57,7 +57,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
         if (found is null)
             return;
         if (!found.Peer.SameBytes(frame.From))
-            _routes.Learn(found.Peer, frame.Id, via, now.ToCore(), claimsKey: false, links: LinksTo(frame) + 1);
+            _routes.Learn(found.Peer, frame.Id, via, now.ToCore(), claimsKey: found.HasKey, links: LinksTo(frame) + 1);
         else if (frame.IsSigned && _verifications.TryTake(now) && signature.IsVerified)
             Confirm(frame, via, now);
     }

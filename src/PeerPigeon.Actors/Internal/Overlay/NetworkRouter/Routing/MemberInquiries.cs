@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
@@ -13,6 +14,8 @@ internal sealed class MemberInquiries(Func<IActorRef?> members)
         list is { IsPartial: true } or { Coverage: not null } && !list.Members.Any(member => member.Id.SameBytes(peer));
 
     public bool MayOmit(PeerId peer) => MayOmit(List, peer);
+
+    public MemberFact? Find(PeerId peer) => List?.Members.FirstOrDefault(member => member.Id.SameBytes(peer));
 
     public void Fetch(PeerId peer) => members()?.Tell(new MembersProtocol.Need(new MemberSelector { Id = peer }));
 

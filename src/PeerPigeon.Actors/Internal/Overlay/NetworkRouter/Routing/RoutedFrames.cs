@@ -119,7 +119,8 @@ internal sealed class RoutedFrames
         if (!wanted.SameBytes(_mesh.Self) && _neighbours.Find(wanted) is not ({ IsNative: false } or { Role: LinkRole.Leaf }))
             return;
         Count(RoutingEvent.SearchAnswered);
-        Notify(frame.From, new RouteNotice.Found(frame.Id, wanted), via);
+        bool isLeafWithKey = _neighbours.Find(wanted) is { Signs: true };
+        Notify(frame.From, new RouteNotice.Found(frame.Id, wanted) { HasKey = isLeafWithKey }, via);
     }
 
     /// <summary>Handles a next hop's acknowledgement.</summary>

@@ -104,7 +104,7 @@ internal sealed class RoutedMessages
     public void OnMembers(MembersProtocol.MembersChanged list)
     {
         _dispatcher.Members = list.Members;
-        _direct.OnMembers();
+        _direct.SendWaiting();
     }
 
     public void SetRecordHandler(IActorRef dht) => _dispatcher.Records = dht;
@@ -170,7 +170,7 @@ internal sealed class RoutedMessages
         _searches.OnActivity(route.Origin);
         if (route.Timestamp is { } timestamp)
             _context.Memory.Frames.OnAnnounced(route.Origin, route.Incarnation, timestamp);
-        _direct.OnAnnounced(route.Origin);
+        _direct.SendWaiting(route.Origin);
         if (_context.Neighbours.HasUnsealedLink(route.Origin))
             _context.NetworkActor.Tell(new NeighbourKeyLearned());
     }
