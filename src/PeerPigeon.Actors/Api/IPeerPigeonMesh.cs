@@ -166,7 +166,7 @@ public partial interface IPeerPigeonMesh
 
     /// <summary>
     /// Prefer a byte stream from <see cref="OpenAsync(To, string, CancellationToken)"/>, unless you need browser peers. Sends a stream of bytes to a
-    /// member. Completes when the link has accepted all data or, with <see cref="StreamOptions.Confirm"/>, when the receiver has confirmed it.
+    /// member. Completes when the receiver has confirmed it, or without <see cref="StreamOptions.Confirm"/> when the link has accepted all data.
     /// </summary>
     /// <remarks>
     /// If the member is not a neighbour, a link is opened for the stream. The stream resumes if its link breaks. Peers of older versions accept

@@ -116,10 +116,7 @@ internal sealed class MeshCommands : IDisposable
     {
         await using FileStream file = await OpenFileAsync(path, stop);
         SentStream sent = await _mesh.SendStreamAsync(to, file, new() { FileName = Path.GetFileName(path), Confirm = confirm }, progress: null, stop);
-        JObject result = new() { ["streamId"] = sent.StreamId, ["size"] = sent.Bytes };
-        if (confirm)
-            (result["confirmed"], result["sha256"]) = (sent.IsConfirmed, sent.Sha256);
-        return result;
+        return new() { ["streamId"] = sent.StreamId, ["size"] = sent.Bytes, ["confirmed"] = sent.IsConfirmed, ["sha256"] = sent.Sha256 };
     }
 
     /// <summary>Writes a value into the DHT of the active network.</summary>

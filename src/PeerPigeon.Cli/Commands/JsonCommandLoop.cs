@@ -172,7 +172,8 @@ internal sealed class JsonCommandLoop : IDisposable
             fields.OptionalFlag("allowLegacyEncryption"))),
         "groupKey" => _mesh.AddGroupKey(fields.Value("key")),
         "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),
-        "stream" => await _mesh.SendFileAsync(fields.Peer("to"), UserPath.Of(fields.Text("path")), fields.OptionalFlag("confirm"), stop),
+        "stream" => await _mesh.SendFileAsync(
+            fields.Peer("to"), UserPath.Of(fields.Text("path")), confirm: !fields.Has("confirm") || fields.Flag("confirm"), stop),
         "status" => _mesh.Status(),
         "peers" => _mesh.Peers(fields.OptionalFlag("all")),
         "members" => _mesh.Members(fields.OptionalText("search")),

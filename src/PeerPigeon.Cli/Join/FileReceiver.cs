@@ -46,6 +46,9 @@ internal sealed partial class FileReceiver : IDisposable
         mesh.StreamReceived += OnStream;
     }
 
+    /// <summary>Called with the path of each file that is on the disk.</summary>
+    public Action<IncomingFile, string>? Saved { get; init; }
+
     public void Dispose() => _mesh.StreamReceived -= OnStream;
 
     /// <summary>
@@ -88,6 +91,7 @@ internal sealed partial class FileReceiver : IDisposable
         {
             (string kept, long bytes) = await ReceiveAsync(file, part);
             _show($"{Label(file.Sender)} → you  {Path.GetFileName(kept)}, {ProgressText.Bytes(bytes)}, in {_directory}");
+            Saved?.Invoke(file, kept);
             return true;
         }
         // .NET reports the file system's or the process's limit on file size (EFBIG) as an argument that is out of range.
@@ -116,6 +120,7 @@ internal sealed partial class FileReceiver : IDisposable
         stream.ConfirmsManually = true;
         var file = new IncomingFile(stream.From, SafeName(stream.FileName, stream.Id), stream.TotalSize, stream.ReadAllAsync())
         {
+            StreamId = stream.Id,
             ResumeAsync = part => stream.ResumeAsync(part),
         };
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -241,6 +246,8 @@ internal sealed partial class FileReceiver : IDisposable
 /// <param name="Chunks">The content, starting at the offset that <see cref="ResumeAsync"/> returns.</param>
 internal sealed record IncomingFile(PeerId Sender, string Name, long? Size, IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks)
 {
+    public string? StreamId { get; init; }
+
     /// <summary>As <see cref="MeshStream.ResumeAsync"/>.</summary>
     public Func<Stream, Task<long>> ResumeAsync { get; init; } = static _ => Task.FromResult(0L);
 

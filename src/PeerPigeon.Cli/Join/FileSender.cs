@@ -32,7 +32,7 @@ internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfe
         {
             try
             {
-                SentStream sent = await mesh.SendStreamAsync(to, file, new StreamOptions { FileName = name, Confirm = true }, transfer, stop);
+                SentStream sent = await mesh.SendStreamAsync(to, file, new StreamOptions { FileName = name }, transfer, stop);
                 string outcome = sent.IsConfirmed ? "sent" : "unconfirmed: that peer cannot report whether it saved the file";
                 show($"→ {colors.Name(to, mesh.NameOf(to))}  {shown}, {ProgressText.Bytes(sent.Bytes)}, {outcome}");
                 return;

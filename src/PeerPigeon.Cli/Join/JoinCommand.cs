@@ -129,7 +129,7 @@ internal static class JoinCommand
         "--state", "Directory that keeps the peer's key, id, preferences and data across restarts");
 
     private static readonly Option<string?> Save = CliOptions.Directory(
-        "--save", $"Directory for files that members send, {FileReceiver.MaxFileBytes >> 30} GiB each at most; not with --json [default: they are refused; with --json only their checksums are reported]");
+        "--save", $"Directory for files that members send, {FileReceiver.MaxFileBytes >> 30} GiB each at most [default: they are refused]");
 
     private static readonly Option<int?> SaveQuota = CliOptions.Number(
         "--save-quota", 1, 1_000_000, "GiB", $"Total quota in GiB for the --save directory; {DiskQuota.MinFreeBytes >> 30} GiB of the disk stays free in any case [default: {DiskQuota.DefaultQuotaGiB}]");
@@ -179,9 +179,6 @@ internal static class JoinCommand
         int maxPeers = parsed.GetValue(MaxPeers) ?? DefaultMaxPeers;
         if (parsed.GetValue(MinPeers) is { } minPeers && minPeers > maxPeers)
             throw Usage.Error("join", $"--min-peers {minPeers} exceeds --max-peers {maxPeers}; lower the minimum or raise the maximum");
-
-        if (parsed.GetValue(Save) is not null && parsed.GetValue(Json))
-            throw Usage.Error("join", "--save and --json cannot be used together; a script reads the stream event");
 
         if (parsed.GetValue(SaveQuota) is not null && parsed.GetValue(Save) is null)
             throw Usage.Error("join", "--save-quota requires --save DIR");
@@ -328,6 +325,7 @@ internal static class JoinCommand
             "receipt            messageId, ok, error: when an enqueued message is handled, rejected, expired, cancelled or dead",
             "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; streams have additional fields",
+            "file-saved         from, streamId, path: with --save",
             "dht-changed        key, found: after dhtSubscribe",
             "document-changed   name, document (null: deleted, or not readable), isDeleted, bucket (if one was named): after storeWatch",
             "admission          state (waiting, member, refused or removed) and reason, in a managed network",

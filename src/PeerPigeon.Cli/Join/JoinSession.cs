@@ -68,7 +68,8 @@ internal sealed class JoinSession
     {
         using MeshCommands commands = new(_mesh, _env.Time);
         using MeshEventLines events = new(_mesh, _env.Time);
-        using FileDiscarder? files = _arguments.Json ? new(_mesh) : null;
+        await using LineWriter? notices = _arguments.Json ? new(_env.Error) : null;
+        using IDisposable? files = notices is null ? null : ReceiveFiles(new(_env.Time), notices.Write, AnsiColors.None, events);
         using NodeApiEndpoints api = new(_mesh, commands, events, _env.Time, new() { Token = _arguments.HttpToken });
         TaskCompletionSource connecting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using NodeApiServer? http = _arguments.Http is { } address
@@ -176,10 +177,18 @@ internal sealed class JoinSession
         _ = FollowAsync(AfterAsync(connecting, () => ReadLinesAsync(readAsync, typed, output, stopping)), quit);
         return new CompositeDisposable(
             new TextView(_mesh, output.Write, _env.Colors, showsMessages: _env.Service is null),
-            _arguments.SavePath is { } directory
-                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Colors)
-                : new FileRefuser(_mesh, output.Write),
+            ReceiveFiles(transfers, output.Write, _env.Colors, events: null),
             prompt is null ? null : new JoinFooter(prompt, _mesh, transfers, _env));
+    }
+
+    private IDisposable ReceiveFiles(Transfers transfers, Action<string> show, AnsiColors colors, MeshEventLines? events)
+    {
+        if (_arguments.SavePath is not { } directory)
+            return new FileRefuser(_mesh, show);
+        return new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, show, colors)
+        {
+            Saved = (file, path) => events?.Emit("file-saved", ("from", file.Sender.ToString()), ("streamId", file.StreamId), ("path", path)),
+        };
     }
 
     private History OpenHistory() =>

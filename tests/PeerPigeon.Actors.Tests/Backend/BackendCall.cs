@@ -121,7 +121,7 @@ internal sealed record BackendCall(int Number, Way Way, int Topic, Replica Addre
     private async Task SendFileAsync(IPeerPigeonMesh mesh)
     {
         using MemoryStream content = new(BitConverter.GetBytes(Number));
-        await mesh.SendStreamAsync(Addressee.Peer.Id, content, new StreamOptions { Confirm = true });
+        await mesh.SendStreamAsync(Addressee.Peer.Id, content);
     }
 
     private async Task<bool> IsStoredAsync(IPeerPigeonMesh mesh) => Way == Way.Document

@@ -26,6 +26,14 @@ public sealed class FileFaultTests : MessagingSpec
     }
 
     [Fact]
+    public void Metadata_that_a_receiver_cannot_read_is_refused()
+    {
+        Assert.Throws<ArgumentException>(() => new StreamOptions { FileName = new('a', 1025) });
+        Assert.Throws<ArgumentException>(() => new StreamOptions { MimeType = new('a', 1025) });
+        Assert.Throws<ArgumentOutOfRangeException>(() => new StreamOptions { TotalSize = -1 });
+    }
+
+    [Fact]
     public void Reader_that_takes_minutes_for_a_file_that_has_arrived_can_confirm_it()
     {
         Task<SentStream> sending = Send(2_000_000);
@@ -63,7 +71,7 @@ public sealed class FileFaultTests : MessagingSpec
         Task<SentStream> sending = World.Runtime.Begin(async () =>
         {
             using MemoryStream content = new(new byte[bytes]);
-            return await _sender.Mesh.SendStreamAsync(_receiver.Id, content, new StreamOptions { Confirm = true, BytesPerSecond = bytesPerSecond });
+            return await _sender.Mesh.SendStreamAsync(_receiver.Id, content, new StreamOptions { BytesPerSecond = bytesPerSecond });
         });
         World.WaitUntil(() => _stream is not null);
         return sending;

@@ -185,6 +185,6 @@ public sealed class ReplacedPeerTests : IDisposable
     private Task Send(TestPeer sender, TestPeer receiver) => _world.Runtime.Begin(async () =>
     {
         using MemoryStream content = new(new byte[Size]);
-        await sender.Mesh.SendStreamAsync(receiver.Id, content, new StreamOptions { Confirm = true });
+        await sender.Mesh.SendStreamAsync(receiver.Id, content);
     });
 }

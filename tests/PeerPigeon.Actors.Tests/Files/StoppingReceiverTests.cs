@@ -79,7 +79,7 @@ public sealed class StoppingReceiverTests : IDisposable
         using MemoryStream content = new(new byte[size]);
         try
         {
-            SentStream sent = await sender.Mesh.SendStreamAsync(receiver.Id, content, new StreamOptions { Confirm = true });
+            SentStream sent = await sender.Mesh.SendStreamAsync(receiver.Id, content);
             return sent.IsConfirmed;
         }
         catch (MeshException)

@@ -245,7 +245,7 @@ public sealed class TransferTests : IDisposable
     public void Stream_obeys_its_rate_limit()
     {
         TestPeer[] peers = Start(2);
-        _ = Send(peers[0], peers[1], new() { BytesPerSecond = 100_000 });
+        _ = Send(peers[0], peers[1], new() { BytesPerSecond = 100_000, Confirm = false });
         _ = Receive();
 
         _world.Advance(TimeSpan.FromSeconds(10));

@@ -26,7 +26,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
         { "MessageReceived", (mesh, handle) => mesh.MessageReceived += (_, _) => handle(), (from, _) => from.SendMessageAsync("x") },
         { "BinaryReceived", (mesh, handle) => mesh.BinaryReceived += (_, _) => handle(), (from, to) => from.SendBinaryAsync(to.PeerId, new byte[3]) },
         { "StreamReceived", (mesh, handle) => mesh.StreamReceived += (_, _) => handle(),
-            (from, to) => from.SendStreamAsync(to.PeerId, new MemoryStream(new byte[3])) },
+            (from, to) => from.SendStreamAsync(to.PeerId, new MemoryStream(new byte[3]), new() { Confirm = false }) },
         { "StatusChanged", (mesh, handle) => mesh.StatusChanged += (_, _) => handle(), (_, to) => Task.Run(() => to.SetAllowGlobalFallback(false)) },
         { "PeerDisconnected", (mesh, handle) => mesh.PeerDisconnected += (_, _) => handle(), (from, _) => from.DisconnectAsync() },
         { "a subscription", (mesh, handle) => mesh.Dht.SubscribeAsync("key", _ => handle()).Wait(HangGuard), (from, _) => from.Dht.PutAsync("key", 1) },

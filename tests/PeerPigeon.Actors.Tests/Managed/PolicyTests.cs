@@ -133,7 +133,7 @@ public sealed class PolicyTests : ManagedSpec
         Office.Mesh.StreamReceived += (_, stream) =>
         {
             received++;
-            _ = stream.ReadAllAsync();
+            _ = stream.CopyToAsync(Stream.Null);
         };
         Func<Task> call = feature switch
         {

@@ -25,7 +25,7 @@ public sealed class EventIsolationTests() : MessagingSpec("akka.loglevel = OFF")
 
         World.Run(() => edge.Mesh.SendMessageAsync("hello"));
         World.Run(() => edge.Mesh.SendBinaryAsync(mesh.PeerId, new byte[1]));
-        _ = World.Begin(() => edge.Mesh.SendStreamAsync(mesh.PeerId, new MemoryStream([1])));
+        _ = World.Begin(() => edge.Mesh.SendStreamAsync(mesh.PeerId, new MemoryStream([1]), new() { Confirm = false }));
         Pass(5);
         edge.Leave();
         Pass(30);

@@ -23,10 +23,11 @@ internal sealed class SlowLine(Testbed testbed, int megabits, int rttMillis, int
     public string Title =>
         $"{megabits} Mbit/s, {rttMillis} ms RTT{(lossPercent > 0 ? $", {lossPercent}% loss" : "")}{(router == RouterKind.Office ? ", relayed" : "")}";
 
-    public async Task StartAsync()
+    public async Task StartAsync(string directory)
     {
         await Testbed.LimitRateToAsync(_to, megabits * 1_000, Math.Max(MinBufferMillis, rttMillis));
-        (_sender, _receiver) = testbed.StartPair(_from, _to);
+        _sender = testbed.Join(_from, _from.Name);
+        _receiver = testbed.Join(_to, _from.Name, "--save", Path.Combine(directory, _to.Name));
         await Task.WhenAll(_sender.NextAsync("member-joined"), _receiver.NextAsync("member-joined"));
     }
 

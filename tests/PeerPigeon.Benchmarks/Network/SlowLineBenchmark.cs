@@ -35,7 +35,7 @@ internal static class SlowLineBenchmark
         ];
         await testbed.StartAsync();
         foreach (SlowLine line in lines)
-            await line.StartAsync();
+            await line.StartAsync(files.Path);
         await Task.WhenAll(lines.Select(line => line.MessageLatencyAsync(line.SendFileAsync(files.Path, Seconds))));     // the warm-up
 
         ResultTable rates = run.AddTable("Throughput, Mbit/s", (Ours, Cubic), (Ours, Bbr)), latencies = run.AddTable("Latency, ms", (Busy, Idle));

@@ -84,7 +84,7 @@ internal sealed class LineClient(IPeerPigeonMesh mesh)
     {
         if (way == Way.File)
         {
-            await mesh.SendStreamAsync(ToOffice, new MemoryStream(bytes));
+            await mesh.SendStreamAsync(ToOffice, new MemoryStream(bytes), new() { Confirm = false });
         }
         else if (way == Way.Stream)
         {

@@ -122,7 +122,6 @@ public sealed class InvalidArgumentsTests : IDisposable
     [InlineData("bridge a b --config hocon/bridge.conf --hub nowhere", "hub URL 'nowhere'")]
     [InlineData("grant a b", "pigeon grant: ")]
     [InlineData("grant a b --by a --reader x", "--reader: ")]
-    [InlineData("join ws://HERE --network a --save d --json", "--save and --json cannot be used together")]
     [InlineData("status", "no node given; start a peer with pigeon join … --http 8080, then use --node http://127.0.0.1:8080 or set PIGEON_NODE")]
     [InlineData("peers --node nowhere", "--node 'nowhere' is not a URL such as http://127.0.0.1:8080")]
     [InlineData("send --node http://HERE", "TEXT")]

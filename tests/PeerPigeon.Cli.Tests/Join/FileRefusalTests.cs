@@ -1,5 +1,9 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Join;
 
@@ -55,6 +59,51 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
         await _there.LineAsync(line => line.Contains(" → you  ", StringComparison.Ordinal));
         Assert.Equal(await File.ReadAllTextAsync(_file), await File.ReadAllTextAsync(Path.Combine(directory, Path.GetFileName(_file))));
         Directory.Delete(directory, recursive: true);
+    }
+
+    [Fact]
+    public Task Script_without_a_directory_refuses_a_file() => WithScriptAsync(directory: null, async () =>
+    {
+        MeshException refused = await Assert.ThrowsAsync<MeshException>(SendAbcAsync);
+
+        Assert.Contains(FileRefuser.Reason, refused.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public async Task Script_receives_the_checksum_and_the_path_of_a_saved_file()
+    {
+        string directory = Directory.CreateTempSubdirectory("pigeon-saved-").FullName;
+
+        await WithScriptAsync(directory, async () =>
+        {
+            Assert.True((await SendAbcAsync()).IsConfirmed);
+
+            JObject line = await _there.EventAsync("stream");
+            Assert.Equal((3, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"), ((int)line["size"]!, (string?)line["sha256"]));
+            Assert.Equal("abc", await File.ReadAllTextAsync((string)(await _there.EventAsync("file-saved"))["path"]!));
+        });
+        Directory.Delete(directory, recursive: true);
+    }
+
+    private async Task<SentStream> SendAbcAsync()
+    {
+        using MemoryStream file = new("abc"u8.ToArray());
+        return await _peers.First.SendStreamAsync(_peers.Second.PeerId, file);
+    }
+
+    private async Task WithScriptAsync(string? directory, Func<Task> act)
+    {
+        IPeerPigeonMesh mesh = _peers.Second;
+        using CancellationTokenSource signal = new();
+        JoinArguments arguments = new()
+        {
+            Hub = mesh.GetStatus().SignalingUrl!, Network = mesh.NetworkName, Json = true, SavePath = directory, SaveQuotaBytes = long.MaxValue,
+        };
+        Task session = new JoinSession(mesh, arguments, new() { In = Stream.Null, Out = _there, Error = _here }, _ => { }).RunAsync(signal.Token);
+        await _there.EventAsync("ready");
+        await act();
+        await signal.CancelAsync();
+        await session;
     }
 
     private async Task SendAsync()

@@ -43,18 +43,6 @@ public sealed class JoinMessagingTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Script_receives_the_size_and_checksum_of_a_file()
-    {
-        await SucceedAsync("""{"cmd":"waitUntilKnown"}""");
-        using MemoryStream file = new("abc"u8.ToArray());
-
-        await _peers.Second.SendStreamAsync(_peers.First.PeerId, file);
-
-        JObject line = await _screen.EventAsync("stream");
-        Assert.Equal((3, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"), ((int)line["size"]!, (string?)line["sha256"]));
-    }
-
-    [Fact]
     public async Task Group_shares_a_topic_between_a_script_and_pigeon_sub_and_headers_arrive()
     {
         const int Count = 20;

@@ -149,7 +149,7 @@ public sealed class FleetTests : IDisposable
 
         MeshException request = Assert.Throws<MeshException>(() => _world.Run(() => stranger.AskAsync<EdgeStatus>(edge.Id, "status", request: null)));
         MeshException firmware = Assert.Throws<MeshException>(
-            () => _world.Run(() => stranger.SendStreamAsync(edge.Id, new MemoryStream([1]), new StreamOptions { Confirm = true })));
+            () => _world.Run(() => stranger.SendStreamAsync(edge.Id, new MemoryStream([1]))));
         Assert.Equal((MeshErrors.NoHandler, MeshErrors.StreamAborted), (request.Code, firmware.Code));
 
         _office = StartOffice();

@@ -7,8 +7,9 @@ namespace PeerPigeon.Interop.Tests.Members;
 internal sealed class NativePeer : IMember
 {
     private readonly PigeonProcess _process;
+    private readonly DirectoryInfo _files;
 
-    private NativePeer(PigeonProcess process, string network) => (_process, Network) = (process, network);
+    private NativePeer(PigeonProcess process, string network, DirectoryInfo files) => (_process, Network, _files) = (process, network, files);
 
     public string PeerId => _process.PeerId;
 
@@ -17,8 +18,12 @@ internal sealed class NativePeer : IMember
     /// <summary>The process, for operations that only a native member supports.</summary>
     public PigeonProcess Process => _process;
 
-    public static async Task<NativePeer> JoinAsync(Uri hub, string network, string link, params IEnumerable<string> more) => new(
-        await PigeonProcess.ReadyAsync(["join", hub.AbsoluteUri, "--network", network, "--link", link, .. more]), network);
+    public static async Task<NativePeer> JoinAsync(Uri hub, string network, string link, params IEnumerable<string> more)
+    {
+        DirectoryInfo files = Directory.CreateTempSubdirectory("pigeon-files-");
+        string[] arguments = ["join", hub.AbsoluteUri, "--network", network, "--link", link, "--save", files.FullName, .. more];
+        return new(await PigeonProcess.ReadyAsync(arguments), network, files);
+    }
 
     public Task<IReadOnlyCollection<string>> LinksAsync() => Task.FromResult<IReadOnlyCollection<string>>(Links(_process.Events));
 
@@ -92,7 +97,12 @@ internal sealed class NativePeer : IMember
             + $" last lines:\n  {string.Join("\n  ", _process.Lines.TakeLast(10))}\n  errors: {_process.Errors}");
     }
 
-    public ValueTask DisposeAsync() => _process.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _process.DisposeAsync();
+        if (Directory.Exists(_files.FullName))
+            _files.Delete(recursive: true);
+    }
 
     public override string ToString() => $"process {PeerId[..8]} in {Network}";
 

@@ -193,7 +193,7 @@ public sealed class SmallMachineTests : IAsyncLifetime
     {
         _processes.Add(await PigeonProcess.ReadyAsync(
             environment, "join", (string)_processes[0].Events[0]["listen"]![0]!, "--network", "fleet", "--no-fallback", "--name", name,
-            "--node-type", type, "--http", "0", "--state", Path.Combine(_state.FullName, name)));
+            "--node-type", type, "--http", "0", "--state", Path.Combine(_state.FullName, name), "--save", Path.Combine(_state.FullName, "files")));
         return _processes[^1];
     }
 }

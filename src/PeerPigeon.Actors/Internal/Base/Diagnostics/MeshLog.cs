@@ -347,10 +347,10 @@ public static class MeshLog
         + "or set link.pace-publishers = off to let it skip messages");
 
     /// <summary>A stream failed after the call that sent it had completed.</summary>
-    /// <remarks>Set <c>StreamOptions.Confirm</c>, so that the call reports the failure.</remarks>
+    /// <remarks>Leave <c>StreamOptions.Confirm</c> on, so that the call reports the failure.</remarks>
     public static readonly LogLine StreamLost = new(
         new EventId(1306, nameof(StreamLost)), LogLevel.WarningLevel,
-        "Stream {Stream} to {Peer} was not confirmed after its call had completed: {Reason}; set StreamOptions.Confirm to be notified");
+        "Stream {Stream} to {Peer} was not confirmed after its call had completed: {Reason}; leave StreamOptions.Confirm on to be notified");
 
     /// <summary>A subscription skipped messages.</summary>
     /// <remarks>Read faster, or publish less.</remarks>

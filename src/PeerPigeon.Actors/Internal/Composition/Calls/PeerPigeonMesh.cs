@@ -363,7 +363,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         ArgumentNullException.ThrowIfNull(content);
         options ??= StreamOptions.Default;
         if (options.TotalSize is null && content.CanSeek)
-            options = options with { TotalSize = content.Length - content.Position };
+            options = options with { TotalSize = Math.Max(0, content.Length - content.Position) };
         return await _streams.SendAsync(to, content, options, progress, cancellationToken);
     }
 

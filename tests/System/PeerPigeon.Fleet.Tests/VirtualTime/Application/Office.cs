@@ -45,7 +45,7 @@ internal sealed class Office(IPeerPigeonMesh mesh, Ledger ledger) : BackgroundSe
 
     /// <summary>Completes when the edge has installed the image.</summary>
     public Task SendFirmwareAsync(string edge, Stream image, CancellationToken cancel = default) =>
-        mesh.SendStreamAsync(To.Name(edge), image, new StreamOptions { Confirm = true }, cancellationToken: cancel);
+        mesh.SendStreamAsync(To.Name(edge), image, cancellationToken: cancel);
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => RunAsync(stoppingToken);
 }
