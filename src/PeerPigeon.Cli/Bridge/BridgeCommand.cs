@@ -34,7 +34,7 @@ internal static class BridgeCommand
         [
             ("Examples",
             [
-                "pigeon bridge team-alpha team-beta --config hocon/bridge.conf",
+                "pigeon bridge team-alpha team-beta --config bridge.conf",
                 "pigeon bridge team-alpha team-beta --config my-bridge.conf --hub ws://127.0.0.1:3000 --state ~/.pigeon/bridge",
             ]),
             ("Configuration",
@@ -43,7 +43,7 @@ internal static class BridgeCommand
                 "  hub = \"ws://127.0.0.1:3000\"",
                 "  a-to-b = on",
                 "  b-to-a = off",
-                "  secrets { team-alpha = \"a long random text\", team-beta = \"another one\" }",
+                "  secrets { team-alpha = \"SECRET\", team-beta = \"SECRET\" }",
                 "}",
                 "",
                 "Both networks must give permission: their bridge secrets, or grants made with them (pigeon grant).",

@@ -13,13 +13,24 @@ public class ConfigOverlayTests
     [InlineData("demo.conf")]
     [InlineData("hub.conf")]
     [InlineData("node.conf")]
-    [InlineData("bridge.conf")]
     public void Sample_config_files_are_valid(string name)
     {
         Config settings = ConfigOverlay.Read("demo", new FileInfo(Path.Combine(AppContext.BaseDirectory, "hocon", name)), verbose: false, TextWriter.Null);
 
         Assert.NotNull(MeshSettings.Parse(settings, new MeshOptions()));
         Assert.NotNull(HubSettings.From(settings));
+    }
+
+    [Fact]
+    public void Sample_bridge_file_is_valid_only_once_its_secrets_are_filled_in()
+    {
+        string sample = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "bridge.conf"));
+        string filled = sample.Replace("= \"\"", "= \"a secret for this test\"", StringComparison.Ordinal);
+
+        var refused = Assert.Throws<ConfigurationException>(() => MeshSettings.Parse(HoconConfig.Parse(sample), new MeshOptions()));
+
+        Assert.Contains("secrets has 0 characters", refused.Message, StringComparison.Ordinal);
+        Assert.NotNull(MeshSettings.Parse(HoconConfig.Parse(filled), new MeshOptions()));
     }
 
     [Fact]

@@ -33,7 +33,7 @@ def play(wine: Wine) -> None:
         return observer.expect("peer-disconnected", peerId=peer)["reason"] == "left network"
 
     shutil.copytree(REPOSITORY / "artifacts/win-x64", PROGRAM)
-    shutil.copy(REPOSITORY / "hocon/bridge.conf", PROGRAM)
+    (PROGRAM / "bridge.conf").write_text((REPOSITORY / "hocon/bridge.conf").read_text().replace('= ""', '= "a secret for this test"'))
     start("hub", "hub")
     wait_for("the hub's address in the event log", lambda: wine.has_logged("hub on http://127.0.0.1:3000", "trace"))
     observer = Process(*NATIVE, "join", HUB, "--network", "team-alpha", "--no-fallback")
