@@ -31,8 +31,9 @@ public sealed record SendOptions(bool Carry = false)
     public bool InGlobal { get; init; }
 
     /// <summary>
-    /// Whether the encryption of PeerPigeon 1.1.3 satisfies <see cref="RequireEncryption"/> when the recipient is a legacy neighbour. It protects
-    /// against passive eavesdropping, but not against an intermediary that substitutes its own key. The default is false.
+    /// Whether a legacy neighbour whose key is known gets the message with the encryption of PeerPigeon 1.1.3, which then satisfies
+    /// <see cref="RequireEncryption"/>. It protects against passive eavesdropping, but not against an intermediary that substitutes its own key.
+    /// The default is false.
     /// </summary>
     public bool AllowLegacyEncryption { get; init; }
 

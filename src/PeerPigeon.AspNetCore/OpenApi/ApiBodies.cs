@@ -136,7 +136,8 @@ internal sealed record MessageRequest(
     [property: Description("Non-blank text for a broadcast, or any JSON value for a direct message.")] JsonNode Content,
     [property: Description("The addressee's name or id. Omit it to broadcast.")] string? To = null,
     [property: Description("Fail with 409 not_encrypted instead of sending in clear text.")] bool RequireEncryption = false,
-    [property: Description("Let the unauthenticated encryption of a 1.1.3 neighbour satisfy `requireEncryption`.")] bool AllowLegacyEncryption = false,
+    [property: Description("Use the unauthenticated encryption of a 1.1.3 neighbour. It satisfies `requireEncryption`.")]
+    bool AllowLegacyEncryption = false,
     [property: Description("Encrypt a broadcast for this 1.1.3 group. The peer must already have its key.")] string? Group = null);
 
 [Description("A message that was accepted for sending.")]

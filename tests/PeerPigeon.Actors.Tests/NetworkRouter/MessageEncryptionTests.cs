@@ -40,19 +40,25 @@ public sealed class MessageEncryptionTests : IDisposable
     [Theory, InlineData(true), InlineData(false)]
     public void Key_of_a_legacy_peer_is_answered_also_if_it_overtakes_its_link(bool overtakes)
     {
-        string key = new BrowserCipher(_cipher, new Random(1)).PublicKeyAt(_bench.Actors.Time.Now);
         if (!overtakes)
             _bench.Link(_other, isNative: false);
-        _bench.Arrive(
-            $$$"""
-            {"id":"1","type":"gossip","subtype":"key_exchange","content":{"publicKey":{"epub":"{{{key}}}"}},"from":"{{{_other}}}",
-             "to":"{{{_bench.Actors.Mesh.Self}}}","networkName":"{{{Team}}}","timestamp":1,"ttl":40,"path":["{{{_other}}}"]}
-            """,
-            _other);
+        ReceiveLegacyKey();
         if (overtakes)
             _bench.Link(_other, isNative: false);
 
         Assert.Single(_bench.SentTo(_other), frame => frame.Subtype == Subtypes.KeyExchangeResponse);
+    }
+
+    [Fact]
+    public void Allowed_legacy_encryption_is_used_without_being_required()
+    {
+        _bench.Link(_other, isNative: false);
+        ReceiveLegacyKey();
+        _bench.Advance(5);
+
+        _bench.Tell(new PublishDirect(_other, RawJson.FromString("hello"), new() { AllowLegacyEncryption = true }));
+
+        Assert.DoesNotContain("hello", Assert.Single(Forwarded()).Content.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -223,6 +229,17 @@ public sealed class MessageEncryptionTests : IDisposable
     }
 
     private IEnumerable<GossipFrame> Forwarded() => _bench.SentTo(_other).Where(frame => frame.Subtype == Subtypes.DirectMessage);
+
+    private void ReceiveLegacyKey()
+    {
+        string key = new BrowserCipher(_cipher, new Random(1)).PublicKeyAt(_bench.Actors.Time.Now);
+        _bench.Arrive(
+            $$$"""
+            {"id":"1","type":"gossip","subtype":"key_exchange","content":{"publicKey":{"epub":"{{{key}}}"}},"from":"{{{_other}}}",
+             "to":"{{{_bench.Actors.Mesh.Self}}}","networkName":"{{{Team}}}","timestamp":1,"ttl":40,"path":["{{{_other}}}"]}
+            """,
+            _other);
+    }
 
     private void Announce()
     {

@@ -72,8 +72,11 @@ internal sealed class DirectMessages
             return;
         }
 
-        bool takesLegacy = command.Options.AllowLegacyEncryption && _encryption.HasLegacyKey(command.To);
-        if (command.Options.RequireEncryption && !takesLegacy && _encryption.IsImpossible(command.To))
+        if (command.Options.AllowLegacyEncryption && _encryption.HasLegacyKey(command.To))
+        {
+            command = command with { Options = command.Options with { RequireEncryption = true } };
+        }
+        else if (command.Options.RequireEncryption && _encryption.IsImpossible(command.To))
         {
             replyTo.Tell(NotEncrypted(command.To));
             return;
