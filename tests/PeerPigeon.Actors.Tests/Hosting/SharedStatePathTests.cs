@@ -149,7 +149,7 @@ public sealed class SharedStatePathTests : IDisposable
         await HostedNetwork.UntilAsync(() =>
         {
             ReviewUnusedDirectories(survivor);
-            return Task.FromResult(mesh.GetProblems().Any(problem => problem.Detail.Contains("they have failed", StringComparison.Ordinal)));
+            return Task.FromResult(mesh.GetProblems().Any(problem => problem.Remedy.StartsWith("they have failed", StringComparison.Ordinal)));
         });
 
         Assert.Contains(Folder.PathOf(2), Assert.Single(mesh.GetProblems()).Detail, StringComparison.Ordinal);
