@@ -85,7 +85,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         HealthReportEntry health = (await _shop.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-ready"];
         Assert.Equal((HealthStatus.Degraded, problem.ToString()), (health.Status, health.Description));
 
-        Assert.Matches($"^{id} +office +sales +dead .*error id", (await RunAsync(0, "queue list --member shop-1"))[1]);
+        Assert.Matches($"^{id} +office +sales +dead .*jam", (await RunAsync(0, "queue list --member shop-1"))[1]);
         Assert.Equal(["shop-1: 1 message", "shop-2: 0 messages"], (await RunAsync(0, "queue list --member-role shop")).Where(IsResult));
         Assert.Equal(["no messages"], await RunAsync(0, "queue list --role shop"));      // still the office's own work queue
         Assert.EndsWith("use --member-role", _error, StringComparison.Ordinal);
