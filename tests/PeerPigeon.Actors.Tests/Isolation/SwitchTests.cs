@@ -18,6 +18,7 @@ public sealed class SwitchTests : DurableSpec
         Assert.Equal(MeshErrors.NetworkChanged, OutcomeOf(receipt));
         Assert.Contains("'fleet'", Fails(MeshErrors.NetworkChanged, () => Describe(sale)).Message, StringComparison.Ordinal);
         Assert.Equal(new("fleet", 1), Assert.Single(Office.Mesh.GetStatus().WaitingInOtherNetworks));
+        Assert.Contains("former network", Assert.Single(Office.Mesh.GetProblems()).Detail, StringComparison.Ordinal);
         Switch("fleet");
         List<int> booked = Serve(Edge);
         AwaitReceipt(sale);

@@ -74,6 +74,12 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
         IEnumerable<string> ofOutboxes = view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value);
         foreach (string warning in view.Queue.Warnings.Concat(ofOutboxes).Concat(view.Queue.UnusedDirectories))
             yield return ProblemCodes.From(Problem.Messages, warning);
+        foreach ((string network, int waiting) in view.Queue.OtherNetworks.Waiting)
+        {
+            yield return new Problem(
+                Problem.Messages, $"{waiting} durable messages wait in network '{network}' under this peer's former network name or key",
+                "return to that name and key to deliver them, or to list and cancel them");
+        }
     }
 
     private static bool IsAboutMemory(string fault) =>
