@@ -38,7 +38,7 @@ install_npm_packages() {
 # Tests publish single and trimmed files, which needs the trimmer and the runtime packs.
 download_runtime_packs() {
   step dotnet restore src/PeerPigeon.Cli --use-current-runtime -p:PublishSingleFile=true -p:SelfContained=true \
-    -p:PublishReadyToRun=true --artifacts-path artifacts/ci/runtime-packs -v quiet
+    -p:PublishReadyToRun=true -p:NuGetLockFilePath=obj/runtime-packs.lock.json --artifacts-path artifacts/ci/runtime-packs -v quiet
 }
 
 pack() {
