@@ -30,7 +30,8 @@ public sealed class PackageTests(Feed feed)
     {
         const string Package = "PeerPigeon.Hub.Cluster";
         string assembly = await feed.BuildAsync(
-            "page-cluster", Web, [("Program.cs", Code(Package))], (Package, null), FleetProject.Pinned("Akka.Cluster.Hosting"));
+            "page-cluster", Web, [("Program.cs", Code(Package))], (Package, null), FleetProject.Pinned("Akka.Cluster.Hosting"),
+            FleetProject.Pinned("LightningDB"));
 
         await using RunningService service = await RunningService.StartAsync(assembly);
 
@@ -98,7 +99,8 @@ public sealed class PackageTests(Feed feed)
             [("Program.cs", Source("OwnAkka.cs"))],
             ("PeerPigeon.Actors", null),
             FleetProject.Pinned("Akka.Cluster.Hosting"),
-            FleetProject.Pinned("Akka.Persistence.Hosting"));
+            FleetProject.Pinned("Akka.Persistence.Hosting"),
+            FleetProject.Pinned("LightningDB"));
 
         await using RunningService service = await RunningService.StartAsync(assembly);
 
