@@ -45,6 +45,7 @@ public static class PeerPigeonHttpExtensions
     }
 
     /// <summary>Makes an <see cref="HttpClient"/> connect to a service of members instead of the internet.</summary>
+    /// <remarks>The client always uses the default mesh, also when it is called for a room.</remarks>
     /// <param name="builder">The client.</param>
     /// <param name="service">The name that was given to <see cref="ListenOnMesh"/> or <c>--expose</c>.</param>
     /// <param name="to">The members among which connections are balanced. If null, the host of each URL is a member's name or id.</param>

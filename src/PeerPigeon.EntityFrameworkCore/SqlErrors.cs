@@ -30,22 +30,26 @@ internal static class SqlErrors
         StateOf(error) is UndefinedTable or UndefinedDatabase || error.Message.Contains("no such table", StringComparison.Ordinal);
 
     /// <summary>Whether it is the error that PgBouncer or SQL Server gives both for a database that is gone and for one that is down.</summary>
-    public static bool MayBeMissingDatabase(Exception error) => StateOf(error) == ProtocolViolation;
+    public static bool MayBeMissingDatabase(Exception error) => StateOf(error) == ProtocolViolation || NumberOf(error) is (SqlServer, 4060);
+
+    private static (string Driver, object? Number) NumberOf(Exception error)
+    {
+        Exception cause = error.GetBaseException();
+        Type type = cause.GetType();
+        return (type.Name, type.Name is SqlServer or MySql ? type.GetProperty("Number")?.GetValue(cause) : null);
+    }
 
     /// <summary>The SQLSTATE that PostgreSQL, or its pooler, would report.</summary>
     private static string? StateOf(Exception error)
     {
         if (error.GetBaseException() is not DbException cause)
             return null;
-        Type type = cause.GetType();
-        object? number = type.Name is SqlServer or MySql ? type.GetProperty("Number")?.GetValue(cause) : null;
-        return (type.Name, number) switch
+        return NumberOf(cause) switch
         {
             (SqlServer, 1205) or (MySql, 1213) => Deadlock,
             (SqlServer, 3960) or (MySql, 1020) => SerializationFailure,      // A row has changed since the snapshot.
             (SqlServer, 2601 or 2627) or (MySql, 1062) => UniqueViolation,
             (SqlServer, 208) or (MySql, 1146) => UndefinedTable,
-            (SqlServer, 4060) => ProtocolViolation,
             (MySql, 1049) => UndefinedDatabase,
             _ => cause.SqlState,
         };

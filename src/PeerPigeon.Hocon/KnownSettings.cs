@@ -7,9 +7,11 @@ namespace PeerPigeon.Hocon;
 /// <param name="Suggestion">The setting that was probably meant; null if none is similar.</param>
 internal sealed record UnknownSetting(string Path, string? Suggestion)
 {
+    /// <summary>How to correct it.</summary>
+    public string Remedy => Suggestion is null ? "docs/reference/settings.md lists them all" : $"did you mean {Suggestion}?";
+
     /// <summary>The warning. It leaves the value out, which may be a secret.</summary>
-    public override string ToString() =>
-        $"there is no setting {Path}, so it is ignored{(Suggestion is null ? "; docs/reference/settings.md lists them all" : $"; did you mean {Suggestion}?")}";
+    public override string ToString() => $"there is no setting {Path}, so it is ignored; {Remedy}";
 }
 
 /// <summary>The settings under <c>peerpigeon</c> that a <c>reference.conf</c> defines. Finds those of a configuration that it does not.</summary>

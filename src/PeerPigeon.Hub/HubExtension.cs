@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -77,19 +78,20 @@ public static class HubHostingExtensions
     /// <param name="builder">The host's actor system.</param>
     /// <param name="configuration">
     /// A section, or the host's configuration for its section <c>PeerPigeon</c>. Its child <c>Hub</c> has the settings:
-    /// <c>Hub:Limits:ConnectionsPerAddress</c> is <c>peerpigeon.hub.limits.connections-per-address</c>. An unknown key logs a warning.
+    /// <c>Hub:Limits:ConnectionsPerAddress</c> is <c>peerpigeon.hub.limits.connections-per-address</c>.
     /// </param>
-    /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The section or its child <c>Hub</c> is missing.</exception>
+    /// <exception cref="ValidationException">The section or its child <c>Hub</c> is missing, or that has an unknown key.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeonHub(this AkkaConfigurationBuilder builder, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configuration);
         IConfigurationSection hub = ConfigurationSettings.SectionOf(configuration).GetSection(ConfigurationSettings.HubKey);
         ConfigurationSettings settings = new([ConfigurationSettings.SectionOf(hub)], HubConfig.Reference, otherKeys: []);
-        return builder
-            .AddHocon(settings.Config, HoconAddMode.Prepend)
-            .WithActors((system, _) => UnknownHubSettings.Warn(system, settings.Unknown))
-            .WithPeerPigeonHub();
+
+        // A key that is ignored, such as a token, would leave the hub less protected than its operator believes.
+        if (settings.Unknown is [var unknown, ..])
+            throw new ValidationException($"there is no setting {unknown.Path}; {unknown.Remedy}");
+        return builder.AddHocon(settings.Config, HoconAddMode.Prepend).WithPeerPigeonHub();
     }
 
     /// <summary>

@@ -44,6 +44,37 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
         Assert.Equal([2], shop.Database.Booked);
     }
 
+    [Fact]
+    public async Task Changes_of_a_rolled_back_save_are_not_saved_without_their_message()
+    {
+        Site shop = await StartSiteAsync("shop");
+        await using Store db = shop.Database.Open();
+        await using (await db.Database.BeginTransactionAsync())
+        {
+            db.Add(new Booking(7));
+            shop.Outbox.Add(db, shop.Address, "sales.a", 1);
+            await db.SaveChangesAsync(acceptAllChangesOnSuccess: false);
+        }
+
+        InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+
+        Assert.Contains("without its message", error.Message, StringComparison.Ordinal);
+        Assert.Empty(shop.Database.Booked);
+    }
+
+    [Fact]
+    public async Task Entity_is_refused_until_its_key_is_generated()
+    {
+        Site shop = await StartSiteAsync("shop");
+        await using Store db = shop.Database.Open();
+        Booking booking = db.Add(new Booking(7)).Entity;
+        object[] values = [booking, new { Booking = booking }, new { Bookings = new List<Booking> { booking } }];
+
+        Assert.All(values, value => Assert.Throws<InvalidOperationException>(() => shop.Outbox.Add(db, To.Any, "bookings", value)));
+        await db.SaveChangesAsync();
+        Assert.All(values, value => shop.Outbox.Add(db, To.Any, "bookings", value));
+    }
+
     [Theory, OnSqlite, OnPostgres]
     public async Task Retried_transaction_sends_the_value_of_the_attempt_that_was_committed(Provider provider)
     {

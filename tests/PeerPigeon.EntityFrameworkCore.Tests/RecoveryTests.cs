@@ -116,6 +116,35 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    public async Task Row_whose_message_was_cancelled_just_before_a_restart_is_not_sent_again()
+    {
+        Site shop = AddSite("shop", await NewDatabaseAsync());
+        shop.PollInterval = TimeSpan.FromMinutes(1);
+        shop.LeaseTimeout = TimeSpan.FromMinutes(10);
+        await shop.StartAsync();
+        shop.Send(To.Tag("role", "absent"), [1]);
+        await UntilStatesAsync(shop, Enqueued);
+        await shop.Mesh.Queue.CancelAsync(shop.Database.Outbox[0].MessageId!);
+
+        await shop.Machine.StopAsync();
+        await shop.StartAsync();
+
+        await UntilEmptyAsync(shop);
+        Assert.Empty(await shop.Mesh.Queue.ListAsync(new() { State = QueueState.Waiting }));
+    }
+
+    [Fact]
+    public async Task Publication_has_no_effect_because_every_replica_would_apply_it()
+    {
+        Site shop = await StartSiteAsync("shop");
+
+        await shop.Mesh.PublishAsync("sales.a", 1);
+
+        await UntilAsync(() => shop.Warnings.Any(warning => warning.Text.Contains("is a publication", StringComparison.Ordinal)));
+        Assert.Empty(shop.Database.Booked);
+    }
+
+    [Fact]
     public async Task Rows_wait_for_their_own_network_after_a_switch()
     {
         Site shop = await StartSiteAsync("shop"), stranger = AddSite("stranger", await NewDatabaseAsync());
@@ -178,11 +207,8 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
 
         settings["PeerPigeon:StatePath"] = $"{state}-empty";
         settings["PeerPigeon:RequireManagedNetwork"] = "false";
-        await shop.StartAsync();
-        string refusal = Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [3])).Message;
+        string refusal = (await Assert.ThrowsAsync<InvalidOperationException>(wasPrivate ? StartAndSendAsync : shop.StartAsync)).Message;
         Assert.Contains("managed network 'chain'", refusal, StringComparison.Ordinal);
-        Assert.Contains(refusal, (await shop.CheckHealthAsync()).Description, StringComparison.Ordinal);
-        await UntilAsync(() => shop.Warnings.Any(warning => warning.Text.Contains(refusal, StringComparison.Ordinal)));
         await shop.Machine.StopAsync();
         Assert.Equal([1], shop.Database.Booked);
 
@@ -191,6 +217,12 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         await shop.StartAsync();
         await UntilEmptyAsync(shop);
         Assert.Equal([1, 2], shop.Database.Booked);
+
+        async Task StartAndSendAsync()
+        {
+            await shop.StartAsync();
+            shop.Send(To.All, [3]);
+        }
     }
 
     [Fact]
@@ -205,10 +237,11 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
 
         shop.Machine.Settings.Remove("PeerPigeon:NetworkKey");
         shop.Machine.Settings["PeerPigeon:StatePath"] += "-empty";
-        await shop.StartAsync();
-        Assert.Contains("NetworkKey", Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [2])).Message, StringComparison.Ordinal);
+        Assert.Contains("NetworkKey", (await Assert.ThrowsAsync<InvalidOperationException>(shop.StartAsync)).Message, StringComparison.Ordinal);
+        await shop.Machine.StopAsync();
 
         shop.Database.Execute("""DELETE FROM "PeerPigeonOutboxNetwork" """);
+        await shop.StartAsync();
         shop.Send(shop.Address, [3]);
         await UntilEmptyAsync(shop);
         Assert.Equal([1, 3], shop.Database.Booked);

@@ -13,14 +13,11 @@ internal static class Player
             return 2;
         }
 
-        await using MeshHandle game = await PeerPigeonMesh.OpenAsync(new MeshOptions
-        {
-            SignalingUrl = new Uri(hub),
-            NetworkName = $"lobby-{room}",
-            NetworkKey = rest is [var keyFile] ? await File.ReadAllTextAsync(keyFile) : null,
-            Name = name,
-            AllowGlobalFallback = false,
-        });
+        MeshOptions options = new() { SignalingUrl = new Uri(hub), NetworkName = $"lobby-{room}", Name = name, AllowGlobalFallback = false };
+        if (rest is [var keyFile])
+            options.NetworkKey = await File.ReadAllTextAsync(keyFile);
+
+        await using MeshHandle game = await PeerPigeonMesh.OpenAsync(options);
         game.AddHandler("chat", (TopicMessage<ChatLine> line) => Print($"{line.Value.Player}: {line.Value.Text}"));
 
         Print("Type a message, or /roll.");

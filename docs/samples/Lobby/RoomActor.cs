@@ -40,7 +40,10 @@ internal sealed class RoomActor : ReceiveActor
     private async Task OpenAsync(MeshRegistry registry, OpenRoom settings)
     {
         string? key = settings.IsPrivate ? NetworkKey.Create().ToText() : null;
-        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}", NetworkKey = key };
+        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}" };
+        if (key is not null)
+            options.NetworkKey = key;
+
         IActorRef self = Self;
         try
         {

@@ -105,10 +105,13 @@ public interface IMeshStorage
     /// until <c>StoreAsync</c> writes a merged value. A map, a set or a counter merges concurrent changes by itself.
     /// </remarks>
     /// <param name="name">The name of the document. It does not have to exist.</param>
-    /// <param name="change">Receives the current value, or null if there is none, and returns the new value. Return null to write nothing.</param>
-    /// <param name="options">The time to live, and the space to use if the document is new.</param>
+    /// <param name="change">
+    /// Receives the current value, or null if there is none, and returns the new value. Return null to write nothing. It runs again if another
+    /// write comes first.
+    /// </param>
+    /// <param name="options">The space of the document, a new time to live, and the version that it must have.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The current document. If <see cref="DocumentUpdate.IsConflict"/> is true, another write came first; retry the update.</returns>
+    /// <returns>The current document.</returns>
     /// <exception cref="MeshException">
     /// The codes of <see cref="StoreAsync"/>; <see cref="MeshErrors.Conflict"/>: the document has <see cref="Document.Conflicts"/>.
     /// </exception>

@@ -82,7 +82,6 @@ public partial interface IPeerPigeonMesh
     void SetNetworkName(string name);
 
     /// <summary>Sets whether this peer may fall back to the global network when its home network has too few peers.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadNetworkName"/>: this room is in "global" only because of its name.</exception>
     void SetAllowGlobalFallback(bool allow);
 
     /// <summary>Gets the latest status snapshot of this mesh.</summary>

@@ -34,6 +34,9 @@ public sealed record StoreOptions
     /// <summary>Whether the write fails if the document has conflicts, because the value was computed without them.</summary>
     internal bool IfNoConflicts { get; init; }
 
+    /// <summary>Whether the document keeps its expiry if there is no <see cref="TimeToLive"/>.</summary>
+    internal bool KeepsExpiry { get; init; }
+
     /// <summary>The access mode. If null, an existing document keeps its space, and a new document is private.</summary>
     public DocumentSpace? Space { get; init; }
 
@@ -45,7 +48,8 @@ public sealed record StoreOptions
     public string? IfVersion { get; init; }
 
     /// <summary>
-    /// The time after which the document is deleted unless it is written again. If null, it never expires. Each write sets it again.
+    /// The time after which the document is deleted unless it is written again. If null, it never expires. Each write sets it again, but
+    /// an update without one keeps the expiry.
     /// </summary>
     /// <value>More than zero, and at most 100 years.</value>
     public TimeSpan? TimeToLive
@@ -142,7 +146,7 @@ public sealed record Document(
 
 /// <summary>The result of updating a document.</summary>
 /// <param name="Document">The current document, or null if it does not exist.</param>
-/// <param name="IsConflict">Whether another write came first, so that the change was not written.</param>
+/// <param name="IsConflict">Whether the caller's <see cref="StoreOptions.IfVersion"/> did not match, so that nothing was written.</param>
 public sealed record DocumentUpdate(Document? Document, bool IsConflict);
 
 /// <summary>The filter and paging options for listing documents.</summary>

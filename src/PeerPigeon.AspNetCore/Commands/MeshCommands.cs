@@ -119,7 +119,7 @@ internal sealed class MeshCommands : IDisposable
         return new() { ["streamId"] = sent.StreamId, ["size"] = sent.Bytes, ["confirmed"] = sent.IsConfirmed, ["sha256"] = sent.Sha256 };
     }
 
-    /// <summary>Writes a value into the DHT of the active network.</summary>
+    /// <summary>Writes a record.</summary>
     public async Task<JObject> DhtPutAsync(string key, JToken value, DhtPutOptions options, CancellationToken stop) =>
         MeshJson.Of(await _mesh.Dht.PutAsync(Named(key), value, options, stop));
 

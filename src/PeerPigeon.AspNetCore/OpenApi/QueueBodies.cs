@@ -28,7 +28,7 @@ internal sealed record EnqueueRequest(
     bool StrictOrder = false,
     [property: Description("The time limit of each attempt, up to one day. Without it, work stays with a worker that answers.")]
     int? WorkTimeoutMs = null,
-    [property: Description("Whether `workTimeoutMs` cancels the handler. The default is the setting `storage.cancel-on-work-timeout`.")]
+    [property: Description("Whether `workTimeoutMs` cancels the handler. The default is true.")]
     bool? CancelOnWorkTimeout = null,
     [property: Description("When it becomes due, in ms since the Unix epoch, and before its expiry. Not with `strictOrder` or `orderingKey`.")]
     long? NotBefore = null,

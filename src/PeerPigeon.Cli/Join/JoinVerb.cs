@@ -26,7 +26,6 @@ internal static class JoinVerb
         {
             if (arguments.Network is { } network)
                 mesh.NetworkName = network.Value;
-            mesh.Invitation = arguments.Invitation;
             mesh.RequireManagedNetwork = arguments.RequiresManaged;
             (mesh.Expose, mesh.Forward) = (arguments.Expose, arguments.Forward);
             mesh.ProgramConnects = true;
@@ -42,8 +41,7 @@ internal static class JoinVerb
             mesh.Name = arguments.Name;
             foreach ((string key, string value) in arguments.Tags)
                 mesh.Tags[key] = value;
-            mesh.NetworkSecret = arguments.NetworkSecret;
-            mesh.NetworkKey = arguments.NetworkKey?.ToText();
+            mesh.SetSecrets(arguments.NetworkKey?.ToText(), arguments.NetworkSecret, arguments.Invitation);
             mesh.StatePath = arguments.StatePath;
             mesh.NodeType = arguments.NodeType;
             mesh.IsTemporary = arguments.IsTemporary;

@@ -67,7 +67,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<string?> CancelOnWorkTimeout = new Option<string?>("--cancel-on-work-timeout")
     {
-        Description = "Whether --work-timeout cancels the handler [default: the peer's storage.cancel-on-work-timeout]", HelpName = "on|off",
+        Description = "Whether --work-timeout cancels the handler [default: on]", HelpName = "on|off",
     }.AcceptOnlyFromAmong("on", "off");
 
     private static readonly Option<string?> NotBefore = new("--not-before")

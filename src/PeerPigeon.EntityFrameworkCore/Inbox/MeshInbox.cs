@@ -41,11 +41,16 @@ public sealed class MeshInbox<TContext>
     /// that is older than <see cref="MeshInboxOptions.Retention"/> does not run, and becomes a dead letter when the handler returns.
     /// </remarks>
     /// <param name="db">A context without tracked entities or a transaction. It tracks nothing afterwards either.</param>
-    /// <param name="message">The message that the handler has received. A publication or a request has no key, and always runs.</param>
+    /// <param name="message">
+    /// The message that the handler has received. A request, or a publication to a <see cref="ReceiveOptions.Group"/>, has no key and always runs.
+    /// Any other publication is refused, because each replica would apply it.
+    /// </param>
     /// <param name="effect">Reads and changes <paramref name="db"/>. It can run again after a rollback, so send messages through an outbox.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>Whether this call has committed the effect.</returns>
-    /// <exception cref="InvalidOperationException">The context tracks entities or has a transaction, or the effect has aborted its own.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context tracks entities or has a transaction, the effect has aborted its own, or the message is a publication outside a group.
+    /// </exception>
     /// <example>
     /// <code>
     /// builder.Services.AddMeshHandler(
@@ -72,7 +77,9 @@ public sealed class MeshInbox<TContext>
     /// <param name="effect">Gets the new messages in their order, and must use only those. It is not called if there are none.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>The number of messages whose effect this call has committed.</returns>
-    /// <exception cref="InvalidOperationException">The context tracks entities or has a transaction, or the effect has aborted its own.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context tracks entities or has a transaction, the effect has aborted its own, or the message is a publication outside a group.
+    /// </exception>
     public async Task<int> HandleBatchAsync<T>(
         TContext db, IReadOnlyList<TopicMessage<T>> messages, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> effect,
         CancellationToken cancellationToken = default)
@@ -85,6 +92,13 @@ public sealed class MeshInbox<TContext>
             throw new InvalidOperationException(
                 $"the {typeof(TContext).Name} has a transaction or tracks entities, which the inbox could not roll back and repeat; "
                 + "read and change it only inside the effect");
+        }
+
+        if (messages.FirstOrDefault(message => message.Handle.ReachesEveryReplica) is { } publication)
+        {
+            throw new InvalidOperationException(
+                $"the message on '{publication.Topic}' is a publication, which every replica would apply; send it with EnqueueAsync or an "
+                + "outbox, or give the handler a ReceiveOptions.Group");
         }
 
         DateTimeOffset now = Retention.Time.GetUtcNow();

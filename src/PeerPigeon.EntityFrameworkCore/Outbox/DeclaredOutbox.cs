@@ -23,6 +23,15 @@ internal sealed class DeclaredOutbox<TContext>(
 
     public override void RequireNetwork(NetworkName home) => _networks.Require(home);
 
+    /// <summary>Keeps a host from serving an open network if the database remembers a closed one. Only that can tell without a volume.</summary>
+    /// <exception cref="InvalidOperationException">The mesh has started without its key or its managed state.</exception>
+    public void RequireProtection()
+    {
+        NetworkName home = Mesh.OriginalNetworkName;
+        if (!home.IsPrivate && _networks.TryFindStricter(home) is { } refusal)
+            throw new InvalidOperationException(refusal);
+    }
+
     public override void RequireRelay(DbContext db, IServiceProvider scope) => _databases.RequireRelay(db);
 
     public override IQueryable<OutboxMessage> RowsOf(DbContext db) => OwnOf(db.Set<OutboxMessage>());

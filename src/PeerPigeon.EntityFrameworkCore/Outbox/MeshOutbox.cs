@@ -17,7 +17,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 public sealed class MeshOutbox<TContext>
     where TContext : DbContext
 {
-    // Room for the deduplication key and the creation time. The mesh would silently leave them out of full headers.
+    // Room for the deduplication key and the creation time.
     private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
 
     private readonly OutboxService<TContext> _service;
@@ -45,7 +45,7 @@ public sealed class MeshOutbox<TContext>
     /// <exception cref="InvalidOperationException">
     /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it; or a convention
     /// of the context has made a column too short; or no relay reads its database; or the outbox sends in rooms, and the call has
-    /// none, or one that was deleted.
+    /// none, or one that was deleted; or the value has an entity whose key is not generated yet.
     /// </exception>
     /// <example>
     /// <code>
@@ -147,6 +147,7 @@ public sealed class MeshOutbox<TContext>
         NetworkName home = sender.Mesh.OriginalNetworkName;
         sender.RequireNetwork(home);
 
+        GeneratedKeys.Require(db, value);
         TopicPayload payload = Payloads.Create(topic, value, sender.View.Serializer.Or(options.Serializer));
         DateTimeOffset now = _service.Time.GetUtcNow();
         long dueAt = Scheduling.DueTimeOf(options, now.ToUnixTimeMilliseconds());

@@ -17,10 +17,39 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
     private volatile string? _allowed;      // a wire name; a refusal is not cached, so that its remedy works at once
 
     /// <summary>Returns why the outbox must not use a home network, or null if it may.</summary>
-    public string? FindRefusal(NetworkName home)
+    public string? FindRefusal(NetworkName home) => home.IsGlobal && !mesh.IsNetworkConfigured ? NoChosenNetwork : FindStricter(home);
+
+    /// <summary>Describes a more closed network that the database remembers; null if there is none, or the database cannot be read yet.</summary>
+    public string? TryFindStricter(NetworkName home)
     {
-        if (home.IsGlobal && !mesh.IsNetworkConfigured)
-            return NoChosenNetwork;
+        try
+        {
+            return FindStricter(home);
+        }
+        catch (Exception)
+        {
+            return null;      // the relay reports the failure, and repeats this check before it sends
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The outbox must not use this home network.</exception>
+    public void Require(NetworkName home)
+    {
+        if (FindRefusal(home) is { } refusal)
+            throw new InvalidOperationException(refusal);
+    }
+
+    /// <summary>Stores the home network if it is private or managed.</summary>
+    public async Task RememberAsync(TContext db, NetworkName home, CancellationToken cancel)
+    {
+        (string name, NetworkKind kind) = (home.Value, NetworkKinds.Of(mesh, home));
+        IQueryable<NetworkRow> stored = db.AllRows<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
+        if (kind != NetworkKind.Open && !await stored.AnyAsync(cancel))
+            await db.TryInsertAsync(new NetworkRow { Name = name, Kind = kind }, stored, cancel);
+    }
+
+    private string? FindStricter(NetworkName home)
+    {
         NetworkKind kind = NetworkKinds.Of(mesh, home);
         if (kind == NetworkKind.Managed || _allowed == home.WireName)
             return null;
@@ -40,22 +69,6 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
             : ("private", "set its NetworkKey");
         return $"the outbox belongs to the {was} network '{stricter.Name}', but this peer is in the {(home.IsPrivate ? "private" : "open")} network "
             + $"'{home}'; {remedy}. To leave the {was} network on purpose, delete its row from the table {NetworkRow.Table}";
-    }
-
-    /// <exception cref="InvalidOperationException">The outbox must not use this home network.</exception>
-    public void Require(NetworkName home)
-    {
-        if (FindRefusal(home) is { } refusal)
-            throw new InvalidOperationException(refusal);
-    }
-
-    /// <summary>Stores the home network if it is private or managed.</summary>
-    public async Task RememberAsync(TContext db, NetworkName home, CancellationToken cancel)
-    {
-        (string name, NetworkKind kind) = (home.Value, NetworkKinds.Of(mesh, home));
-        IQueryable<NetworkRow> stored = db.AllRows<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
-        if (kind != NetworkKind.Open && !await stored.AnyAsync(cancel))
-            await db.TryInsertAsync(new NetworkRow { Name = name, Kind = kind }, stored, cancel);
     }
 }
 

@@ -30,6 +30,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     // When each was deferred. Without a topic, the whole addressee is.
     private readonly Dictionary<(string Addressee, string? Topic), long> _deferred = [];
     private readonly HeldRows _held = new(environment);
+    private QueueQuery? _cancelledPage = new() { State = QueueState.Cancelled, Limit = OutboxTable.PageSize };
     private bool _isReset;
 
     // Whether the last step has put every pending row into a batch, and has left no other work.
@@ -57,6 +58,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     {
         if (!_isReset && kinds.HasEnqueued)
         {
+            await DiscardCancelledAsync(table, cancel);
             _isReset = !await table.ResetSomeAsync(cancel);
             return true;
         }
@@ -113,6 +115,22 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     }
 
     private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
+
+    // Cancelling has freed the keys of these messages, so enqueueing their rows again would send them.
+    private async Task DiscardCancelledAsync(OutboxTable table, CancellationToken cancel)
+    {
+        while (_cancelledPage is { } page)
+        {
+            IReadOnlyList<QueuedMessage> listed = await mesh.Queue.ListAsync(page, cancel);
+            List<RowHead> rows = await table.ReadEnqueuedAsync([.. listed.Select(message => message.ParentId ?? message.MessageId)], cancel);
+            (RowHead Row, QueuedMessage? Message)[] found = await FindMessagesAsync(rows, cancel);
+            await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
+            _cancelledPage = listed.Count == page.Limit ? page with { After = listed[^1].MessageId } : null;
+        }
+    }
+
+    private Task<(RowHead Row, QueuedMessage? Message)[]> FindMessagesAsync(List<RowHead> rows, CancellationToken cancel) =>
+        Task.WhenAll(rows.Select(async row => (row, await mesh.Queue.FindAsync(row.MessageId!, cancel))));
 
     private async Task<PendingRead> StartBatchesAsync(OutboxTable table, bool hasEnqueued, CancellationToken cancel)
     {
@@ -171,8 +189,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         if (_checkedAt is { } last && environment.Time.GetElapsedTime(last) < environment.Options.PollInterval / 2)
             return false;
         List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, cancel);
-        (RowHead Row, QueuedMessage? Message)[] found =
-            await Task.WhenAll(rows.Select(async row => (row, await mesh.Queue.FindAsync(row.MessageId!, cancel))));
+        (RowHead Row, QueuedMessage? Message)[] found = await FindMessagesAsync(rows, cancel);
 
         // After a switch, the answers came from the queue of another network, which knows none of these messages.
         if (mesh.OriginalNetworkName != network)

@@ -89,6 +89,7 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         if (_hasDeclared)
             CheckDeclared();
         Tables.RequireInModel<TContext, OutboxMessage>(Scopes, nameof(MeshModelExtensions.AddMeshOutbox));
+        Declared?.RequireProtection();
         return base.StartAsync(cancellationToken);
     }
 

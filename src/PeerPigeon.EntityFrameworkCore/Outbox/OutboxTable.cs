@@ -83,6 +83,11 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         Rows.Where(row => row.Sequence > after && (row.State == OutboxState.Enqueued || (row.State == OutboxState.Failed && row.MessageId != null))),
         cancel);
 
+    /// <summary>Reads the enqueued rows of at most a page of messages.</summary>
+    public async Task<List<RowHead>> ReadEnqueuedAsync(List<string> messageIds, CancellationToken cancel) => messageIds.Count == 0
+        ? []
+        : await ReadHeadsAsync(Rows.Where(row => row.State == OutboxState.Enqueued && messageIds.Contains(row.MessageId!)), cancel);
+
     /// <summary>Fits a change to the columns.</summary>
     /// <exception cref="InvalidOperationException">The column of the message's id is too short.</exception>
     public RowChange Fit(RowChange change)

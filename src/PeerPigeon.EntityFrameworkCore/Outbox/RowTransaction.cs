@@ -8,6 +8,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <param name="id">Its id in the context; null for one of <c>System.Transactions</c>, whose end is always seen.</param>
 internal sealed class RowTransaction(CommitWatch.Outcome outcome, Guid? id)
 {
+    /// <summary>The application's entities that the last attempt to save the message had changed.</summary>
+    public HashSet<object>? Changes { get; set; }
+
     /// <returns>Null outside a transaction.</returns>
     public static RowTransaction? Of(DbContext db)
     {

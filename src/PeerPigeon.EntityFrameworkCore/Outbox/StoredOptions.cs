@@ -77,7 +77,7 @@ internal sealed partial record StoredOptions(
         StrictOrder = StrictOrder,
         OrderingKey = OrderingKey,
         AcceptChangedId = AcceptChangedId,
-        CancelOnWorkTimeout = CancelOnWorkTimeout,
+        CancelOnWorkTimeout = CancelOnWorkTimeout == false ? false : null,      // the default, true, is refused without a timeout
         Serializer = PayloadSerializer.Raw,
 
         // With the key of the failed message, the mesh might take a retry for a repetition.

@@ -39,20 +39,34 @@ internal static class TrackedRows
     {
         var db = (DbContext)sender!;
         List<EntityEntry<OutboxMessage>> tracked = WithoutDetection(db, () => db.ChangeTracker.Entries<OutboxMessage>().ToList());
-        foreach (OutboxMessage message in tracked.Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity))
+        OutboxMessage[] unsaved = [.. tracked.Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity)];
+        if (Array.Find(unsaved, message => message.Transaction?.HasEndedUnseen(db) == true) is { } uncertain)
         {
-            if (message.Transaction?.IsRolledBack(db) == true)
-            {
-                Detach(db, message.Id);
-            }
-            else if (message.Transaction?.HasEndedUnseen(db) == true)
-            {
-                throw new InvalidOperationException(
-                    $"the message on '{message.Topic}' was added in a transaction that has ended outside EF Core, perhaps with a rollback; save "
-                    + "it before the commit, and call ChangeTracker.Clear() after a rollback");
-            }
+            throw new InvalidOperationException(
+                $"the message on '{uncertain.Topic}' was added in a transaction that has ended outside EF Core, perhaps with a rollback; save "
+                + "it before the commit, and call ChangeTracker.Clear() after a rollback");
         }
+
+        if (unsaved.Length == 0)
+            return;
+        HashSet<object> changes = ChangesOf(db);
+        OutboxMessage[] rolledBack = Array.FindAll(unsaved, message => message.Transaction?.IsRolledBack(db) == true);
+        bool hasReplacement = rolledBack.Length < unsaved.Length;
+        if (!hasReplacement && Array.Find(rolledBack, message => message.Transaction!.Changes?.Overlaps(changes) == true) is { } lost)
+        {
+            throw new InvalidOperationException(
+                $"the changes of a rolled-back transaction would be saved without its message on '{lost.Topic}'; add the message again, or "
+                + "call ChangeTracker.Clear() after a rollback");
+        }
+
+        Array.ForEach(rolledBack, message => Detach(db, message.Id));
+        foreach (OutboxMessage message in unsaved)
+            message.Transaction?.Changes = changes;
     }
+
+    private static HashSet<object> ChangesOf(DbContext db) => db.ChangeTracker.Entries()
+        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not (OutboxMessage or LeaseRow))
+        .Select(entry => entry.Entity).ToHashSet(ReferenceEqualityComparer.Instance);
 
     // Otherwise each search would scan all tracked entities for changes.
     private static T WithoutDetection<T>(DbContext db, Func<T> search)

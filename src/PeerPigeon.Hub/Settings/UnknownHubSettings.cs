@@ -10,13 +10,13 @@ internal static class UnknownHubSettings
     public static readonly KnownSettings Known = new(HubConfig.Reference);
 
     /// <summary>Checks the HOCON of an actor system. A setting outside the hub's section may be a mesh's, unless it resembles the hub's.</summary>
-    public static void Warn(ActorSystem system) => Warn(system, Known.FindUnknown(system.Settings.Config)
-        .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith("peerpigeon.hub.", StringComparison.Ordinal)));
-
-    public static void Warn(ActorSystem system, IEnumerable<UnknownSetting> settings)
+    public static void Warn(ActorSystem system)
     {
         ILoggingAdapter log = Logging.GetLogger(system, typeof(UnknownHubSettings));
-        foreach (UnknownSetting unknown in settings)
-            HubLog.SettingUnknown(log, unknown);
+        foreach (UnknownSetting unknown in Known.FindUnknown(system.Settings.Config))
+        {
+            if (unknown.Suggestion is not null || unknown.Path.StartsWith("peerpigeon.hub.", StringComparison.Ordinal))
+                HubLog.SettingUnknown(log, unknown);
+        }
     }
 }

@@ -17,7 +17,7 @@ internal sealed record MemberProfile(long Run, long Version)
 
     private static readonly JsonFieldNames Names = new(
         "run", "version", "name", "tags", "topics", "handlers", "state", "modes", "problems", "summary", "temporary", "subscribers", "registry",
-        "spreading");
+        "spreading", "durable");
 
     public static ImmutableSortedDictionary<string, string> NoTags { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -29,6 +29,9 @@ internal sealed record MemberProfile(long Run, long Version)
 
     /// <summary>Whether the member has a state directory, and so can receive durable messages.</summary>
     public bool HasState { get; init; }
+
+    /// <summary>For a member without a state directory: whether one of its subscriptions accepts durable messages.</summary>
+    public bool HasDurableSubscription { get; init; }
 
     /// <summary>Whether the member has declared that it is not expected back once it has left.</summary>
     public bool IsTemporary { get; init; }
@@ -75,6 +78,7 @@ internal sealed record MemberProfile(long Run, long Version)
         bool hasState = fields.OptionalBoolean("state") == true;
         bool isSummary = fields.OptionalBoolean("summary") == true;
         bool isTemporary = fields.OptionalBoolean("temporary") == true;
+        bool hasDurableSubscription = fields.OptionalBoolean("durable") == true;
         if (!fields.Done(out _) || (name is not null && Labels.ValidateName(name) is not null) || !tags.All(tag => tag.Contains('=')))
             return false;
         ImmutableSortedDictionary<string, string> pairs =
@@ -86,6 +90,7 @@ internal sealed record MemberProfile(long Run, long Version)
             Name = name,
             Tags = pairs,
             HasState = hasState,
+            HasDurableSubscription = hasDurableSubscription,
             IsTemporary = isTemporary,
             Problems = problems.RemoveAll(code => !code.All(letter => char.IsAsciiLetterLower(letter) || letter == '_')),
             IsSummary = isSummary,
@@ -120,6 +125,8 @@ internal sealed record MemberProfile(long Run, long Version)
         output.Texts("problems"u8, Problems);
         if (HasState)
             output.Boolean("state"u8, true);
+        if (HasDurableSubscription)
+            output.Boolean("durable"u8, true);
         if (IsTemporary)
             output.Boolean("temporary"u8, true);
         output.Close('}');

@@ -60,10 +60,8 @@ internal sealed class DeviceFleet : IDisposable
     public Device Add(bool hasDisk = true, ImmutableArray<string> buckets = default, StandIn? standIn = null)
     {
         buckets = buckets.IsDefault ? [Item.DefaultBucket] : buckets;
-        MeshOptions options = new()
-        {
-            NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, NetworkKey = Key?.ToText(), Buckets = buckets,
-        };
+        MeshOptions options = new() { NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, Buckets = buckets };
+        options.SetSecrets(Key?.ToText());
         Device device = new(World.AddStopped(options)) { Buckets = buckets };
         (device.Peer.HasDisk, device.Peer.StandIn) = (hasDisk, standIn);
         Start(device);

@@ -75,8 +75,7 @@ internal sealed class DocumentEditors
     {
         DocumentUpdate update = await peer.Mesh.Storage.UpdateAsync(
             name, before => new JValue(ValueFor(peer, IsPrivate(before) ? DocumentSpace.Private : DocumentSpace.Shared, edit)));
-        if (!update.IsConflict)
-            Acknowledge(peer, name, update.Document);
+        Acknowledge(peer, name, update.Document);
     }
 
     private async Task DeleteAsync(SimulatedPeer peer, string name)

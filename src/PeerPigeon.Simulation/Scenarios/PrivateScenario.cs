@@ -68,7 +68,7 @@ internal static class PrivateScenario
     }
 
     private static SimulatedPeer Join(ScenarioContext scenario, string network, NetworkKey? key) => scenario.World.Add(
-        new MeshOptions { NetworkName = network, NetworkKey = key?.ToText(), AllowGlobalFallback = false, Unlisted = true },
+        new MeshOptions { NetworkName = network, AllowGlobalFallback = false, Unlisted = true }.SetSecrets(key?.ToText()),
         scenario.RandomDelay(JoinWithin));
 
     private static void Change(ScenarioContext scenario, SimulatedPeer[] members, NetworkKey key)

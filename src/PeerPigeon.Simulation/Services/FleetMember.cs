@@ -22,7 +22,13 @@ internal sealed class FleetMember
     {
         (_scenario, _type, Name) = (scenario, type, name);
         Peer = scenario.AddPeer("fleet", joinWithin, strict: true, configure: options =>
-            (options.Name, options.NodeType, options.Tags[RoleTag], options.NetworkKey, options.StatePath) = (name, type, $"{type}", networkKey, "state"));
+        {
+            options.Name = name;
+            options.NodeType = type;
+            options.Tags[RoleTag] = $"{type}";
+            options.StatePath = "state";
+            options.SetSecrets(networkKey);
+        });
         long rate = type == NodeType.Server ? ServerRate : LeafRate;
         scenario.World.Links.LimitBandwidth(Peer.Id, rate, rate);
         Process = Start();

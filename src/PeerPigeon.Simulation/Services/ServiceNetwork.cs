@@ -16,7 +16,12 @@ internal sealed class ServiceNetwork
         Marker = $"markerOf{name}";
         string? key = isPrivate ? NetworkKey.Create(scenario.Random).ToText() : null;
         Peers = [.. Enumerable.Range(0, size).Select(index => scenario.AddPeer(name, JoinWithin, configure: options =>
-            (options.Name, options.Tags[GroupTag], options.NetworkKey, options.StatePath) = (Label(index), Label(index / GroupSize), key, "state")))];
+        {
+            options.Name = Label(index);
+            options.Tags[GroupTag] = Label(index / GroupSize);
+            options.StatePath = "state";
+            options.SetSecrets(key);
+        }))];
         Services = [.. Peers.Select((peer, index) => new SimulatedService(scenario, checks, this, peer, subscribes: index < Subscribers))];
 
         var clear = new NothingInClear(scenario.World, scenario.Findings, Peers[0].Home);

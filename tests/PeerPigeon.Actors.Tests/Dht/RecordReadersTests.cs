@@ -73,7 +73,7 @@ public sealed class RecordReadersTests : MessagingSpec
     }
 
     private TestPeer Member(string name, string? key = null, NodeType? type = null) =>
-        Add(name, mesh => (mesh.StatePath, mesh.NetworkKey, mesh.NodeType) = (name, key, type ?? mesh.NodeType));
+        Add(name, mesh => (mesh.SetSecrets(key).StatePath, mesh.NodeType) = (name, type ?? mesh.NodeType));
 
     private DhtValue Write(TestPeer writer, TestPeer reader)
     {

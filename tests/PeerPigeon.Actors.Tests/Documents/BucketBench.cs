@@ -19,7 +19,7 @@ public abstract class BucketBench(string settings = "") : DocumentBench(settings
     internal SimulatedPeer Add(NodeType type, params string[] buckets)
     {
         MeshOptions options =
-            new() { NetworkName = "family", AllowGlobalFallback = false, Buckets = buckets, NodeType = type, NetworkKey = Key?.ToText() };
+            new MeshOptions { NetworkName = "family", AllowGlobalFallback = false, Buckets = buckets, NodeType = type }.SetSecrets(Key?.ToText());
         SimulatedPeer peer = World.Add(options, TimeSpan.Zero);
         _options[peer] = options;
         World.Advance(TimeSpan.Zero);

@@ -34,7 +34,7 @@ public abstract class DocumentBench : IDisposable
         SimulatedPeer[] peers =
         [
             .. Enumerable.Range(0, count).Select(_ => World.Add(
-                new() { NetworkName = "family", AllowGlobalFallback = false, NetworkKey = key?.ToText() }, TimeSpan.Zero))
+                new MeshOptions { NetworkName = "family", AllowGlobalFallback = false }.SetSecrets(key?.ToText()), TimeSpan.Zero))
         ];
         World.Advance(Minute);
         return peers;

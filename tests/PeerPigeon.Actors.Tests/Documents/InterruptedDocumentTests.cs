@@ -38,10 +38,10 @@ public sealed class InterruptedDocumentTests : DocumentBench
     public void Stalled_incomplete_version_does_not_block_writes()
     {
         SimulatedPeer[] peers = Interrupted();
-        Assert.True(Append(peers[1]).IsConflict);      // it may still come
+        Assert.Equal(MeshErrors.Conflict, Refused(() => Append(peers[1])));      // it may still come
 
         World.Advance(5 * Minute);
-        Assert.False(Append(peers[1]).IsConflict);
+        Append(peers[1]);
         peers[0].Join();
         World.Advance(2 * Minute);
 

@@ -87,7 +87,7 @@ public sealed class SharedValueTests : IDisposable
         {
             mesh.NetworkName = "shop";
             mesh.AllowGlobalFallback = false;
-            mesh.NetworkKey = key?.ToText();
+            mesh.SetSecrets(key?.ToText());
         }))];
         _world.WaitUntil(() => peers.All(peer => peer.Mesh.GetMembers().Members.Length == count - 1));
         return peers;

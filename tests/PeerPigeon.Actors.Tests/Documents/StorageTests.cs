@@ -72,7 +72,7 @@ public sealed class StorageTests : IDisposable
     }
 
     [Fact]
-    public void Concurrent_update_is_a_conflict_and_a_name_is_free_again_after_a_deletion()
+    public void Overtaken_update_runs_again_and_a_name_is_free_again_after_a_deletion()
     {
         (TestPeer anna, _) = Pair();
         IMeshStorage storage = anna.Mesh.Storage;
@@ -84,9 +84,9 @@ public sealed class StorageTests : IDisposable
             await storage.StoreAsync("count", 10, new() { Space = DocumentSpace.Shared });
             return await update;
         });
-        Assert.Equal((true, 10), (slow.IsConflict, (int)slow.Document!.Value));
+        Assert.Equal((false, 11), (slow.IsConflict, (int)slow.Document!.Value));
         DocumentUpdate again = _world.Run(() => storage.UpdateAsync("count", value => (int)value! + 1));
-        Assert.Equal((false, 11), (again.IsConflict, (int)again.Document!.Value));
+        Assert.Equal((false, 12), (again.IsConflict, (int)again.Document!.Value));
 
         Assert.Equal(MeshErrors.Conflict, Refused(() => _world.Run(() => storage.DeleteAsync("count", new() { IfVersion = slow.Document.Version }))));
         Assert.True(_world.Run(() => storage.DeleteAsync("count")));

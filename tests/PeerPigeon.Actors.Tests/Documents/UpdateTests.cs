@@ -31,6 +31,48 @@ public sealed class UpdateTests : DocumentBench
         Assert.Equal(11 + secondAmount, Increase(peers[0], 10).Document!.GetValue<int>());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Each_update_of_forty_offline_members_is_kept(bool exists)
+    {
+        SimulatedPeer[] peers = Members(40);
+        if (exists)
+            Store(peers[0], "total", 0);
+        World.Advance(Minute);
+
+        Apart(peers, () => Array.ForEach(peers, peer => Increase(peer, 1)));
+        World.Advance(5 * Minute);
+
+        Assert.All(peers, peer => Assert.Equal(39, Run(() => peer.Mesh.Storage.GetAsync("total"))!.Conflicts.Length));
+    }
+
+    [Fact]
+    public void Concurrent_updates_of_one_peer_are_all_applied()
+    {
+        IMeshStorage storage = Add().Mesh.Storage;
+
+        Run(() => Task.WhenAll(Enumerable.Range(0, 300).Select(_ => storage.UpdateAsync<int?>("total", total => (total ?? 0) + 1))));
+
+        Assert.Equal(300, Run(() => storage.GetAsync<int>("total")));
+    }
+
+    [Fact]
+    public void Update_honours_its_space_and_version_and_keeps_the_expiry()
+    {
+        IMeshStorage storage = Add().Mesh.Storage;
+        Document shared = Run(() => storage.StoreAsync("total", 1, new() { Space = DocumentSpace.Shared, TimeToLive = Day }));
+
+        DocumentUpdate updated = Run(() => storage.UpdateAsync<int>("total", total => total + 1));
+        DocumentUpdate stale = Run(() => storage.UpdateAsync<int>("total", total => total + 1, new() { IfVersion = shared.Version }));
+        DocumentUpdate own = Run(() => storage.UpdateAsync<int?>("total", total => total ?? 100, new() { Space = DocumentSpace.Private }));
+
+        Assert.Equal(shared.Expires, updated.Document!.Expires);
+        Assert.True(stale.IsConflict);
+        Assert.Equal((DocumentSpace.Private, 100), (own.Document!.Space, own.Document.GetValue<int>()));
+        Assert.Equal(2, Run(() => storage.GetAsync("total", new() { Space = DocumentSpace.Shared }))!.GetValue<int>());
+    }
+
     [Fact]
     public void Typed_update_keeps_unknown_fields_at_every_depth()
     {

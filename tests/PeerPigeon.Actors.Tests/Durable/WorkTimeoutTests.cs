@@ -2,8 +2,8 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A program of version 0.4.0, whose work takes longer than its <c>WorkTimeout</c>.</summary>
-public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? toCancel) : DurableSpec(settings)
+/// <summary>Work that takes longer than its <c>WorkTimeout</c>.</summary>
+public sealed class WorkTimeoutTests : DurableSpec
 {
     [Theory]
     [InlineData(true, false)]
@@ -12,7 +12,7 @@ public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? to
     public void Without_cancellation_the_message_is_done_once(bool isWork, bool isStrict)
     {
         List<int> started = Serve(Edge, seconds: 45);
-        EnqueuedMessage sent = Enqueue(1, to: isWork ? To.Any : To.Name("edge"), options: Limit(30, toFinish) with { StrictOrder = isStrict });
+        EnqueuedMessage sent = Enqueue(1, to: isWork ? To.Any : To.Name("edge"), options: Limit(30, cancels: false) with { StrictOrder = isStrict });
 
         Pass(60);
 
@@ -24,7 +24,7 @@ public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? to
     public void Without_cancellation_another_worker_still_takes_over()
     {
         List<int> first = Serve(Edge, seconds: 3000);
-        EnqueuedMessage sent = Enqueue(1, to: To.Any, options: Limit(30, toFinish));
+        EnqueuedMessage sent = Enqueue(1, to: To.Any, options: Limit(30, cancels: false));
         World.WaitUntil(() => first.Count > 0);
         Serve(Carrier);
 
@@ -41,7 +41,7 @@ public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? to
         Serve(Edge, seconds: 1.5 * seconds);
         Serve(Carrier, seconds: 1.5 * seconds);
         TestPeer reporter = isWork ? Office : Edge;
-        EnqueuedMessage sent = Enqueue(1, to: isWork ? To.Any : To.Name("edge"), options: Limit(seconds, toCancel));
+        EnqueuedMessage sent = Enqueue(1, to: isWork ? To.Any : To.Name("edge"), options: Limit(seconds, cancels: null));
 
         Pass((2 * seconds) + 15);
         Assert.Empty(WarningsOf(reporter));
@@ -56,9 +56,3 @@ public abstract class WorkTimeoutTests(string settings, bool? toFinish, bool? to
     private static CallOptions Limit(int seconds, bool? cancels) =>
         new() { WorkTimeout = TimeSpan.FromSeconds(seconds), CancelOnWorkTimeout = cancels };
 }
-
-[Trait("Tier", "Commit")]
-public sealed class DefaultWorkTimeoutTests() : WorkTimeoutTests("", toFinish: false, toCancel: null);
-
-public sealed class ReassigningWorkTimeoutTests()
-    : WorkTimeoutTests("peerpigeon.storage.cancel-on-work-timeout = off", toFinish: null, toCancel: true);

@@ -106,12 +106,23 @@ public sealed class HostConfigurationTests
     }
 
     [Fact]
+    public async Task Unknown_key_of_the_hub_stops_the_start()
+    {
+        IConfiguration configuration = Configuration("""{ "PeerPigeon": { "Hub": { "Token": "secret" } } }""");
+
+        ValidationException error =
+            await Assert.ThrowsAsync<ValidationException>(() => WarnedHost.StartAsync(akka => akka.WithPeerPigeonHub(configuration)));
+
+        Assert.StartsWith("there is no setting PeerPigeon:Hub:Token;", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Unknown_keys_are_reported_by_their_configuration_path()
     {
         IConfiguration configuration = Configuration(
             """
             { "PeerPigeon": {
-              "HubTokn": "secret", "Fallback": { "Dealy": "2 s", "Drain": { "Seconds": 1 } }, "Outbox": "off", "Hub": { "Limits": { "Conections": 5 } }
+              "HubTokn": "secret", "Fallback": { "Dealy": "2 s", "Drain": { "Seconds": 1 } }, "Outbox": "off", "Hub": { "Limits": { "Connections": 5 } }
             } }
             """);
 
@@ -123,7 +134,6 @@ public sealed class HostConfigurationTests
                 "1007: Configuration: there is no setting PeerPigeon:Fallback:Drain:Seconds, so it is ignored; docs/reference/settings.md lists them all",
                 "1007: Configuration: there is no setting PeerPigeon:HubTokn, so it is ignored; did you mean PeerPigeon:HubToken?",
                 "1007: Configuration: there is no setting PeerPigeon:Outbox, so it is ignored; docs/reference/settings.md lists them all",
-                "2007: Configuration: there is no setting PeerPigeon:Hub:Limits:Conections, so it is ignored; did you mean PeerPigeon:Hub:Limits:Connections?",
             ],
             host.Warnings.Order(StringComparer.Ordinal));
     }

@@ -43,6 +43,41 @@ public sealed class MissingOptionTests : IDisposable
         void Run(MeshOptions options) => _world.Run(async () => await (await rooms.OpenAsync("payroll", options)).DisposeAsync());
     }
 
+    [Theory]
+    [InlineData(nameof(MeshOptions.NetworkKey))]
+    [InlineData(nameof(MeshOptions.NetworkSecret))]
+    [InlineData(nameof(MeshOptions.Invitation))]
+    public void Null_secret_is_refused_without_a_state_directory(string option)
+    {
+        MeshRegistry rooms = _world.AddService().Registry;
+        MeshOptions tenant = new();
+        SetNull(tenant);
+
+        AssertRefused($"{option} is null", () => _world.Run(() => rooms.OpenAsync("acme", tenant)));
+        AssertRefused($"{option} is null", () => _world.AddPeer(mesh =>
+        {
+            mesh.NetworkName = "acme";
+            SetNull(mesh);
+        }));
+
+        void SetNull(MeshOptions options) => typeof(MeshOptions).GetProperty(option)!.SetValue(options, null);
+    }
+
+    [Fact]
+    public void Peer_without_state_reports_nothing_as_absent_until_it_has_reached_its_hub()
+    {
+        _world.Hub.Crash();
+        IPeerPigeonMesh replica = _world.AddPeer(mesh => mesh.NetworkName = "team").Mesh;
+        _world.Advance(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(MeshErrors.Busy, Assert.Throws<MeshException>(() => _world.Run(() => replica.Storage.GetAsync("prices"))).Code);
+        Assert.Equal(MeshErrors.Busy, Assert.Throws<MeshException>(() => _world.Run(() => replica.Dht.GetAsync("prices"))).Code);
+
+        _world.Hub.Start();
+        _world.Advance(TimeSpan.FromMinutes(2));
+        Assert.Null(_world.Run(() => replica.Storage.GetAsync("prices")));
+    }
+
     [Fact]
     public void Protection_survives_the_preferences_file()
     {

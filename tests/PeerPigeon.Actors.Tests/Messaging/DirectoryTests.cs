@@ -12,9 +12,9 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
     {
         string key = NetworkKey.Create(new Random(1)).ToText();
         for (var i = 0; i < 30; i++)
-            Serve(Add($"edge-{i}", mesh => mesh.NetworkKey = key));
+            Serve(Add($"edge-{i}", mesh => mesh.SetSecrets(key)));
         Pass(40);
-        TestPeer office = Add("office", mesh => mesh.NetworkKey = key);
+        TestPeer office = Add("office", mesh => mesh.SetSecrets(key));
 
         Assert.Equal(30, AskAll(office, To.Tag("role", "edge")).Select(reply => reply.Value).Distinct().Count());
         Assert.Equal(World.Peers[17].Id, World.Run(() => office.Mesh.ResolveAsync(To.Name("edge-17"))));

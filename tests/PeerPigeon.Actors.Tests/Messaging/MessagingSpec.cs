@@ -31,7 +31,7 @@ public abstract class MessagingSpec(string settings = "", ulong seed = 52) : IDi
     protected List<TopicMessage<T>> Subscribe<T>(TestPeer peer, string topic, ReceiveOptions? options = null, double secondsEach = 0)
     {
         List<TopicMessage<T>> received = [];
-        options = (options ?? ReceiveOptions.Default) with { AcceptDurable = true };
+        options = (options ?? ReceiveOptions.Default) with { AcceptDurable = options?.AcceptDurable ?? true };
         _ = World.Begin(async () =>
         {
             await foreach (TopicMessage<T> message in peer.Mesh.SubscribeAsync<T>(topic, options))

@@ -173,7 +173,7 @@ public sealed class NewcomerTests : IDisposable
     {
         mesh.NetworkName = "family";
         mesh.AllowGlobalFallback = allowFallback && _key is null;
-        mesh.NetworkKey = _key;
+        mesh.SetSecrets(_key);
         mesh.SignalingUrl = hub.Address;
         mesh.SignalingUrls = [.. others.Select(other => other.Address)];
     });

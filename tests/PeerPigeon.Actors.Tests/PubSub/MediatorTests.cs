@@ -154,6 +154,20 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Equal(2, _received.Count);
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void Job_that_outlasts_the_redelivery_time_gets_its_receipt(bool blocksMailbox, int runs)
+    {
+        IActorRef actor = World.System.ActorOf(Props.Create(() => new Slow(World.Time, blocksMailbox, _received)));
+        Call<SubscribeAck>(_edge, new Serve<int>("print", actor));
+        EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Any, "print", 1, TimeSpan.FromHours(1)));
+        Pass(110);
+
+        Assert.Equal(QueueState.Handled, World.Run(() => _office.Mesh.Queue.GetAsync(sent.MessageId)).State);
+        Assert.Equal(runs, _received.Count);
+    }
+
     [Theory, InlineData("serve"), InlineData("subscribe"), InlineData("pool")]
     public void Slow_actor_can_postpone_and_then_reject_a_durable_message(string kind)
     {
@@ -371,6 +385,18 @@ public sealed class MediatorTests : MessagingSpec
         {
             await gate;
             received.Add(message);
+        });
+    }
+
+    private sealed class Slow : ReceiveActor
+    {
+        public Slow(TimeProvider time, bool blocksMailbox, List<object> received) => ReceiveAsync<TopicMessage<int>>(async message =>
+        {
+            TimeSpan duration = TimeSpan.FromSeconds(100);
+            received.Add(message);
+            Context.System.Scheduler.ScheduleTellOnce(duration, Sender, "done", Self);
+            if (blocksMailbox)
+                await Task.Delay(duration, time);
         });
     }
 }

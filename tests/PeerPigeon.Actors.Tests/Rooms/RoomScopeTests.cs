@@ -120,6 +120,16 @@ public sealed class RoomScopeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Singleton_with_the_default_mesh_stops_a_host_that_lists_rooms()
+    {
+        using IHost host = BuildWithDefaultMesh(services => services.AddMeshRooms<NoRooms>().AddSingleton<Auditor>().AddSingleton<Notifier>());
+
+        InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("depends on the singleton Notifier", error.Message);
+    }
+
+    [Fact]
     public async Task Handler_of_a_declared_mesh_that_takes_a_handle_stops_the_start()
     {
         using IHost host = BuildWithDefaultMesh(services => services.AddMeshHandler("who", (TopicMessage<int> _, MeshHandle room) => room.Name));
@@ -149,5 +159,13 @@ public sealed class RoomScopeTests : IAsyncLifetime
     private sealed record Ledger(MeshHandle Room)
     {
         public static Ledger Create(IServiceProvider scope) => new(scope.GetRequiredService<MeshHandle>());
+    }
+
+    private sealed class NoRooms : IRoomSource
+    {
+        public Task<IReadOnlyDictionary<string, MeshOptions>> ListAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<IReadOnlyDictionary<string, MeshOptions>>(new Dictionary<string, MeshOptions>());
+
+        public Task SetUpAsync(MeshHandle room, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

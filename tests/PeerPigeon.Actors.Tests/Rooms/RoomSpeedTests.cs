@@ -80,7 +80,8 @@ public sealed class RoomSpeedTests : MessagingSpec
     private MeshHandle Open(NodeType type = NodeType.Member, Action<MeshHandle>? setUp = null)
     {
         MeshRegistry registry = World.AddService().Registry;
-        MeshOptions options = new() { NetworkName = "fleet", NetworkKey = _key, NodeType = type, AllowGlobalFallback = false };
+        MeshOptions options = new() { NetworkName = "fleet", NodeType = type, AllowGlobalFallback = false };
+        options.SetSecrets(_key);
         return World.Run(() => registry.OpenAsync("room", options, room => setUp?.Invoke(room)));
     }
 

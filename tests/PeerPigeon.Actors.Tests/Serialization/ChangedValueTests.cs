@@ -25,6 +25,10 @@ public sealed class ChangedValueTests
     });
 
     [Fact]
+    public void Private_field_that_only_the_other_library_includes_is_refused() => Assert.All(Both, serializer =>
+        Assert.Contains("would not be sent", Assert.ThrowsAny<Exception>(() => serializer.Serialize(new Purse())).Message, StringComparison.Ordinal));
+
+    [Fact]
     public void Nullable_parameter_may_be_missing_and_any_may_be_null() => Assert.All(Both, serializer =>
     {
         Assert.Equal(new Sale("7", 999, null), Read<Sale>("""{"receipt":"7","cents":999,"Added":1}""", serializer));
@@ -230,5 +234,16 @@ public sealed class ChangedValueTests
 
         [Stj.JsonIgnore, Newtonsoft.Json.JsonIgnore]
         public string? Note { get; set; }
+    }
+
+    private sealed class Purse
+    {
+        [Stj.JsonInclude]
+        internal int Coins { get; set; }
+
+        [Newtonsoft.Json.JsonProperty]
+        internal int Notes { get; set; }
+
+        public string Owner { get; set; } = "ann";
     }
 }

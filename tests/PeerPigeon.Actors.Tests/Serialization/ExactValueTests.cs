@@ -106,7 +106,7 @@ public sealed class ExactValueTests : IDisposable
             mesh.NetworkName = "bank";
             mesh.StatePath = "disk";
             mesh.AllowGlobalFallback = false;
-            mesh.NetworkKey = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
+            mesh.SetSecrets(isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null);
         }).Mesh)];
         _world.WaitUntil(() => pair.All(mesh => mesh.GetMembers().Members.Length == 1));
         return (pair[0], pair[1]);

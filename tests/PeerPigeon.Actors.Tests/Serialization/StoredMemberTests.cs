@@ -87,7 +87,7 @@ public sealed class StoredMemberTests : SerializationSpec
     public void Encrypted_record_keeps_the_member(bool isFrozen)
     {
         string key = NetworkKey.Create(new Random(1)).ToText();
-        IPeerPigeonMesh ann = Add("ann", mesh => mesh.NetworkKey = key).Mesh, ben = Add("ben", mesh => mesh.NetworkKey = key).Mesh;
+        IPeerPigeonMesh ann = Add("ann", mesh => mesh.SetSecrets(key)).Mesh, ben = Add("ben", mesh => mesh.SetSecrets(key)).Mesh;
         Pass(5);
         DhtPutOptions options = isFrozen ? new() { Space = RecordSpace.Frozen } : new() { Owned = true, Readers = [ben.PeerId] };
         World.Run(() => ann.Dht.PutAsync("account", new { Logins = 2, PinHash = isFrozen ? "secret" : "old" }, options));

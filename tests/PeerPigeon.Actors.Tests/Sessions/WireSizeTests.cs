@@ -59,8 +59,8 @@ public sealed class WireSizeTests
         public Line(bool isPrivate, bool compresses = true) : base($"peerpigeon.messaging.compression = {(compresses ? "on" : "off")}")
         {
             string? key = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
-            _office = Add("office", mesh => (mesh.NetworkKey, mesh.StatePath) = (key, "office"));
-            _shop = Add("shop", mesh => (mesh.NetworkKey, mesh.StatePath) = (key, "shop"));
+            _office = Add("office", mesh => mesh.SetSecrets(key).StatePath = "office");
+            _shop = Add("shop", mesh => mesh.SetSecrets(key).StatePath = "shop");
             Pass(60);
         }
 

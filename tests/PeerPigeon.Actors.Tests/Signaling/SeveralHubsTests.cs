@@ -98,7 +98,7 @@ public sealed class SeveralHubsTests : IDisposable
         {
             mesh.NetworkName = "family";
             mesh.AllowGlobalFallback = false;
-            mesh.NetworkKey = key;
+            mesh.SetSecrets(key);
         }))];
         _world.WaitUntil(() => Array.TrueForAll(peers, peer => peer.Mesh.GetMembers().Members.Length == 11));
         _world.Hub.Crash();

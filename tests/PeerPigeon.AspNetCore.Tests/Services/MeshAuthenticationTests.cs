@@ -100,7 +100,7 @@ public sealed class MeshAuthenticationTests : IAsyncLifetime
     {
         string? key = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
         void Join(MeshOptions mesh) =>
-            (mesh.NetworkName, mesh.NetworkKey, mesh.AllowGlobalFallback, mesh.SignalingUrl) = ("team", key, false, new(_hub.Urls[0]));
+            (mesh.SetSecrets(key).NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl) = ("team", false, new(_hub.Urls[0]));
         _host = await new HostBuilder()
             .ConfigureServices(services => services.AddRouting().AddAkka("test", akka => akka
                 .AddHocon(HoconConfig.Parse("peerpigeon.links = [direct], akka.loglevel = OFF"), HoconAddMode.Prepend)

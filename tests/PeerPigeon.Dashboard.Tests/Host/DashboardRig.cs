@@ -61,7 +61,9 @@ internal sealed class DashboardRig : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
         {
-            (mesh.NetworkName, mesh.NetworkKey, mesh.StatePath) = (network, key, statePath);
+            (mesh.NetworkName, mesh.StatePath) = (network, statePath);
+            if (key is not null)
+                mesh.NetworkKey = key;
             mesh.RequireManagedNetwork = statePath is not null && File.Exists(Path.Combine(statePath, "network.json"));
             mesh.SignalingUrl = SocketOf(hub.Urls[0]);
         }));
@@ -85,7 +87,9 @@ internal sealed class DashboardRig : IAsyncDisposable
     /// <summary>Starts another peer and joins it to a network.</summary>
     public Task<JoinedPeer> JoinAsync(string network, bool isUnlisted = false, string? key = null, string? name = null) => JoinAsync(mesh =>
     {
-        (mesh.NetworkName, mesh.Unlisted, mesh.NetworkKey) = (network, isUnlisted, key);
+        (mesh.NetworkName, mesh.Unlisted) = (network, isUnlisted);
+        if (key is not null)
+            mesh.NetworkKey = key;
         if (name is not null)
             (mesh.Name, mesh.Tags["role"]) = (name, "player");
         mesh.SignalingUrl = SocketOf(HubUrl);

@@ -64,7 +64,7 @@ public sealed class ListedRoomTests(Postgres postgres) : RoomSpec(postgres)
 
     private Tenant List(Tenant tenant)
     {
-        _tenants.Rooms[tenant.Name] = new MeshOptions { NetworkKey = tenant.Key, AllowGlobalFallback = false };
+        _tenants.Rooms[tenant.Name] = tenant.Key is null ? new MeshOptions() : new MeshOptions { NetworkKey = tenant.Key };
         return tenant;
     }
 

@@ -78,8 +78,10 @@ public sealed class Backend(TestMachine machine, Func<string, Database> database
     {
         MeshOptions options = new()
         {
-            NetworkName = tenant.Network, NetworkKey = tenant.Key, AllowGlobalFallback = tenant.MayFallBack, AutoConnect = connects,
+            NetworkName = tenant.Network, AllowGlobalFallback = tenant.MayFallBack, AutoConnect = connects,
         };
+        if (tenant.Key is not null)
+            options.NetworkKey = tenant.Key;
         return Rooms.OpenAsync(tenant.Name, options, room => room.AddHandler("orders", BookAsync));
     }
 

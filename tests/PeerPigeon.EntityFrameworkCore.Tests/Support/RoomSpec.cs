@@ -44,7 +44,8 @@ public abstract class RoomSpec(Postgres postgres) : DatabaseSpec(postgres)
         Site till = AddSite($"till-{World.Machines.Count}", await NewDatabaseAsync());
         till.Machine.Settings["PeerPigeon:Name"] = "till";
         till.Machine.Settings["PeerPigeon:NetworkName"] = tenant.Network;
-        till.Machine.Settings["PeerPigeon:NetworkKey"] = tenant.Key;
+        if (tenant.Key is not null)
+            till.Machine.Settings["PeerPigeon:NetworkKey"] = tenant.Key;
         till.Machine.Settings["PeerPigeon:AllowGlobalFallback"] = $"{tenant.MayFallBack}";
         await till.StartAsync();
         return till;

@@ -55,7 +55,16 @@ public sealed class Site(TestMachine machine, Database database)
             })
             .AddMeshHandler("sales.*", BookAsync)
             .AddHealthChecks().AddMeshOutbox<Store>();
-        await builder.Build().StartAsync();
+        IHost host = builder.Build();
+        try
+        {
+            await host.StartAsync();
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Saves one message for each number, in one transaction.</summary>

@@ -120,7 +120,8 @@ public sealed class ThreatModelTests : IDisposable
         world.Observers.Add(_wire);
         SimulatedHub hub = world.AddLegacyHub("legacy");
         world.AddLegacyPeer(NetworkName.Global, TimeSpan.Zero, hub);
-        SimulatedPeer away = world.Add(new() { NetworkName = Family, NetworkSecret = secret, AllowGlobalFallback = true }, TimeSpan.Zero, hub);
+        SimulatedPeer away = world.Add(
+            new MeshOptions { NetworkName = Family, AllowGlobalFallback = true }.SetSecrets(key: null, secret), TimeSpan.Zero, hub);
 
         world.Advance(2 * ScenarioContext.RecoveryTime);
 
@@ -144,7 +145,7 @@ public sealed class ThreatModelTests : IDisposable
         SimulatedPeer[] members =
         [
             .. Enumerable.Range(0, count).Select(i => _world.Add(
-                new() { NetworkName = Family, NetworkKey = isPrivate ? _key.ToText() : null, AllowGlobalFallback = false },
+                new MeshOptions { NetworkName = Family, AllowGlobalFallback = false }.SetSecrets(isPrivate ? _key.ToText() : null),
                 TimeSpan.FromSeconds(i),
                 hub)),
         ];

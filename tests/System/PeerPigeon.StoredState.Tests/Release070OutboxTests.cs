@@ -374,7 +374,9 @@ public sealed class Release070OutboxTests() : SampleTests("0.7.0/outboxes")
     {
         public Task<IReadOnlyDictionary<string, MeshOptions>> ListAsync(CancellationToken cancellationToken) =>
             Task.FromResult<IReadOnlyDictionary<string, MeshOptions>>(
-                rooms.ToDictionary(room => room.Key, room => new MeshOptions { AllowGlobalFallback = false, NetworkKey = room.Value }));
+                rooms.ToDictionary(room => room.Key, room => OptionsOf(room.Value)));
+
+        private static MeshOptions OptionsOf(string? key) => key is null ? new() : new() { NetworkKey = key };
 
         public Task SetUpAsync(MeshHandle room, CancellationToken cancellationToken)
         {

@@ -103,7 +103,7 @@ public sealed record CallOptions
 
     /// <summary>
     /// Whether <see cref="WorkTimeout"/> cancels the handler. If false, work is only assigned again, and the first run that succeeds completes it.
-    /// The default is the sender's setting <c>storage.cancel-on-work-timeout</c>, which is on.
+    /// The default is true. It needs a <see cref="WorkTimeout"/>.
     /// </summary>
     public bool? CancelOnWorkTimeout { get; init; }
 

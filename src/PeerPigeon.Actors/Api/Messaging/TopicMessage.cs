@@ -41,7 +41,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     public int Attempt { get; init; }
 
     /// <summary>For a durable message, the sender's <see cref="CallOptions.DeduplicationKey"/>, which is unique only for that sender.</summary>
-    /// <remarks>It is null if the sender gave none, runs version 0.4.0 or earlier, or left no room for it within the limits of headers.</remarks>
+    /// <remarks>It is null if the sender gave none.</remarks>
     public string? DeduplicationKey { get; init; }
 
     /// <summary>For a durable message, when it was first enqueued or saved in a database's outbox, on the sender's clock; otherwise null.</summary>

@@ -28,9 +28,10 @@ public sealed partial class MeshPubSub
     public sealed record Serve<TRequest>(string Topic, IActorRef Handler, ReceiveOptions? Options = null) : IRegistration
     {
         /// <summary>
-        /// How long the actor may take to reply to a durable message, which is then delivered again. An actor that throws never replies. The default
-        /// is one minute.
+        /// How long the reply to a durable message may take after the actor has processed it. The message is then delivered again, because an actor
+        /// that throws never replies. The default is one minute.
         /// </summary>
+        /// <remarks>Time in the mailbox and in the actor's receive method does not count, and a late reply still completes the message.</remarks>
         public TimeSpan RedeliverAfter
         {
             get;
@@ -43,8 +44,9 @@ public sealed partial class MeshPubSub
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop)
         {
+            DurableReplies replies = new(mailbox, RedeliverAfter);
             IAsyncDisposable handler = mesh.Handle<TRequest, object>(
-                Topic, (_, request, cancel) => mailbox.AskAsync(request, request.MessageId is null ? null : RedeliverAfter, cancel),
+                Topic, (_, request, cancel) => request.MessageId is null ? mailbox.AskAsync(request, cancel) : replies.AskAsync(request, cancel),
                 (Options ?? ReceiveOptions.Default) with { StartsInline = true });
             stop.UnsafeRegister(state => _ = handler.DisposeAsync().AsTask(), null);
             return Task.CompletedTask;

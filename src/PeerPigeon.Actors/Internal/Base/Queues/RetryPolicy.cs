@@ -10,7 +10,7 @@ internal static class RetryPolicy
     public const int RetryShareDivisor = 4;
 
     public const string TimeLimitRemedy = "raise WorkTimeout at the sender, or set CallOptions.CancelOnWorkTimeout = false "
-        + "(peerpigeon.storage.cancel-on-work-timeout) to let the receiver finish; then cancel the message and enqueue it again";
+        + "to let the receiver finish; then cancel the message and enqueue it again";
 
     private const string TimeLimitSuffix = " s (WorkTimeout)";
 

@@ -32,6 +32,21 @@ internal static class ForeignAttributes
         return null;
     }
 
+    /// <summary>Why a value of this type would lose data: only the other library includes a member that is not public. Null if it would not.</summary>
+    public static string? FindLoss(Type type, JsonLibrary used)
+    {
+        string include = used == JsonLibrary.Newtonsoft ? nameof(JsonIncludeAttribute) : nameof(Newtonsoft.Json.JsonPropertyAttribute);
+        MemberInfo? lost = Targets(type).FirstOrDefault(member =>
+            used.ObeysOtherIgnore
+            && member is FieldInfo { IsPublic: false } or PropertyInfo { GetMethod.IsPublic: false }
+            && NamesOn(member, used.Other).Contains(include, StringComparer.Ordinal)
+            && !NamesOn(member, used).Any());
+        return lost is null
+            ? null
+            : $"{type.Name}.{lost.Name} would not be sent, because only {used.Other.Name} includes it; add the attribute of {used.Name}, "
+                + "or set MeshOptions.Serializer";
+    }
+
     /// <summary>The names of the public members for which <see cref="IsOmitted"/> holds.</summary>
     public static string[] FindOmitted(Type type, JsonLibrary used) =>
     [

@@ -186,6 +186,8 @@ internal sealed class PayloadContracts : DefaultContractResolver, IJsonContracts
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
         if (ProtobufMessages.CheckFor(type) is { } requireIntact)
             contract.OnSerializingCallbacks.Add((message, _) => requireIntact(message, PayloadSerializer.NewtonsoftJson));
+        if (ForeignAttributes.FindLoss(type, JsonLibrary.Newtonsoft) is { } loss)
+            contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(loss));
         if (ForeignAttributes.HasAny(type, JsonLibrary.Newtonsoft))
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
     }

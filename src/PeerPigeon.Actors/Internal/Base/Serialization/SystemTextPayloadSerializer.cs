@@ -143,6 +143,8 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer, IJsonCont
 
         if (ProtobufMessages.CheckFor(type) is { } requireIntact)
             contract.OnSerializing += message => requireIntact(message, this);
+        if (ForeignAttributes.FindLoss(type, Library) is { } omission)
+            contract.OnSerializing += _ => throw new NotSupportedException(omission);
         if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
     }

@@ -23,9 +23,6 @@ internal sealed record DurableSettings
     /// <summary>The number of waiting durable messages that are indexed in memory, for each of: outgoing, incoming and in custody.</summary>
     public required int QueueWindow { get; init; }
 
-    /// <summary>Whether the time limit of a durable message cancels its handler, unless the call says otherwise.</summary>
-    public required bool CancelOnWorkTimeout { get; init; }
-
     /// <summary>How long a due message may wait for a member that is present before that is a problem; zero for no limit.</summary>
     public required TimeSpan StallAfter { get; init; }
 
@@ -36,7 +33,6 @@ internal sealed record DurableSettings
         QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
         ForgetAbsentAfter = read.Days("storage.forget-absent-after", 0, 36_500),
         QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
-        CancelOnWorkTimeout = read.Switch("storage.cancel-on-work-timeout"),
         StallAfter = read.TimeOrZero("storage.queue-stall-after"),
     };
 }

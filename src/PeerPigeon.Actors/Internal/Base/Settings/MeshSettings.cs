@@ -51,6 +51,9 @@ public sealed record MeshSettings(
     /// <inheritdoc cref="MeshOptions.IsTemporary" />
     internal bool IsTemporary { get; init; }
 
+    /// <summary>Whether the state directory vanishes with this peer. A shared state path passes to another replica instead.</summary>
+    internal bool IsStateTemporary { get; init; }
+
     /// <summary>The settings of LAN discovery; null if it is off.</summary>
     internal LanSettings? Lan { get; init; }
 
@@ -171,6 +174,7 @@ public sealed record MeshSettings(
             MaxMeteredRooms = read.Count("metrics.max-rooms", 0, 100_000),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
             IsTemporary = options.IsTemporary,
+            IsStateTemporary = options is { IsTemporary: true, HasSharedStatePath: false, IsManaged: false },
             Lan = LanSettings.Read(read, options),
             Stream = StreamSettings.Read(read),
             Scoring = ScoringSettings.Read(read),

@@ -33,7 +33,13 @@ internal static class ApplicableOptions
         const string Call = "a durable message";
         CheckRequestOptions(options, Call);
         RefuseIf(options.InGlobal, "CallOptions.InGlobal", Call, "publications and requests");
+        RefuseIf(
+            options is { CancelOnWorkTimeout: true, TimeLimit: null }, "CallOptions.CancelOnWorkTimeout", "a message without a time limit",
+            "messages with a WorkTimeout");
     }
+
+    public static void CheckRecord(bool homeOnly, bool inGlobal) =>
+        RefuseIf(homeOnly && inGlobal, "InGlobal", "a record with HomeOnly", "records that may be in the global network");
 
     public static void CheckBroadcast(SendOptions? options) =>
         RefuseIf(options is { AllowLegacyEncryption: true }, "SendOptions.AllowLegacyEncryption", "a broadcast", "direct messages");

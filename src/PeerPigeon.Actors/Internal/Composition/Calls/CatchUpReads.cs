@@ -46,6 +46,20 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
         }
     }
 
+    /// <summary>Call it when a read has found nothing. A peer that is cut off relies on its own copy, unless it has never had one.</summary>
+    /// <exception cref="MeshException">The peer has started without stored data, and has not reached its network since.</exception>
+    public static void RequireOwnCopy(MeshView view, CatchUpState state)
+    {
+        bool hasLooked = state is CatchUpState.Compared or CatchUpState.Alone;
+        bool startsEmpty = view.Endpoints.Context?.Mesh is { HasState: false } or { Settings.IsStateTemporary: true };
+        if (startsEmpty && !hasLooked && view.IsCutOff)
+        {
+            throw new MeshException(
+                MeshErrors.Busy,
+                "nothing was found, but this peer has started without stored data and cannot reach its hub; read again when it is connected");
+        }
+    }
+
     private async Task<T> ReadOrWaitAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
     {
         StorageCalls home = storage.InCurrentNetwork();
@@ -57,6 +71,8 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
             Finding finding = judge(result);
             if (finding == Finding.Nothing && MayHaveRefusedIt)
                 throw ShortOfMemory();
+            if (finding == Finding.Nothing)
+                RequireOwnCopy(view, storage.CatchUp);
             bool mayBeIncomplete = finding != Finding.Complete && (wasPending || IsPending);
             if (!mayBeIncomplete || !MayWait(finding))
                 return result;

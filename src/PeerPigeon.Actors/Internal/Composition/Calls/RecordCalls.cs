@@ -52,6 +52,8 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         DhtProtocol.Got got = await CallSpans.TraceAsync("peerpigeon.dht.get", view, () => calls.PublishAsync<DhtProtocol.Got>(
             target.Use(new DhtProtocol.Get(name, options) { IsJoining = IsJoining }), cancellationToken),
             static got => got.Record is null ? "nothing" : "found");
+        if (got.Record is null && view.Documents.Find(BucketName.DefaultId) is { } documents)
+            CatchUpReads.RequireOwnCopy(view, documents.CatchUp);
         return DhtValue.From(got.Record) is { } found ? Open(found, key, hidden) : null;
     }
 
@@ -187,6 +189,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
 
     private Target TargetOf(string key, bool homeOnly, bool inGlobal)
     {
+        ApplicableOptions.CheckRecord(homeOnly, inGlobal);
         InFallback rule = NetworkRules.ForRecord(homeOnly, inGlobal);
         NetworkName network = NetworkRules.Select(rule, view.Status);
         HiddenRecords? hidden = HiddenIn(network);

@@ -93,36 +93,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
 
     public Task<DocumentUpdate> UpdateAsync(
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
-        calls.RunStepsAsync(() => ReadAndStoreAsync(name, change, options, cancellationToken));
-
-    private async Task<DocumentUpdate> ReadAndStoreAsync(
-        string name, Func<JToken?, JToken?> change, StoreOptions? options, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(change);
-        StorageCalls home = InCurrentNetwork();
-        Document? before = await home.GetAsync(name, options: null, cancellationToken);
-        if (change(before?.Value.DeepClone()) is not { } value)
-            return new(before, IsConflict: false);
-
-        // This throws instead of returning IsConflict, because a retry cannot succeed.
-        if (before is { Conflicts.IsEmpty: false })
-            throw new MeshException(
-                MeshErrors.Conflict,
-                $"document '{name}' has concurrent versions ({before.Conflicts.Length}), which an update would erase; merge its Conflicts and "
-                + "write the result with StoreAsync, or use a map, set or counter");
-        try
-        {
-            // An existing document stays in its space.
-            StoreOptions guarded = before is null
-                ? (options ?? StoreOptions.Default) with { IfVersion = "" }
-                : new() { IfVersion = before.Version, IfNoConflicts = true, TimeToLive = options?.TimeToLive };
-            return new(await home.StoreAsync(name, value, guarded, cancellationToken), IsConflict: false);
-        }
-        catch (MeshException error) when (error.Code == MeshErrors.Conflict)
-        {
-            return new(await home.GetAsync(name, options: null, cancellationToken), IsConflict: true);
-        }
-    }
+        calls.RunStepsAsync(() => view.Updates.RunAsync(InCurrentNetwork(), name, change, options ?? StoreOptions.Default, cancellationToken));
 
     Task<DocumentUpdate> IMeshStorage.UpdateAsync<T>(string name, Func<T?, T?> change, StoreOptions? options, CancellationToken cancellationToken)
         where T : default => UpdateAsync(name, TypedUpdate.Of(name, change, view.Serializer), options, cancellationToken);

@@ -113,6 +113,8 @@ public sealed class MeshView
 
     internal EarlyStart EarlyStart => Messaging.EarlyStart;
 
+    internal Internal.Composition.Calls.DocumentUpdates Updates { get; } = new();
+
     /// <summary>The feeds of the active <c>ReadMessagesAsync</c> calls.</summary>
     internal ImmutableArray<MessageFeed> Feeds => _feeds;
 
@@ -121,6 +123,9 @@ public sealed class MeshView
 
     /// <summary>Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.</summary>
     internal bool IsConnecting => Status is { IsActive: true } status && (status.ConnectedCount > 0 || !Overlay.IsHubLost || Overlay.ExpectsLanPeers);
+
+    /// <summary>Whether the peer should be connected, but has no link and cannot reach its hub.</summary>
+    internal bool IsCutOff => Status is { IsActive: true, IsLanOnly: false } && !IsConnecting;
 
     /// <summary>The tokens that were given in the URLs of hubs.</summary>
     internal HubUrlTokens HubTokens { get; init; } = new();

@@ -37,6 +37,10 @@ internal sealed class SubscriberMailbox
 
     public bool IsTerminated => _actor.Underlying.IsTerminated;
 
+    public IScheduler Scheduler => _scheduler;
+
+    private IActorRef[] Receivers => _actor.Underlying.Props.RouterConfig is Pool ? [.. _actor.Children] : [_actor];
+
     private int Length => _actor.Underlying.NumberOfMessages + (_actor.Underlying.Props.RouterConfig is Pool
         ? _actor.Children.OfType<ActorRefWithCell>().Sum(routee => routee.Underlying.NumberOfMessages)
         : 0);
@@ -60,17 +64,13 @@ internal sealed class SubscriberMailbox
         }
     }
 
-    /// <summary>Sends a request behind the earlier ones, and waits until the actor replies or stops, or the optional timeout passes.</summary>
-    public async Task<object> AskAsync(object request, TimeSpan? timeout, CancellationToken cancel)
+    /// <summary>Sends a request behind the earlier ones, and waits until the actor replies or stops.</summary>
+    public async Task<object> AskAsync(object request, CancellationToken cancel)
     {
-        var abandoned = new CancellationTokenSource();      // not disposed, because the timer may outlive the call
-        using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => abandoned.Cancel(), null);
-        using CancellationTokenRegistration stopped = _terminated.UnsafeRegister(_ => abandoned.Cancel(), null);
+        using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancel, _terminated);
         try
         {
             Task<object> answer = await SendInOrderAsync(request, abandoned.Token);
-            if (timeout is { } delay)
-                _scheduler.Advanced.ScheduleOnce(delay, abandoned.Cancel);
             return await answer switch
             {
                 Status.Failure failure => throw failure.Cause,
@@ -78,12 +78,17 @@ internal sealed class SubscriberMailbox
                 var reply => reply,
             };
         }
-        catch (OperationCanceledException) when (abandoned.IsCancellationRequested && !cancel.IsCancellationRequested)
+        catch (OperationCanceledException) when (_terminated.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw _terminated.IsCancellationRequested
-                ? new InvalidOperationException("the actor stopped before it replied")
-                : new TimeoutException($"the actor did not reply to Sender within {timeout}; reply sooner, or raise Serve.RedeliverAfter");
+            throw new InvalidOperationException("the actor stopped before it replied");
         }
+    }
+
+    /// <summary>Waits until the actor has processed all requests so far, or has stopped.</summary>
+    public async Task WhenProcessedAsync()
+    {
+        await Volatile.Read(ref _lastSent);
+        await WaitForMailboxesAsync(Receivers);
     }
 
     private static object? InstanceOf(IActorRef actor) => actor is ActorRefWithCell { Underlying: ActorCell cell } ? Instance?.GetValue(cell) : null;
@@ -92,7 +97,7 @@ internal sealed class SubscriberMailbox
     private async Task<bool> TryProcessAsync(object message)
     {
         // The first wait keeps the actor's start, and the failures of earlier messages, from counting against this one.
-        IActorRef[] actors = _actor.Underlying.Props.RouterConfig is Pool ? [.. _actor.Children] : [_actor];
+        IActorRef[] actors = Receivers;
         if (!await WaitForMailboxesAsync(actors))
             return false;
         object?[] before = Array.ConvertAll(actors, InstanceOf);

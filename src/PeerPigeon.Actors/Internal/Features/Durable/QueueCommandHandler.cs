@@ -105,14 +105,17 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     private void RequireState(IQueueCommand command)
     {
-        if (!context.Mesh.HasState && !IsFromRoomOutbox(command))
-            throw AddressBook.NoState("this peer");
-    }
-
-    private bool IsFromRoomOutbox(IQueueCommand command)
-    {
         Enqueue? first = command is EnqueueBatch batch ? batch.Messages[0] : command as Enqueue;
-        return context.Queue.HasRoomOutbox && first?.Options.ReceiverKey is not null;
+        bool isFromOutbox = first?.Options.ReceiverKey is not null;
+        if (!context.Mesh.HasState && !(isFromOutbox && context.Queue.HasRoomOutbox))
+            throw AddressBook.NoState("this peer");
+        if (context.Mesh.Settings.IsStateTemporary && first is not null && !isFromOutbox)
+        {
+            throw new MeshException(
+                MeshErrors.NoState,
+                "this peer is temporary, so a waiting message would vanish with it; send through an outbox, or give it a lasting state directory "
+                + "and omit IsTemporary (--temporary)");
+        }
     }
 
     // The documents may have the key of an unknown id, or the outcome of a message that version 0.3.0 has sent.

@@ -67,6 +67,7 @@ internal sealed class PeerSetup
         // Before the directory is opened, which would create a key where a volume has failed to mount. An interrupted restore may bring the roster.
         bool isRestoring = options.StatePath is not null && environment.HasPendingRestore(options.StatePath);
         ManagedSetup.CheckRequirement(options, isManaged || isRestoring);
+        MissingOptions.RequireAssignedSecrets(options, isManaged || isRestoring);
 
         IStateDirectory? state = environment.OpenState(options, isRoom);
         try

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
@@ -35,6 +36,22 @@ internal static class MissingOptions
             throw new ValidationException(
                 $"NetworkName {reason}, so this peer would join the public network 'global'; "
                 + "name its network, or set it to 'global' if that is meant");
+        }
+    }
+
+    /// <summary>A peer without a state directory has no other sign that its network was meant to be closed.</summary>
+    /// <exception cref="ValidationException">Null was assigned to a secret, and nothing else gives the network that protection.</exception>
+    public static void RequireAssignedSecrets(MeshOptions options, bool isManaged)
+    {
+        if (isManaged || options.NetworkKey is not null)
+            return;
+        ImmutableHashSet<string> missing =
+            options.NetworkSecret is null ? options.NullSecrets : options.NullSecrets.Remove(nameof(options.NetworkSecret));
+        if (missing.Order(StringComparer.Ordinal).FirstOrDefault() is { } option)
+        {
+            throw new ValidationException(
+                $"{option} is null, so anyone who knows the name '{options.NetworkName}' could join the network; "
+                + "supply the value, or leave the option unassigned if the network is meant to be open");
         }
     }
 

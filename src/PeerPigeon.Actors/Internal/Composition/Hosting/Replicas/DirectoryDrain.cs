@@ -61,7 +61,7 @@ internal sealed class DirectoryDrain
             {
                 await start();
                 if (await WaitUntilIdleAsync())
-                    Remedy = "they have failed, so start a further replica to retry or purge them, or delete the directory to discard them";
+                    Remedy = "they have failed, or belong to a former network name or key; start a further replica, which reports the cause";
             }
             finally
             {

@@ -17,13 +17,16 @@ internal sealed class UnusedStateDirectories(
     /// <summary>So many successive reviews span 30 seconds, in which a restarting replica takes its directory again.</summary>
     public const int UnusedReviews = 4;
 
+    // A drain that has left messages is repeated after ten minutes, because its obstacle may have passed.
+    private const int ReviewsUntilRetry = 60;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, int> _unusedReviews = [];
+    private readonly Dictionary<int, int> _reviewsLeft = [];
     private readonly Dictionary<int, DirectoryDrain> _drains = [];
 
-    // The directories that a drain cannot change, each with its problem or null. They stay as they are until a replica takes one.
+    // The unused directories that have been examined, each with its problem. One without a problem stays empty until a replica takes it.
     private readonly Dictionary<int, string?> _settled = [];
 
     private DateTime _lastTakenAt;
@@ -64,7 +67,7 @@ internal sealed class UnusedStateDirectories(
 
             DateTime takenAt = folder.ReadLastTakenAt();
             if (takenAt != _lastTakenAt)
-                _settled.Clear();
+                _settled.Keys.ToList().ForEach(Forget);
             _lastTakenAt = takenAt;
             return [.. folder.ListNumbers().Where(number => number != own).Select(ReviewOne).OfType<string>()];
         }
@@ -80,14 +83,14 @@ internal sealed class UnusedStateDirectories(
         try
         {
             if (_drains.GetValueOrDefault(number) is { HasEnded: false } running)
-                return running.Problem;
+                return running.Problem ?? _settled.GetValueOrDefault(number);
 
             _drains.Remove(number, out DirectoryDrain? ended);
             if (folder.IsInUse(number))
                 OnInUse(number);
             else if (ended?.Remedy is { } remedy)
-                _settled[number] = DescribeRemainder(number, remedy);
-            else if (!_settled.ContainsKey(number))
+                OnDrained(number, remedy);
+            else if (!_settled.TryGetValue(number, out string? problem) || problem is not null)
                 OnUnused(number);
             return _settled.GetValueOrDefault(number);
         }
@@ -100,15 +103,28 @@ internal sealed class UnusedStateDirectories(
     // Replicas would otherwise take turns to drain a directory that has only failed messages.
     private void OnInUse(int number)
     {
-        _unusedReviews.Remove(number);
         if (!folder.HasDrainMark(number))
-            _settled.Remove(number);
+            Forget(number);
+        else if (!_settled.ContainsKey(number))
+            _reviewsLeft.Remove(number);
+    }
+
+    private void Forget(int number)
+    {
+        _settled.Remove(number);
+        _reviewsLeft.Remove(number);
+    }
+
+    private void OnDrained(int number, string remedy)
+    {
+        _settled[number] = DescribeRemainder(number, remedy);
+        _reviewsLeft[number] = ReviewsUntilRetry;
     }
 
     private void OnUnused(int number)
     {
-        _unusedReviews[number] = _unusedReviews.GetValueOrDefault(number) + 1;
-        if (_unusedReviews[number] < UnusedReviews)
+        _reviewsLeft[number] = _reviewsLeft.GetValueOrDefault(number, UnusedReviews) - 1;
+        if (_reviewsLeft[number] > 0)
             return;
         if (FindTopic(number) is null)
         {
@@ -117,7 +133,7 @@ internal sealed class UnusedStateDirectories(
         }
 
         _drains[number] = drain(number);
-        _unusedReviews.Remove(number);
+        _reviewsLeft.Remove(number);
     }
 
     private string? DescribeRemainder(int number, string remedy) => FindTopic(number) is { } topic

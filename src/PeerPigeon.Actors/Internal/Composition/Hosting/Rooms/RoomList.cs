@@ -81,7 +81,11 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
             _nextRead.TrySetResult(ExceptionDispatchInfo.Capture(RoomOpener.HostIsStopping()));
     }
 
-    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken)
+    {
+        _services.GetRequiredService<ScopedMesh>().RefuseSingletons();
+        return Task.CompletedTask;
+    }
 
     Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -20,9 +20,8 @@ internal static class RoomOptions
             target.NetworkName = network;
         target.WasNetworkNameNull |= given.WasNetworkNameNull;
         target.GivenAllowGlobalFallback = given.GivenAllowGlobalFallback ?? target.GivenAllowGlobalFallback;
-        target.NetworkSecret = given.NetworkSecret ?? target.NetworkSecret;
-        target.NetworkKey = given.NetworkKey ?? target.NetworkKey;
-        target.Invitation = given.Invitation ?? target.Invitation;
+        target.SetSecrets(given.NetworkKey, given.NetworkSecret, given.Invitation);
+        target.NullSecrets = target.NullSecrets.Union(given.NullSecrets);
         target.RequireManagedNetwork |= given.RequireManagedNetwork;
         target.Unlisted = given.Unlisted ?? target.Unlisted;
         target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -38,6 +39,21 @@ internal sealed class ScopedMesh(IServiceProvider root, IServiceCollection regis
         return Search(service, key, singleton: null, visited: []) is { } found
             ? $"depends on the singleton {found.Name}, whose IPeerPigeonMesh is not the room's; make it scoped. {ByKey}"
             : null;
+    }
+
+    /// <summary>For a host that lists rooms beside a default mesh. A web request or a job can use any singleton while it works for a room.</summary>
+    /// <exception cref="InvalidOperationException">A singleton that is not a hosted service injects the mesh without a key.</exception>
+    public void RefuseSingletons()
+    {
+        if (!root.GetRequiredService<MeshRegistry>().Options.ContainsKey(MeshRegistry.DefaultName))
+            return;
+        IEnumerable<ServiceDescriptor> singletons = registrations.Where(one => one.Lifetime == ServiceLifetime.Singleton)
+            .Where(one => one.ServiceType != typeof(IHostedService) && one.ServiceType != typeof(IPeerPigeonMesh));
+        foreach (ServiceDescriptor singleton in singletons)
+        {
+            if (FindRefusal(singleton.ServiceType, singleton.ServiceKey) is { } refusal)
+                throw new InvalidOperationException($"this host has rooms, and their work can use a service that {refusal}");
+        }
     }
 
     private Type? Search(Type service, object? key, Type? singleton, HashSet<(ServiceDescriptor, bool)> visited)

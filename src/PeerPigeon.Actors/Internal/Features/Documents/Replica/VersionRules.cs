@@ -12,8 +12,11 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// </remarks>
 internal static class VersionRules
 {
-    /// <summary>The maximum number of concurrent versions in a place.</summary>
+    /// <summary>The maximum number of concurrent versions in a place, unless they are edits of a document.</summary>
     public const int MaxVersions = 16;
+
+    /// <summary>The same for edits of a document. Each may be a confirmed update, and every member of a fleet can make one while offline.</summary>
+    public const int MaxEdits = 1024;
 
     private static readonly Comparer<EntryHead> ByV020Order = Comparer<EntryHead>.Create(CompareAsV020);
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
@@ -36,7 +39,7 @@ internal static class VersionRules
 
         EntryHead? old = V020Winner(alive.Where(version => version.Causality is null));
         List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !IsSuperseded(version, alive, old))];
-        if (kept.Count > MaxVersions)
+        if (kept.Count > MaxVersions && kept.Count > LimitOf(kept))
             kept = Limit(kept);
         if (old is not null && IsNeeded(old, kept, origins))
             kept.Add(old);
@@ -53,11 +56,15 @@ internal static class VersionRules
         return [.. values.Where(version => old is null || !IsHidden(version, old, versions)).OrderDescending(ByRank)];
     }
 
-    /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if some may have been dropped.</summary>
+    /// <summary>The floor of a deletion of these versions: theirs, or the latest clock if some may have been dropped.</summary>
     public static long FloorOver(IReadOnlyCollection<EntryHead> versions) =>
-        versions.Count(version => version.Causality is not null) >= MaxVersions
-            ? versions.Max(version => version.Clock)
-            : versions.Select(version => version.Causality?.Floor ?? 0).DefaultIfEmpty().Max();
+        versions.Count(version => version.Causality is not null) >= MaxVersions ? versions.Max(version => version.Clock) : OwnFloorOf(versions);
+
+    /// <summary>The same for a write. A dropped default of a document is harmless beside it, and a floor could cover an unseen update.</summary>
+    public static long FloorOfWriteOver(IReadOnlyCollection<EntryHead> versions) =>
+        versions.FirstOrDefault()?.Kind == DocumentKind.Document && versions.Count(IsEdit) < MaxEdits - 1
+            ? OwnFloorOf(versions)
+            : FloorOver(versions);
 
     /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
     public static EntryHead? V020Winner(IEnumerable<EntryHead> versions) => versions.Max(ByV020Order);
@@ -97,11 +104,19 @@ internal static class VersionRules
 
     private static int PriorityOf(EntryHead version) => version.Causality switch { { IsDefault: true } => 0, { IsProvisional: true } => 1, _ => 2 };
 
+    private static long OwnFloorOf(IEnumerable<EntryHead> versions) =>
+        versions.Select(version => version.Causality?.Floor ?? 0).DefaultIfEmpty().Max();
+
+    private static bool IsEdit(EntryHead version) => version is { Kind: DocumentKind.Document, Causality.IsDefault: false };
+
+    // One place is for the latest version, which can be a default.
+    private static int LimitOf(List<EntryHead> versions) => Math.Clamp(versions.Count(IsEdit) + 1, MaxVersions, MaxEdits);
+
     // The latest version stays whatever its rank, so that a floor at its clock covers all that were dropped.
     private static List<EntryHead> Limit(List<EntryHead> versions)
     {
         EntryHead latest = versions.MaxBy(version => (version.Clock, version.Id))!;
-        return [latest, .. versions.Where(version => version != latest).OrderDescending(ByRank).Take(MaxVersions - 1)];
+        return [latest, .. versions.Where(version => version != latest).OrderDescending(ByRank).Take(LimitOf(versions) - 1)];
     }
 
     // A sum forks when its writer's disk is restored. Each branch stays until a version includes its additions.

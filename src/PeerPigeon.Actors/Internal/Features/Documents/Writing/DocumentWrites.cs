@@ -39,7 +39,8 @@ internal sealed class DocumentWrites(
             RequireNoConflicts(store.Name, key);
         if (store.Omitted is { } omitted && held is { IsDeleted: false })
             store = store with { Value = KeepStored(omitted, key) ?? store.Value };
-        if (key.IsOwned && store.Options.TimeToLive is null && !mesh.HasState)
+        long expires = ExpiryOf(store.Options, held);
+        if (key.IsOwned && expires == 0 && !mesh.HasState)
             throw new MeshException(
                 MeshErrors.NoState,
                 $"document '{store.Name}' would belong to an id that is lost when this peer stops, because it has no state directory; "
@@ -56,7 +57,7 @@ internal sealed class DocumentWrites(
             IsDefault = store.IsDefault,
             EndsOrigins = space == DocumentSpace.Private
                 && table.Entries.At(EntryHead.PlaceOf(key)).Any(head => head is { IsPrivate: false, IsDeleted: false }),
-            Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, expiryClock.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
+            Expires = expires,
             AsOf = store.Options.AsOf,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
@@ -150,6 +151,13 @@ internal sealed class DocumentWrites(
                 current.Length == 0 ? $"document '{name}' does not exist, or was deleted; to create it, omit the version"
                 : asked.Length == 0 ? $"document '{name}' already exists, at version {current}"
                 : $"document '{name}' is now at version {current}, not {asked}; read it again and retry");
+    }
+
+    private long ExpiryOf(StoreOptions options, EntryHead? held)
+    {
+        if (options.TimeToLive is { } ttl)
+            return Math.Max(1, expiryClock.Now + (long)Math.Ceiling(ttl.TotalMilliseconds));
+        return options.KeepsExpiry ? held?.Causality?.Expires ?? 0 : 0;
     }
 
     // A concurrent version that loses leaves the document's version unchanged.

@@ -163,7 +163,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         // An old addition to a set, or an old default, is harmless beside this version: it is not shown, and has no origin of its own.
         IEnumerable<long> dropped = all.Skip(KeptSeen).Where(dot => request.Kind != DocumentKind.Set && dot.Number > 0)
             .Select(dot => dot.Number < MinClockInDot ? latest : Math.Min(dot.Number, latest));
-        long floor = dropped.Append(dropsOrigins ? latest : VersionRules.FloorOver(replaced)).Max();
+        long floor = dropped.Append(dropsOrigins ? latest : VersionRules.FloorOfWriteOver(replaced)).Max();
         // A copy for version 0.2.0 can displace a tombstone, so a new version takes over its floor.
         if (request.Rewritten is null)
             floor = held.Where(head => head is { IsDeleted: true, Parent: 0 }).Select(head => head.Clock - 1).Append(floor).Max();

@@ -359,7 +359,7 @@ internal sealed class DurableOutbox
 
     public MessageContent ContentOf(DurableId messageId, Enqueue call, long dueAt)
     {
-        bool cancels = call.Options.CancelOnWorkTimeout ?? _context.Settings.CancelOnWorkTimeout;
+        bool cancels = call.Options.CancelOnWorkTimeout != false;
         TopicPayload payload = cancels ? call.Payload : MessageMetadata.WithoutTimeLimit(call.Payload);
         if (dueAt > 0)
             payload = MessageMetadata.CreatedAt(payload, DateTimeOffset.FromUnixTimeMilliseconds(dueAt));

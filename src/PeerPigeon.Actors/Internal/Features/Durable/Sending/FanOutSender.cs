@@ -127,7 +127,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         {
             if (member.Profile is not { HasState: false } profile || !to.Matches(member.Id, profile) || context.IsBlocked(member.Id))
                 continue;
-            if (!profile.Handlers.Any(handler => Topics.Matches(handler.Pattern, topic)))
+            IEnumerable<TopicInterest> receivers = profile.HasDurableSubscription ? profile.Handlers.Concat(profile.Subscriptions) : profile.Handlers;
+            if (!receivers.Any(receiver => Topics.Matches(receiver.Pattern, topic)))
                 continue;
             throw new MeshException(
                 MeshErrors.NoState,
@@ -145,6 +146,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             return "it has no link, so it cannot know who has joined";
         if (context.Managed is null && context.Members.IsLeaf)
             return "a leaf does not know all offline members";
+        if (context.Managed is null && (!context.Mesh.HasState || context.Mesh.Settings.IsStateTemporary))
+            return "it has no lasting state directory, so it does not know members that have been offline since its start";
         if (context.Managed?.Roster is not { } roster)
             return AreMembersArriving ? "its member list is still arriving" : null;
         bool hasUnknownTags = to.ToSelector().Tag is not null

@@ -164,7 +164,13 @@ internal sealed class WorkDispatcher
         foreach ((OutgoingMessage message, (Outcome outcome, _)) in queue.Unreadable.ToArray())
         {
             bool isUnreadable = candidates.TrueForAll(slots => queue.IsUnreadable(message, slots.Worker) || queue.IsRefusedBy(slots.Worker));
-            if (isUnreadable && !Assignments.Contains(message))
+            if (!isUnreadable || Assignments.Contains(message))
+                continue;
+
+            // Its successors would overtake a rejected message, so ordered work waits for a worker that can read it.
+            if (message.IsOrdered)
+                _receivers.OnBlocksChanged();
+            else
                 _outbox.Finish(message, outcome);
         }
     }

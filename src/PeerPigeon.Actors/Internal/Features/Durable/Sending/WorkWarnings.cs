@@ -50,7 +50,12 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
             : null;
     }
 
-    private string? Describe(WorkQueue queue) => DescribeRefusal(queue) ?? DescribeUnhandled(queue);
+    private string? Describe(WorkQueue queue) => DescribeRefusal(queue) ?? DescribeUnhandled(queue) ?? DescribeUnreadable(queue);
+
+    private static string? DescribeUnreadable(WorkQueue queue) => queue.Unreadable.Keys.FirstOrDefault(message => message.IsOrdered) is { } blocker
+        ? $"the work {blocker.MessageId} on '{queue.Topic}' holds back its successors, because {queue.Unreadable[blocker].Outcome.Reason}; "
+            + "upgrade its workers, or cancel it (pigeon queue cancel)"
+        : null;
 
     private string? DescribeUnhandled(WorkQueue queue) => queue.HasReady && UnhandledFor(queue) >= BlockedTopics.StartupTime
         ? $"{queue.Waiting} durable messages on '{queue.Topic}' are blocked: no online {queue.To} handles the topic; "

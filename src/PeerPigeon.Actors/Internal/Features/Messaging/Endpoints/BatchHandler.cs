@@ -29,7 +29,7 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
         {
             try
             {
-                messages.Add(delivery.Read<T>(Serializer).In(span));
+                messages.Add(delivery.Read<T>(Serializer, this).In(span));
             }
             catch (Exception error)
             {

@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <param name="Span">The span in which the mesh passed the message to the application, if any.</param>
 internal readonly record struct DeliveryHandle(Delivery? Delivery, Activity? Span = null)
 {
+    /// <summary>Whether it is a publication outside a group, of which each replica of a service gets its own copy.</summary>
+    public bool ReachesEveryReplica { get; init; }
+
     public void Set(Decline decline) => Delivery?.Decline = decline;
 
     public bool Equals(DeliveryHandle other) => true;

@@ -94,8 +94,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     private RosterAccess? Access => Context.Mesh.ManagedIn(Network)?.Access;
 
     /// <exception cref="MeshException">The payload is not a <typeparamref name="T"/>.</exception>
-    public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null)
+    public TopicMessage<T> Read<T>(PayloadSerializer serializer, Endpoint receiver, TimeSpan? timeLeft = null)
     {
+        bool isPublication = MessageId is null && timeLeft is null;
         T value = Payloads.Deserialize<T>(Payload.Bytes, serializer);
         Context.Mesh.Ports.Tap?.OnReceived(Payload.Topic, value, From);
         return new(Payload.Topic, value, From, Network)
@@ -105,7 +106,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             MessageId = MessageId,
             Subscriber = Subscriber,
             Attempt = Attempt,
-            Handle = MessageId is null && timeLeft is null ? default : new(this),
+            Handle = isPublication ? new() { ReachesEveryReplica = receiver.Options.Group is null } : new(this),
             DeduplicationKey = MessageMetadata.KeyOf(this),
             CreatedAt = MessageId is null ? null : MessageMetadata.CreationOf(Payload),
             Headers = MessageMetadata.Strip(Payload.Headers),

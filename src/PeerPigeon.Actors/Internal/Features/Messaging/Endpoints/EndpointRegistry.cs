@@ -123,6 +123,7 @@ internal sealed class EndpointRegistry
             {
                 Endpoints = next.Endpoints.Insert(next.IndexAfter(endpoint.Version), endpoint),
                 Replicas = endpoint.Options.Subscriber is null ? next.Replicas : next.Replicas.Add(endpoint),
+                DurableSubscriptions = next.DurableSubscriptions + (endpoint is Subscription { AcceptsDurable: true } ? 1 : 0),
                 LastNumber = endpoint.Number,
             };
         }
@@ -145,6 +146,7 @@ internal sealed class EndpointRegistry
             {
                 Endpoints = next.Endpoints.RemoveAt(index),
                 Replicas = endpoint.Options.Subscriber is null ? next.Replicas : next.Replicas.Remove(endpoint),
+                DurableSubscriptions = next.DurableSubscriptions - (endpoint is Subscription { AcceptsDurable: true } ? 1 : 0),
             };
         }
 
@@ -285,6 +287,9 @@ internal sealed class EndpointRegistry
 
         /// <summary>The handlers that have a <see cref="ReceiveOptions.Subscriber"/>. The list is replaced only when they change.</summary>
         public ImmutableList<Endpoint> Replicas { get; init; } = [];
+
+        /// <summary>The number of subscriptions that accept durable messages.</summary>
+        public int DurableSubscriptions { get; init; }
 
         public RegistryAnnouncement? Registry { get; init; }
 

@@ -35,7 +35,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
         string? errorType = null;
         try
         {
-            request = delivery.Read<TRequest>(Serializer, timeLeft).In(span);
+            request = delivery.Read<TRequest>(Serializer, this, timeLeft).In(span);
             ReadOnlyMemory<byte> reply = await CallAsync(request, cancel);
             return delivery is { MessageId: null, Decline: { } decline }
                 ? HandlerErrors.Addressed(ReplyStatus.Failed, decline.Reason)

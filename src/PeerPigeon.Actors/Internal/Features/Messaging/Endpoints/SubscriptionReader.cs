@@ -73,7 +73,7 @@ internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, 
                     continue;
                 try
                 {
-                    TopicMessage<T> message = delivery.Read<T>(_view.Serializer.Or(_subscription.Options.Serializer));
+                    TopicMessage<T> message = delivery.Read<T>(_view.Serializer.Or(_subscription.Options.Serializer), _subscription);
                     _current = missed == 0 ? message : message with { Missed = missed };
                     _delivery = delivery;
                     _started = MessagingMeters.StartProcessing();
