@@ -14,10 +14,18 @@ internal sealed class KnownFields(IJsonContracts contracts)
 
     private readonly ConcurrentDictionary<Type, JsonShape?> _shapes = [];
     private readonly ConcurrentDictionary<Type, Rule?> _rules = [];
+    private Type? _lastUnchecked;      // saves the lookup in a run of messages of one type
 
     /// <summary>Describes the first such object; null if there is none.</summary>
-    public string? FindProblem(Type type, ReadOnlySpan<byte> payload) =>
-        RuleOf(type) is { } rule && !(rule.IsLeaf && payload.StartsWith(rule.UsualStart)) ? Scan(payload, rule) : null;
+    public string? FindProblem(Type type, ReadOnlySpan<byte> payload)
+    {
+        if (type == _lastUnchecked)
+            return null;
+        if (RuleOf(type) is { } rule)
+            return rule.IsLeaf && payload.StartsWith(rule.UsualStart) ? null : Scan(payload, rule);
+        _lastUnchecked = type;
+        return null;
+    }
 
     private static bool NeedsField(JsonShape shape) =>
         !shape.HasExtensionData && shape.Fields.Select(field => field.Need).DefaultIfEmpty().Max() is FieldNeed.Optional or FieldNeed.Expected;

@@ -12,6 +12,7 @@ internal sealed class MeshSerializer : PayloadSerializer
     private readonly Warnings _warnings;
     private readonly ConcurrentDictionary<Type, bool>? _inspected;
     private MeshSerializer? _lastOther;      // callers usually choose the same one for every message
+    private Type? _lastInspected;            // and send runs of one type
 
     private MeshSerializer(PayloadSerializer chosen, Warnings warnings)
     {
@@ -73,7 +74,10 @@ internal sealed class MeshSerializer : PayloadSerializer
     /// <summary>Checks a type and the types of its members, unless that has been done.</summary>
     public void Inspect(Type root)
     {
-        if (_inspected is null || _inspected.ContainsKey(root))
+        if (_inspected is null || root == _lastInspected)
+            return;
+        _lastInspected = root;
+        if (_inspected.ContainsKey(root))
             return;
         JsonLibrary library = Chosen.Library!;
         foreach (Type type in TypeGraph.From(root))

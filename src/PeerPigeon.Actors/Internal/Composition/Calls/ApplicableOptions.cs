@@ -10,6 +10,8 @@ internal static class ApplicableOptions
     public static void CheckPublication(CallOptions options)
     {
         const string Call = "PublishAsync";
+        if (ReferenceEquals(options, CallOptions.Default))
+            return;
         CheckRequestOptions(options, Call);
         CheckDurableOptions(options, Call);
     }

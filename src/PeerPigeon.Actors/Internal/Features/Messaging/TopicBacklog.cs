@@ -53,7 +53,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     public void Add(Publication publication, long after, bool isReplay, bool isForMonitor, bool pacesPublisher)
     {
         TopicScope scope = new(publication.Payload.Topic, after, member.Profile.Version);
-        Entry entry = new(publication, scope, isReplay, isForMonitor, QueuedAt: network.Now);
+        Entry entry = new(publication, scope, isReplay, isForMonitor, QueuedAt: isReplay ? network.Now : publication.PublishedAt);
         _queue.Enqueue(entry);
         _bytes += publication.Payload.Cost;
         if (pacesPublisher && !isForMonitor && !publication.IsReleased)
