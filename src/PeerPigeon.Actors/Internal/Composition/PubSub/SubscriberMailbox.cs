@@ -78,9 +78,9 @@ internal sealed class SubscriberMailbox
                 var reply => reply,
             };
         }
-        catch (OperationCanceledException) when (_terminated.IsCancellationRequested && !cancel.IsCancellationRequested)
+        catch (OperationCanceledException stopped) when (_terminated.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new InvalidOperationException("the actor stopped before it replied");
+            throw new InvalidOperationException("the actor stopped before it replied", stopped);
         }
     }
 
