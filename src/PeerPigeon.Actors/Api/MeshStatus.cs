@@ -167,6 +167,9 @@ public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 {
     /// <summary>Whether the last address tried is this peer's own, which makes it the first peer of a network without a hub.</summary>
     public bool IsOwnAddress { get; init; }
+
+    /// <summary>Whether the last attempt has failed because the token is wrong or missing.</summary>
+    internal bool HasRefusedToken { get; init; }
 }
 
 /// <summary>A peer that is known in a network, but to which no link could be opened.</summary>

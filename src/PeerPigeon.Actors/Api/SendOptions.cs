@@ -30,6 +30,9 @@ public sealed record SendOptions(bool Carry = false)
     /// </summary>
     public bool InGlobal { get; init; }
 
+    /// <summary>The network that the caller has seen. The call fails if the message would go to another one.</summary>
+    internal NetworkName? Network { get; init; }
+
     /// <summary>
     /// Whether a legacy neighbour whose key is known gets the message with the encryption of PeerPigeon 1.1.3, which then satisfies
     /// <see cref="RequireEncryption"/>. It protects against passive eavesdropping, but not against an intermediary that substitutes its own key.

@@ -31,8 +31,8 @@ public sealed record StoreOptions
     /// <inheritdoc cref="Internal.Features.Documents.VersionRequest.AsOf" />
     internal long? AsOf { get; init; }
 
-    /// <summary>Whether the write fails if the document has conflicts, because the value was computed without them.</summary>
-    internal bool IfNoConflicts { get; init; }
+    /// <summary>The versions of the conflicts that the caller has seen. The write fails if there is another one. Null accepts any.</summary>
+    internal IReadOnlyList<string>? SeenConflicts { get; init; }
 
     /// <summary>Whether the document keeps its expiry if there is no <see cref="TimeToLive"/>.</summary>
     internal bool KeepsExpiry { get; init; }
@@ -75,6 +75,9 @@ public sealed record DocumentOptions
 
     /// <summary>Makes a deletion conditional on the current version. If null, the deletion is unconditional.</summary>
     public string? IfVersion { get; init; }
+
+    /// <inheritdoc cref="StoreOptions.SeenConflicts" />
+    internal IReadOnlyList<string>? SeenConflicts { get; init; }
 }
 
 /// <summary>A stored JSON document and its metadata.</summary>

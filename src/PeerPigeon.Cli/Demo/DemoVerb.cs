@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Microsoft.AspNetCore.Builder;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Hub;
@@ -72,6 +73,7 @@ internal static class DemoVerb
                     api.MapDescription(host);
                     api.Map(host);
                     host.MapPeerPigeonDashboard();
+                    ((IApplicationBuilder)host).UseDashboardNotFoundPage();
                 },
             },
             cluster: null,

@@ -67,6 +67,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
         api.MapDescription(web);
         api.Map(web);
         web.MapPeerPigeonDashboard();
+        web.UseDashboardNotFoundPage();
         if (newcomers is not null)
             PeerPigeonNewcomerExtensions.Map(web, "/", newcomers);
         try

@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
 
 namespace PeerPigeon.Dashboard.Display;
@@ -19,6 +22,34 @@ internal static class JsonInput
         catch (FormatException fault)
         {
             return fault.Message;
+        }
+    }
+
+    /// <exception cref="MeshException">The text is not JSON. The message has the line, because a byte offset does not help in an editor.</exception>
+    public static JToken Parse(string text)
+    {
+        try
+        {
+            return JsonText.Parse(text);
+        }
+        catch (FormatException fault)
+        {
+            throw new MeshException(
+                MeshErrors.BadContent,
+                Fault(text) is null ? "This is not valid JSON. If it is text, put it in quotes." : $"This is not valid JSON{PlaceOf(text)}: {fault.Message}.");
+        }
+    }
+
+    private static string PlaceOf(string text)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(text);
+            return "";
+        }
+        catch (JsonException fault)
+        {
+            return $" at line {fault.LineNumber + 1}";
         }
     }
 }

@@ -4,23 +4,33 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Display;
 
-/// <summary>Reads a peer id or member name that a user typed.</summary>
+/// <summary>Reads a peer id, the beginning of one as the pages show it, or a member's name.</summary>
 internal static class PeerIdInput
 {
-    /// <summary>The peer, or null and the reason in <paramref name="fault"/>.</summary>
-    public static PeerId? Read(IPeerPigeonMesh mesh, string typed, out string fault)
+    /// <summary>The limit of an input field. It is far above any valid name or key, so that truncated input is refused anyway.</summary>
+    public const int MaxLength = 2_000;
+
+    private const int MinPrefix = 6;
+
+    /// <exception cref="MeshException">It matches no peer, or several.</exception>
+    public static PeerId Read(IPeerPigeonMesh mesh, string typed)
     {
-        try
-        {
-            PeerId? peer = mesh.FindPeer(typed);
-            fault = peer is not null ? "" : $"'{Printable.Brief(typed)}' is not a peer id or the name of a member: it has "
-                + $"{StatusText.Count(typed.Length, "character")}, an id has {PeerId.TextLength}, all hexadecimal.";
+        typed = typed.Trim();
+        if (mesh.FindPeer(typed) is { } peer)
             return peer;
-        }
-        catch (MeshException ambiguous)
+        PeerId[] matching = [.. Known(mesh).Where(id => typed.Length >= MinPrefix && $"{id}".StartsWith(typed, StringComparison.OrdinalIgnoreCase))];
+        return matching switch
         {
-            fault = ambiguous.Message;
-            return null;
-        }
+            [var one] => one,
+            [] => throw new MeshException(
+                MeshErrors.UnknownPeer,
+                $"'{Printable.Brief(typed)}' is not the name of a member, the beginning of a known id, or an id of {PeerId.TextLength} "
+                + "hexadecimal characters."),
+            _ => throw MemberNames.Ambiguous(typed, matching),
+        };
     }
+
+    /// <summary>This peer, the members and the linked peers.</summary>
+    public static IEnumerable<PeerId> Known(IPeerPigeonMesh mesh) => mesh.GetMembers().Members.Select(member => member.PeerId)
+        .Concat(mesh.GetPeers().Select(link => link.PeerId)).Distinct().Order().Prepend(mesh.PeerId);
 }

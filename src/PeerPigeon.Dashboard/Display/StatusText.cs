@@ -26,6 +26,7 @@ internal static class StatusText
             FallbackPhase.Fallback => $"Falling back to global, because {why}.",
             FallbackPhase.Returning => $"In {active}; {home} has peers again{(next.Length > 0 ? $", returning {next}" : ", returning")}.",
             FallbackPhase.Thin when status.Fallback.UnreachableHomePeers > 0 => $"Without a link{since}: {why}.",
+            FallbackPhase.Thin when status is { OriginalNetworkName.IsGlobal: true, Hub.Connected: true } => $"Alone in {home}{since}.",
             FallbackPhase.Thin when !status.AllowGlobalFallback => $"Alone in {home}{since}. Fallback is off, so this peer waits here.",
             FallbackPhase.Thin when status is { Hub.Connected: false, LanPeerCount: null } => $"Alone in {home}{since}. The hub cannot be reached, so other peers cannot be discovered.",
             FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so only peers in the LAN are found.",
@@ -35,10 +36,13 @@ internal static class StatusText
     }
 
     /// <summary>Whether the global network is used, in a word or two.</summary>
-    public static string Fallback(MeshStatus status) => !status.AllowGlobalFallback ? "off" : status.Fallback.State switch
+    public static string Fallback(MeshStatus status) => status.Fallback.State switch
     {
+        _ when status.OriginalNetworkName.IsGlobal => "does not apply",
+        _ when !status.AllowGlobalFallback => "off",
+        _ when !status.IsActive => "allowed",
         FallbackPhase.Home => "not needed",
-        FallbackPhase.Thin => "about to begin",
+        FallbackPhase.Thin => status is { Hub.Connected: true, Fallback.NextCheck: not null } ? "about to begin" : "allowed",
         FallbackPhase.Fallback => "in use",
         _ => "about to end",
     };
@@ -58,7 +62,16 @@ internal static class StatusText
         : !status.IsActive ? "Disconnected"
         : status.IsLanOnly ? "LAN only"
         : status.Hub.IsOwnAddress ? "Waiting for others"
+        : status.Hub.HasRefusedToken ? "The hub refused the token"
         : "Hub unreachable, trying again";
+
+    /// <summary>Who can read what this peer sends.</summary>
+    public static string Privacy(MeshStatus status) => status.IsInFallbackMode
+        ? $"The home network is {status.Privacy}. Anyone can join global, and read what is sent there."
+        : $"The network is {status.Privacy}.";
+
+    /// <summary>The offset in which times are shown.</summary>
+    public static string Zone(TimeProvider time) => time.GetLocalNow().ToString("'UTC'zzz", CultureInfo.InvariantCulture);
 
     /// <summary>The size of the active network, including this peer. Legacy peers are not members, so only links and the hub show them.</summary>
     public static int CountPeers(IPeerPigeonMesh mesh)
@@ -66,7 +79,8 @@ internal static class StatusText
         MeshStatus status = mesh.GetStatus();
         int atHub = status.IsInFallbackMode ? 0 : status.Hub.HomeCount ?? 0;
         int linked = mesh.GetPeers().Count(link => link.NetworkName == status.NetworkName);
-        return Math.Max(mesh.GetMembers().Estimate, Math.Max(atHub, linked + 1));
+        MeshMembers members = mesh.GetMembers();
+        return Math.Max(members.NetworkName == status.NetworkName ? members.Estimate : 0, Math.Max(atHub, linked + 1));
     }
 
     /// <summary>A round-trip time; a dash if it is unknown.</summary>

@@ -15,9 +15,6 @@ internal static class DocumentText
     /// <exception cref="MeshException">The name is invalid.</exception>
     public static IMeshStorage StorageOf(IPeerPigeonMesh mesh, string bucket) => bucket == DefaultBucket ? mesh.Storage : mesh.Storage.Bucket(bucket);
 
-    /// <summary>The prefix that separates the drafts of different buckets. It is empty for the default one.</summary>
-    public static string DraftPrefix(string bucket) => bucket == DefaultBucket ? "" : $"bucket:{bucket}:";
-
     /// <summary>The name of a space.</summary>
     public static string Of(DocumentSpace space) => space.ToString().ToLowerInvariant();
 

@@ -16,7 +16,12 @@ internal enum LogKind
 }
 
 /// <summary>One line of the log.</summary>
-internal sealed record LogEntry(long Number, DateTimeOffset At, LogKind Kind, string Text);
+internal sealed record LogEntry(long Number, DateTimeOffset At, LogKind Kind, string Text)
+{
+    public PeerId? Peer { get; init; }
+
+    public string? Keyword { get; init; }
+}
 
 /// <summary>A change of network, for the time line.</summary>
 internal sealed record NetworkChange(DateTimeOffset At, NetworkName Network, bool IsFallback, string Why);
@@ -44,6 +49,9 @@ internal enum ChatDelivery
 internal sealed record ChatLine(long Number, DateTimeOffset At, PeerId From, PeerId? To, string Text, NetworkName Network)
 {
     public bool IsOwn { get; init; }
+
+    /// <summary>Whether the text is only the beginning. <see cref="MeshFeed.LongTexts"/> may have the rest.</summary>
+    public bool IsClipped { get; init; }
 
     /// <summary>The sender's name when the message arrived.</summary>
     public string? FromName { get; init; }

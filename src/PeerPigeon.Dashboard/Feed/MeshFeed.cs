@@ -31,8 +31,11 @@ internal sealed class MeshFeed : IDisposable
     /// <summary>Peers whose messages are counted for the ring; those beyond are left out.</summary>
     public const int MaxFlows = 512;
 
-    /// <summary>Characters of one text that are kept.</summary>
+    /// <summary>Characters of one text that are kept in the chat and the log.</summary>
     public const int MaxText = 2_000;
+
+    /// <summary>Longer messages whose whole text is kept.</summary>
+    public const int MaxLongTexts = 20;
 
     private readonly TimeProvider _time;
     private readonly ChangeNotifier _notifier;
@@ -70,6 +73,9 @@ internal sealed class MeshFeed : IDisposable
 
     public RingBuffer<ChatLine> Chat { get; } = new(MaxChat);
 
+    /// <summary>The whole texts of the latest lines that are clipped, by their numbers.</summary>
+    public RingBuffer<(long Number, string Text)> LongTexts { get; } = new(MaxLongTexts);
+
     /// <summary>Pages that listen.</summary>
     public int Listeners => _notifier.Listeners;
 
@@ -79,6 +85,12 @@ internal sealed class MeshFeed : IDisposable
     /// <summary>Adds a chat message, or updates the delivery state of a sent one.</summary>
     public void Put(ChatLine line)
     {
+        if (line.Text.Length > MaxText)
+        {
+            LongTexts.Put(known => known.Number == line.Number, (line.Number, line.Text));
+            line = line with { Text = Clip(line.Text), IsClipped = true };
+        }
+
         if (line.IsOwn)
             Chat.Put(known => known.Number == line.Number, line);
         else
@@ -90,10 +102,19 @@ internal sealed class MeshFeed : IDisposable
     public long NextNumber() => Interlocked.Increment(ref _number);
 
     /// <summary>Adds a line to the log.</summary>
-    public void Note(LogKind kind, string text)
+    /// <param name="peer">The peer that it is about, whose name may become known only later.</param>
+    /// <param name="keyword">A word by which an operator would search for it.</param>
+    public void Note(LogKind kind, string text, PeerId? peer = null, string? keyword = null)
     {
-        Log.Add(new(NextNumber(), _time.GetUtcNow(), kind, Clip(text)));
+        Log.Add(new(NextNumber(), _time.GetUtcNow(), kind, Clip(text)) { Peer = peer, Keyword = keyword });
         _notifier.Changed();
+    }
+
+    /// <summary>Logs the result of a viewer's action, and returns it.</summary>
+    public string Record(LogKind kind, string result)
+    {
+        Note(kind, result);
+        return result;
     }
 
     public void Dispose()
@@ -109,8 +130,7 @@ internal sealed class MeshFeed : IDisposable
             CultureInfo.InvariantCulture,
             $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in total)");
 
-    private static string TextOf(JToken content) =>
-        Clip(content.Type == JTokenType.String ? (string)content! : JsonText.Of(content));
+    private static string TextOf(JToken content) => content.Type == JTokenType.String ? (string)content! : JsonText.Of(content);
 
     private void Begin()
     {
@@ -157,15 +177,21 @@ internal sealed class MeshFeed : IDisposable
 
     private void OnStatus(object? sender, MeshStatusChanged change)
     {
+        var isAboutFallback = false;
         if (change.Change == MeshStatusChange.Network)
+        {
+            isAboutFallback = change.Status.IsInFallbackMode || Changes.Snapshot() is [.., { IsFallback: true }];
             Changes.Add(new(_time.GetUtcNow(), change.Status.NetworkName, change.Status.IsInFallbackMode, change.Message));
+        }
+
         if (change.Change == MeshStatusChange.Peers)
             _notifier.Changed();
         else
         {
             Note(
                 change.Change switch { MeshStatusChange.Network => LogKind.Network, MeshStatusChange.Error => LogKind.Error, _ => LogKind.Status },
-                change.ErrorCode is { } code ? $"{change.Message} ({code})" : change.Message);
+                change.ErrorCode is { } code ? $"{change.Message} ({code})" : change.Message,
+                keyword: isAboutFallback ? "fallback" : null);
         }
     }
 
@@ -188,29 +214,31 @@ internal sealed class MeshFeed : IDisposable
         });
         Note(
             LogKind.Message,
-            $"{(message.Direct ? "direct message" : "message")} from {MemberNames.Label(message.From, name)} in {message.NetworkName}: {text}");
+            $"{(message.Direct ? "direct message" : "message")} from {MemberNames.Label(message.From, name)} in {message.NetworkName}: {text}",
+            message.From);
     }
 
     private void OnMissed(object? sender, MessagesMissed missed) =>
-        Note(LogKind.Error, $"broadcasts from {Mesh.LabelOf(missed.Origin)} in {missed.NetworkName} were missed: {missed.Count}");
+        Note(LogKind.Error, $"broadcasts from {Mesh.LabelOf(missed.Origin)} in {missed.NetworkName} were missed: {missed.Count}", missed.Origin);
 
     private void OnBinary(object? sender, MeshBinary binary) =>
-        Note(LogKind.Message, $"{binary.Data.Length} bytes from {Mesh.LabelOf(binary.From)} in {binary.NetworkName}");
+        Note(LogKind.Message, $"{binary.Data.Length} bytes from {Mesh.LabelOf(binary.From)} in {binary.NetworkName}", binary.From);
 
     private void OnConnected(object? sender, PeerLinked linked) =>
-        Note(LogKind.Link, $"link with {Mesh.LabelOf(linked.PeerId)} in {linked.NetworkName} opened ({linked.Link})");
+        Note(LogKind.Link, $"link with {Mesh.LabelOf(linked.PeerId)} in {linked.NetworkName} opened ({linked.Link})", linked.PeerId);
 
     private void OnDisconnected(object? sender, PeerUnlinked unlinked) =>
-        Note(LogKind.Link, $"link with {Mesh.LabelOf(unlinked.PeerId)} in {unlinked.NetworkName} ended: {unlinked.Reason}");
+        Note(LogKind.Link, $"link with {Mesh.LabelOf(unlinked.PeerId)} in {unlinked.NetworkName} ended: {unlinked.Reason}", unlinked.PeerId);
 
     private void OnMemberJoined(object? sender, MemberJoined joined) =>
         Note(
             LogKind.Member,
-            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unproven")}");
+            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unproven")}",
+            joined.Member.PeerId);
 
     private void OnMemberLeft(object? sender, MemberLeft left)
     {
         Departures.Add(new(left, _time.GetUtcNow()));
-        Note(LogKind.Member, $"{MemberNames.Label(left.PeerId, left.Name)} left {left.NetworkName}");
+        Note(LogKind.Member, $"{MemberNames.Label(left.PeerId, left.Name)} left {left.NetworkName}", left.PeerId);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class RingBuffer<T>(int capacity)
     /// <summary>The number of items evicted to make room for later ones.</summary>
     public long Evicted => Interlocked.Read(ref _evicted);
 
-    /// <summary>The number of items ever added, except those removed by <see cref="Clear"/>.</summary>
+    /// <summary>The number of items ever added.</summary>
     public long Added
     {
         get
@@ -54,15 +54,6 @@ internal sealed class RingBuffer<T>(int capacity)
             }
 
             Add(item);
-        }
-    }
-
-    public void Clear()
-    {
-        lock (_gate)
-        {
-            Array.Clear(_items);
-            (_first, _count) = (0, 0);
         }
     }
 

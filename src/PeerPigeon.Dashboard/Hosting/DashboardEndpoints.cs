@@ -58,7 +58,19 @@ public static class DashboardEndpoints
             endpoints.Map(pattern == "/" && prefix.Length > 0 ? prefix : prefix + pattern, serve)
                 .WithDisplayName($"PeerPigeon dashboard {prefix}{pattern}")
                 .WithOrder(order);
+
+        // At the root, an unknown address is the host's to answer.
+        if (prefix.Length > 0)
+            endpoints.MapGet($"{prefix}/{{**rest:nonfile}}", serve).WithOrder(order == 0 ? int.MaxValue - 2 : order);
     }
+
+    /// <summary>Tells a browser that an address does not exist, in a host whose only pages are the dashboard's.</summary>
+    internal static void UseDashboardNotFoundPage(this IApplicationBuilder app) => app.UseStatusCodePages(context =>
+    {
+        HttpContext http = context.HttpContext;
+        bool wantsPage = http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase);
+        return wantsPage && http.Response.StatusCode == StatusCodes.Status404NotFound ? GatePages.NotFoundAsync(http) : Task.CompletedTask;
+    });
 
     // A pipeline of its own, with its own base path: a host that has Blazor pages itself keeps them, and its /_blazor.
     internal static RequestDelegate Build(IEndpointRouteBuilder endpoints, DashboardState state, string prefix)
@@ -83,8 +95,13 @@ public static class DashboardEndpoints
         {
             EmbeddedAssets.Map(own);
             new BrowserPeer(state, prefix).Map(own);
-            own.MapRazorComponents<App>().AddInteractiveServerRenderMode(options => options.ContentSecurityFrameAncestorsPolicy = null);
+            own.MapRazorComponents<App>().AddInteractiveServerRenderMode(options =>
+            {
+                options.ContentSecurityFrameAncestorsPolicy = null;
+                options.ConfigureConnection = connection => connection.CloseOnAuthenticationExpiration = true;
+            });
         });
+        app.Run(GatePages.NotFoundAsync);
         return app.Build();
     }
 }

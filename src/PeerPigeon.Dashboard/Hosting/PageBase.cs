@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace PeerPigeon.Dashboard;
 
@@ -32,6 +33,17 @@ internal static class PageBase
         string own = request.PathBase.ToUriComponent();      // without a slash at its end, the last part of the address counts as a file
         return $".{own[Math.Max(0, own.LastIndexOf('/'))..]}/";
     }
+
+    /// <summary>The requested address below the base. It is taken from the raw target, because decoding loses a difference in names of rooms.</summary>
+    public static string Below(HttpRequest request)
+    {
+        string[] segments = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].Split('/');
+        return string.Join('/', segments.TakeLast(request.Path.Value?.Count('/') ?? 0)) + request.QueryString.ToUriComponent();
+    }
+
+    /// <summary>Normalizes an untrusted relative address, so that it stays below the base to which it is appended.</summary>
+    public static string Confine(string address) =>
+        Uri.TryCreate($"http://localhost/{address}", UriKind.Absolute, out Uri? uri) ? uri.PathAndQuery.TrimStart('/') : "";
 
     // The header is untrusted. It is used only if it is a plain path that the request's own path base does not already contain.
     private static string? Prefix(HttpRequest request)

@@ -11,6 +11,7 @@ public abstract class LivePage : ComponentBase, IDisposable
     private const int FirstLines = 20;
     private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(0.9);
 
+    private readonly CancellationTokenSource _closed = new();
     private IDisposable? _listening;
     private int _rendering;
     private long _renderedAt;
@@ -27,8 +28,24 @@ public abstract class LivePage : ComponentBase, IDisposable
     /// <summary>Whether the page is interactive. False during prerendering, when nothing may be started.</summary>
     protected bool IsLive { get; private set; }
 
+    private protected CancellationToken Closed => _closed.Token;
+
     /// <summary>Whether updates are paused.</summary>
     protected virtual bool IsPaused => false;
+
+    /// <summary>Reads data again and again until the page closes, for a fiftieth of the time but within these intervals.</summary>
+    private protected async Task RepeatAsync(Func<Task> read, TimeSpan minIdle, TimeSpan maxIdle)
+    {
+        while (!Closed.IsCancellationRequested)
+        {
+            long start = State.Time.GetTimestamp();
+            await read();
+            StateHasChanged();
+            TimeSpan idle = State.Time.GetElapsedTime(start) * IdleFactor;
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(idle.Ticks, minIdle.Ticks, maxIdle.Ticks)), State.Time, Closed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
 
     private protected virtual IDisposable? Listen(Action changed) => State.Mesh?.Listen(changed);
 
@@ -50,7 +67,11 @@ public abstract class LivePage : ComponentBase, IDisposable
     }
 
     /// <summary>Ends what the page started.</summary>
-    protected virtual void Dispose(bool disposing) => _listening?.Dispose();
+    protected virtual void Dispose(bool disposing)
+    {
+        _listening?.Dispose();
+        _closed.Cancel();
+    }
 
     // One render at a time, so that a slow browser is not sent more.
     private void OnChanged()

@@ -7,7 +7,7 @@ internal sealed record RoomRow(string Name, IPeerPigeonMesh Mesh, MeshStatus Sta
 {
     public bool LacksHub => Status is { IsActive: true, Connected: false, IsLanOnly: false };
 
-    public bool HasTrouble => LacksHub || Problems.Count > 0;
+    public bool HasTrouble => LacksHub || !Status.IsActive || Problems.Count > 0;
 
     /// <summary>The problem that reports the missing hub, which a room has only after a grace period.</summary>
     public MeshStatus.Problem? HubProblem => LacksHub ? Problems.FirstOrDefault(problem => problem.Code == MeshStatus.Problem.NoHub) : null;
@@ -19,6 +19,5 @@ internal sealed record RoomRow(string Name, IPeerPigeonMesh Mesh, MeshStatus Sta
     public static RoomRow Of(MeshHandle room, IEnumerable<MeshRegistry.Problem> listed) =>
         new(room.Name, room.Mesh, room.Mesh.GetStatus(), [.. listed.Select(problem => ToProblem(problem)), .. room.Mesh.GetProblems()]);
 
-    public static MeshStatus.Problem ToProblem(MeshRegistry.Problem problem, bool namesRoom = false) =>
-        new(problem.Code, namesRoom && problem.Room is not null ? $"{problem.Room}: {problem.Detail}" : problem.Detail, problem.Remedy);
+    public static MeshStatus.Problem ToProblem(MeshRegistry.Problem problem) => new(problem.Code, problem.Detail, problem.Remedy);
 }

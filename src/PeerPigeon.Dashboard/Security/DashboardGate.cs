@@ -68,24 +68,26 @@ internal sealed class DashboardGate(DashboardOptions options)
                 "This dashboard serves only browsers on the same machine, at 127.0.0.1 or localhost. For remote access, set a token (--http-token-file or DashboardOptions.Token).");
         }
         else
-            await GatePages.AskAsync(http, wrong: false);
+            await GatePages.AskAsync(http, PageBase.Below(http.Request), wrong: false);
     }
 
     /// <summary>The origin of the page that sent the request, if that is not the dashboard's own.</summary>
     internal static string? ForeignOrigin(HttpRequest request)
     {
+        // The host may not apply a proxy's headers. Trusting one here is safe, because a page of another site cannot set it.
+        string?[] hosts = [request.Host.Value, request.Headers["X-Forwarded-Host"]];
         foreach (string? origin in request.Headers.Origin)
         {
-            bool isSameOrigin = Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
-                && uri.Scheme == request.Scheme
-                && uri.Host.Equals(request.Host.Host.Trim('[', ']'), StringComparison.OrdinalIgnoreCase) | uri.Host == request.Host.Host
-                && uri.Port == (request.Host.Port ?? (request.Scheme == "https" ? 443 : 80));
-            if (!isSameOrigin)
+            if (!hosts.Any(host => IsOrigin(origin, request.Scheme, host) || IsOrigin(origin, Uri.UriSchemeHttps, host)))
                 return origin ?? "";
         }
 
         return Callers.IsCrossSite(request, isPage: true) ? "another site" : null;
     }
+
+    private static bool IsOrigin(string? origin, string scheme, string? host) =>
+        Uri.TryCreate(origin, UriKind.Absolute, out Uri? given) && Uri.TryCreate($"{scheme}://{host}", UriKind.Absolute, out Uri? own)
+        && (given.Scheme, given.IdnHost, given.Port) == (own.Scheme, own.IdnHost, own.Port);
 
     // ASP.NET Core parses the header on first access and throws if it is malformed. Blazor builds the page's URL from it.
     private static bool HasValidHost(HttpRequest request)
@@ -112,38 +114,42 @@ internal sealed class DashboardGate(DashboardOptions options)
 
     private async Task LogInAsync(HttpContext http)
     {
-        string given = options.Token is null ? "" : await ReadTokenAsync(http);
+        IFormCollection form = options.Token is null ? FormCollection.Empty : await ReadFormAsync(http);
+        string given = form["token"].ToString().Trim();
+        string page = PageBase.Confine(form["page"].ToString());
         if (options.Token is null || !Same(given, options.Token))
         {
-            await GatePages.AskAsync(http, wrong: given.Length > 0);
+            await GatePages.AskAsync(http, page, wrong: given.Length > 0);
             return;
         }
+
+        bool isHttps = http.Request.IsHttps || http.Request.Headers.Origin.ToString().StartsWith("https:", StringComparison.Ordinal);
 
         // Without a path, the browser scopes the cookie to the directory of the URL as it sees it.
         http.Response.Cookies.Append(CookieOf(http), _cookieValue, new()
         {
-            HttpOnly = true, SameSite = SameSiteMode.Strict, Secure = http.Request.IsHttps, IsEssential = true, Path = null
+            HttpOnly = true, SameSite = SameSiteMode.Strict, Secure = isHttps, IsEssential = true, Path = null
         });
         http.Response.StatusCode = StatusCodes.Status303SeeOther;
-        http.Response.Headers.Location = PageBase.Relative(http.Request);
+        http.Response.Headers.Location = PageBase.Relative(http.Request) + page;
     }
 
-    // Returns "" for anything but a valid form post.
-    private static async Task<string> ReadTokenAsync(HttpContext http)
+    // It is empty for anything but a valid form post.
+    private static async Task<IFormCollection> ReadFormAsync(HttpContext http)
     {
         if (!HttpMethods.IsPost(http.Request.Method)
             || http.Request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) != true)
         {
-            return "";
+            return FormCollection.Empty;
         }
 
         try
         {
-            return (await http.Request.ReadFormAsync(http.RequestAborted))["token"].ToString().Trim();
+            return await http.Request.ReadFormAsync(http.RequestAborted);
         }
         catch (Exception refused) when (refused is InvalidDataException or IOException)
         {
-            return "";
+            return FormCollection.Empty;
         }
     }
 

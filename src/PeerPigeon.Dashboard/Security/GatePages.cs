@@ -10,11 +10,16 @@ internal static class GatePages
     public static Task WriteAsync(HttpContext http, int status, string title, string text) =>
         WriteHtmlAsync(http, status, title, $"<p>{Safe(text)}</p>");
 
-    public static Task AskAsync(HttpContext http, bool wrong) => WriteHtmlAsync(
+    public static Task NotFoundAsync(HttpContext http) =>
+        WriteHtmlAsync(http, StatusCodes.Status404NotFound, "Page not found", """<p>This page does not exist. <a href="./">Back to the start</a></p>""");
+
+    /// <param name="page">The page to return to, below the dashboard's base.</param>
+    public static Task AskAsync(HttpContext http, string page, bool wrong) => WriteHtmlAsync(
         http, StatusCodes.Status401Unauthorized, "Token required",
         $"""
         <p>This dashboard requires a token. Ask its operator for it.</p>
         <form method="post" action="token">
+          <input type="hidden" name="page" value="{Safe(page)}">
           <label for="token">Token</label>
           <input id="token" name="token" type="password" autocomplete="current-password" required autofocus>
           {(wrong ? "<p class=\"bad\" role=\"alert\">Incorrect token.</p>" : "")}

@@ -72,7 +72,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
     private static async Task TalkAsync(DashboardRig stage, JoinedPeer bob, JoinedPeer cleo)
     {
         await bob.Mesh.SendMessageAsync("Anybody up for a round?");
-        await stage.State.Control!.SendAsync(stage.State.Mesh!, "Two minutes, then I am there.", null);
+        await stage.State.Control!.SendAsync(stage.State.Mesh!, "Two minutes, then I am there.", null, stage.Mesh.NetworkName);
         await cleo.Mesh.SendMessageAsync("In. Same map as yesterday?");
         for (DateTimeOffset end = DateTimeOffset.UtcNow + Talk; DateTimeOffset.UtcNow < end;)
         {
@@ -84,7 +84,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
         }
 
         await cleo.Mesh.SendMessageAsync("Well played!");
-        await stage.State.Control.SendAsync(stage.State.Mesh!, "Same time tomorrow?", bob.Mesh.PeerId);
+        await stage.State.Control.SendAsync(stage.State.Mesh!, "Same time tomorrow?", bob.Mesh.PeerId, stage.Mesh.NetworkName);
         await bob.Mesh.SendDirectMessageAsync(stage.Mesh.PeerId, "Sure. I bring gina.");
     }
 

@@ -29,6 +29,8 @@ internal sealed class BrowserPage : IAsyncDisposable
     /// <summary>Errors and warnings of the console.</summary>
     public IReadOnlyCollection<string> Errors => _errors;
 
+    public ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
+
     public ILocator Test(string id) => Page.GetByTestId(id);
 
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
@@ -47,6 +49,23 @@ internal sealed class BrowserPage : IAsyncDisposable
         await Assertions.Expect(control).ToBeEnabledAsync(new() { Timeout = PageTimeout });
         await control.FocusAsync();
         await Page.Keyboard.PressAsync(key);
+    }
+
+    /// <summary>Double-clicks as a person does: the second click comes late enough to hit what the first has put there.</summary>
+    public async Task DoubleClickAsync(ILocator control)
+    {
+        await control.ClickAsync();
+        await Task.Delay(250);
+        await Page.Mouse.DownAsync(new() { ClickCount = 2 });
+        await Page.Mouse.UpAsync(new() { ClickCount = 2 });
+    }
+
+    public async Task<BrowserPage> LogInAsync(string token)
+    {
+        await Page.GetByLabel("Token").FillAsync(token);
+        _errors.Clear();      // the status of the login page
+        await Button("Open").ClickAsync();
+        return await AliveAsync();
     }
 
     /// <summary>Waits until an element contains this text.</summary>

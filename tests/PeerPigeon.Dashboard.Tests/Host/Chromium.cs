@@ -51,6 +51,7 @@ public sealed class Chromium : IAsyncLifetime
         {
             ViewportSize = new() { Width = width, Height = width < 500 ? 844 : 860 },
             ColorScheme = dark ? ColorScheme.Dark : ColorScheme.Light,
+            IgnoreHTTPSErrors = true,
             Permissions = ["clipboard-read", "clipboard-write", "camera", "microphone"],
         });
         BrowserPage look = new(context, await context.NewPageAsync());

@@ -10,18 +10,19 @@ internal sealed class CuttableProxy : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<Socket> _ends = [];
+    private readonly TimeSpan _delay;
     private TcpListener? _listener;
     private Task _serving = Task.CompletedTask;
 
-    private CuttableProxy(int port) => Port = port;
+    private CuttableProxy(TimeSpan delay) => _delay = delay;
 
     public string Url => $"http://127.0.0.1:{Port}";
 
     private int Port { get; set; }
 
-    public static CuttableProxy To(string url)
+    public static CuttableProxy To(string url, TimeSpan roundTrip = default)
     {
-        CuttableProxy wire = new(0);
+        CuttableProxy wire = new(roundTrip / 2);
         wire.Restore(url);
         return wire;
     }
@@ -70,7 +71,7 @@ internal sealed class CuttableProxy : IAsyncDisposable
         }
     }
 
-    private static async Task JoinAsync(Socket near, Socket far, Uri target)
+    private async Task JoinAsync(Socket near, Socket far, Uri target)
     {
         try
         {
@@ -85,16 +86,24 @@ internal sealed class CuttableProxy : IAsyncDisposable
         far.Dispose();
     }
 
-    private static async Task PumpAsync(Socket from, Socket to)
+    private async Task PumpAsync(Socket from, Socket to)
     {
         byte[] bytes = new byte[16_384];
+        Task sending = Task.CompletedTask;
         try
         {
             for (int read; (read = await from.ReceiveAsync(bytes)) > 0;)
-                await to.SendAsync(bytes.AsMemory(0, read));
+                sending = SendAsync(Task.WhenAll(sending, Task.Delay(_delay)), bytes[..read]);
+            await sending;
         }
         catch (Exception ended) when (ended is SocketException or ObjectDisposedException)
         {
+        }
+
+        async Task SendAsync(Task due, byte[] chunk)
+        {
+            await due;
+            await to.SendAsync(chunk);
         }
     }
 }

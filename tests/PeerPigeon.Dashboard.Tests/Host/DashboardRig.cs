@@ -41,13 +41,14 @@ internal sealed class DashboardRig : IAsyncDisposable
 
     public static async Task<DashboardRig> StartAsync(
         Action<DashboardOptions>? configure = null, string network = "gaming", bool withHubPage = false, string links = Direct, UnderPath? proxy = null,
-        string? key = null, string settings = "", TimeProvider? time = null, string? statePath = null)
+        string? key = null, string settings = "", TimeProvider? time = null, string? statePath = null,
+        Action<MeshOptions>? mesh = null, Action<WebApplicationBuilder>? host = null)
     {
         HubServer hub = await HubServer.StartAsync(new()
         {
             Urls = ["http://127.0.0.1:0"],
             Config = HoconConfig.Parse(settings),
-            Services = services => services.AddPeerPigeonHub().AddPeerPigeonDashboard(configure),
+            Services = services => services.AddPeerPigeonHub().AddPeerPigeonDashboard(host is null ? configure : null),
             Endpoints = endpoints =>
             {
                 endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>().EnvironmentName = Environments.Development;
@@ -59,14 +60,16 @@ internal sealed class DashboardRig : IAsyncDisposable
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
+        builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(options =>
         {
-            (mesh.NetworkName, mesh.StatePath) = (network, statePath);
+            (options.NetworkName, options.StatePath) = (network, statePath);
             if (key is not null)
-                mesh.NetworkKey = key;
-            mesh.RequireManagedNetwork = statePath is not null && File.Exists(Path.Combine(statePath, "network.json"));
-            mesh.SignalingUrl = SocketOf(hub.Urls[0]);
+                options.NetworkKey = key;
+            options.RequireManagedNetwork = statePath is not null && File.Exists(Path.Combine(statePath, "network.json"));
+            options.SignalingUrl = SocketOf(hub.Urls[0]);
+            mesh?.Invoke(options);
         }));
+        host?.Invoke(builder);
         builder.Services.AddSingleton(time ?? TimeProvider.System).AddPeerPigeonDashboard(configure);
         WebApplication service = builder.Build();
         proxy?.Use(service);
@@ -84,6 +87,29 @@ internal sealed class DashboardRig : IAsyncDisposable
         return rig;
     }
 
+    /// <summary>Starts the first admin, "office", of the managed network "chain".</summary>
+    public static async Task<DashboardRig> StartAdminAsync(string? token)
+    {
+        DirectoryInfo root = Directory.CreateTempSubdirectory("pigeon-dashboard-");
+        string state = Path.Combine(root.FullName, "office");
+        MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = "chain", Name = "office", SignalingUrl = new("ws://127.0.0.1:1") });
+        DashboardRig rig = await StartAsync(options => options.Token = token, "chain", statePath: state);
+        rig._temporary = root;
+        return rig;
+    }
+
+    /// <summary>Starts a member of the managed network.</summary>
+    public async Task<JoinedPeer> AdmitAsync(string invitation)
+    {
+        JoinedPeer member = await JoinAsync(mesh =>
+        {
+            mesh.Invitation = invitation;
+            mesh.StatePath = Path.Combine(_temporary!.FullName, $"friend-{_friends.Count}");
+        });
+        await member.Mesh.Roster.WaitUntilAdmittedAsync();
+        return member;
+    }
+
     /// <summary>Starts another peer and joins it to a network.</summary>
     public Task<JoinedPeer> JoinAsync(string network, bool isUnlisted = false, string? key = null, string? name = null) => JoinAsync(mesh =>
     {
@@ -97,11 +123,11 @@ internal sealed class DashboardRig : IAsyncDisposable
         mesh.StatePath = _temporary is null ? null : Path.Combine(_temporary.FullName, $"friend-{_friends.Count}");
     });
 
-    public async Task<JoinedPeer> JoinAsync(Action<MeshOptions> configure)
+    public async Task<JoinedPeer> JoinAsync(Action<MeshOptions> configure, string links = Direct, string settings = "")
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddPeerPigeon();
-        builder.Services.AddAkka("friend", akka => akka.AddHocon(Settings(Direct), HoconAddMode.Prepend).WithPeerPigeon(configure));
+        builder.Services.AddAkka("friend", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(configure));
         IHost host = builder.Build();
         await host.StartAsync();
         JoinedPeer friend = new(host);

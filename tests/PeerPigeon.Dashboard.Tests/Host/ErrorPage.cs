@@ -19,7 +19,7 @@ internal sealed class ErrorPage : IAsyncDisposable
         _proxy = builder.Build();
         _proxy.Run(http =>
         {
-            if (http.Request.Path.Value!.EndsWith("/icon.svg", StringComparison.Ordinal))
+            if (http.Request.Path.Value!.EndsWith("/_blazor/initializers", StringComparison.Ordinal))
                 Interlocked.Increment(ref _asked);
             else if (http.Request.Path == "/api/events")
                 Interlocked.Increment(ref _events);

@@ -47,7 +47,7 @@ public sealed class DocumentTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "list/milk");
         await look.UseAsync(look.Button("Delete document"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Delete list/milk?");
-        await look.UseAsync(look.Button("Keep it"));
+        await look.UseAsync(look.Button("Back"));
         // The server closes the dialog, and until then no control behind it can take the focus.
         await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeHiddenAsync();
         Assert.NotNull(await stage.Mesh.Storage.GetAsync("list/milk"));
@@ -55,6 +55,7 @@ public sealed class DocumentTests(Chromium chromium)
         await look.UseAsync(look.Button("Delete it"));
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "No documents yet.");
         Assert.Null(await stage.Mesh.Storage.GetAsync("list/milk"));
+        Assert.Equal(0, await look.Page.EvaluateAsync<int>("() => Object.keys(sessionStorage).filter(key => key.startsWith('pigeon')).length"));
         Assert.Empty(look.Errors);
     }
 
@@ -71,7 +72,7 @@ public sealed class DocumentTests(Chromium chromium)
         await look.UseAsync(look.Button("Find what departed members left"));
         await BrowserPage.ContainsTextAsync(look.Test("to-prune"), "nothing");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
-        await look.UseAsync(look.Button("Prune"));
+        await look.UseAsync(look.Button("Prune 0 entries"));
         await BrowserPage.ContainsTextAsync(look.Test("store-result"), "Pruned");
 
         await look.Page.GotoAsync($"{stage.Url}/data?bucket=photos");
@@ -108,7 +109,7 @@ public sealed class DocumentTests(Chromium chromium)
 
         // Pressing Save anyway overwrites nothing.
         await look.Button("Save").ClickAsync();
-        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert).First, "Nothing was saved");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert).Last, "Nothing was done");
         Assert.Equal("theirs", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
         await Assertions.Expect(value).ToHaveValueAsync("\"mine\"");
 
@@ -153,10 +154,13 @@ public sealed class DocumentTests(Chromium chromium)
         await look.Page.GetByLabel("Value as JSON").FillAsync("\"typed\"");
         await stage.Mesh.Storage.DeleteAsync("plan");
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "This document was deleted");
+        await look.Page.ReloadAsync();
+        await Assertions.Expect(look.Page.GetByLabel("Value as JSON")).ToHaveValueAsync("\"typed\"");
 
         await look.Button("Create it again").ClickAsync();
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
-        Assert.Equal("typed", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
+        Document created = (await stage.Mesh.Storage.GetAsync("plan"))!;
+        Assert.Equal(("typed", DocumentSpace.Shared), ((string?)created.Value, created.Space));
     }
 
     [BrowserFact]
@@ -256,7 +260,7 @@ public sealed class DocumentTests(Chromium chromium)
         await Assertions.Expect(documents).ToHaveCountAsync(1);
         await look.Page.GetByLabel("Owner").FillAsync("nobody");
         await look.Page.Keyboard.PressAsync("Enter");
-        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "'nobody' is not a peer id");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "'nobody' is not the name of a member");
         await look.Page.GetByLabel("Owner").FillAsync("");
         await look.Page.Keyboard.PressAsync("Enter");
         await look.Page.GetByLabel("Name begins with").FillAsync("list/3");
@@ -321,7 +325,7 @@ public sealed class DocumentTests(Chromium chromium)
         await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
         await stage.Mesh.Storage.StoreAsync("of gaming", 1, Shared);
         await using BrowserPage look = await OpenAsync(stage, "of gaming");
-        await stage.State.Control!.SwitchAsync("work");
+        await stage.State.Control!.SwitchAsync(Protocol.NetworkName.Parse("work"));
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "No documents yet.");
         await Assertions.Expect(look.Page.Locator("#document")).ToHaveCountAsync(0);
         await stage.Mesh.Storage.StoreAsync("of work", 1, Shared);
@@ -340,6 +344,97 @@ public sealed class DocumentTests(Chromium chromium)
         await stage.Mesh.Storage.StoreAsync("later", 1, Shared);
 
         await BrowserPage.ContainsTextAsync(list, "later");
+    }
+
+    [BrowserFact]
+    public async Task Saving_the_same_value_elsewhere_does_not_hide_the_newer_value()
+    {
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
+        await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
+        await using BrowserPage look = await OpenAsync(stage, "plan");
+        await look.Page.GetByLabel("Value as JSON").FillAsync("\"mine\"");
+
+        await stage.Mesh.Storage.StoreAsync("plan", "theirs", Shared);
+        await BrowserPage.ContainsTextAsync(look.Page.GetByLabel("Current value"), "theirs");
+        Document repeated = await stage.Mesh.Storage.StoreAsync("plan", "theirs", Shared);
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".details"), repeated.Version);
+        await look.Button("Save").ClickAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".outcome .bad"), "Nothing was done");
+        Assert.Equal(repeated.Version, (await stage.Mesh.Storage.GetAsync("plan"))!.Version);
+    }
+
+    [BrowserFact]
+    public async Task Conflicts_are_shown_and_one_that_arrives_during_the_question_stops_the_save()
+    {
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
+        JoinedPeer early = await stage.JoinAsync("gaming"), late = await stage.JoinAsync("gaming");
+        await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
+        foreach ((JoinedPeer apart, string value) in ((JoinedPeer, string)[])[(early, "early"), (late, "late")])
+        {
+            await Until.HoldsAsync(async () => await apart.Mesh.Storage.GetAsync("plan") is not null, "document");
+            await apart.Mesh.DisconnectAsync();
+            await apart.Mesh.Storage.StoreAsync("plan", value, Shared);
+        }
+
+        // The latest write wins, so the others leave the document's version unchanged.
+        await stage.Mesh.Storage.StoreAsync("plan", "winner", Shared);
+        await early.Mesh.ConnectAsync();
+        await using BrowserPage look = await OpenAsync(stage, "plan");
+        await BrowserPage.ContainsTextAsync(look.Test("conflict"), "early");
+        Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
+        await look.Button("Use this value").ClickAsync();
+        await Assertions.Expect(look.Page.GetByLabel("Value as JSON")).ToHaveValueAsync("\"early\"");
+        await look.Button("Save").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Dialog, "replaces all 2 values");
+        await late.Mesh.ConnectAsync();
+        await Assertions.Expect(look.Test("conflict")).ToHaveCountAsync(2);
+        await look.Button("Replace them").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".outcome .bad"), "Nothing was done");
+        Assert.Equal(2, (await stage.Mesh.Storage.GetAsync("plan"))!.Conflicts.Length);
+
+        await look.Button("Overwrite with my changes").ClickAsync();
+        await look.Button("Replace them").ClickAsync();
+        await Assertions.Expect(look.Test("conflict")).ToHaveCountAsync(0);
+        Assert.Equal("early", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
+    }
+
+    [BrowserFact]
+    public async Task Expiry_is_shown_and_kept()
+    {
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
+        Document first = await stage.Mesh.Storage.StoreAsync("offer", 1, Shared with { TimeToLive = TimeSpan.FromDays(3) });
+        await using BrowserPage look = await OpenAsync(stage, "offer");
+        await Assertions.Expect(look.Test("expires")).Not.ToHaveTextAsync("never");
+
+        await look.Page.GetByLabel("Value as JSON").FillAsync("2");
+        await look.Button("Save").ClickAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
+        Assert.Equal(first.Expires, (await stage.Mesh.Storage.GetAsync("offer"))!.Expires);
+    }
+
+    [BrowserTheory, InlineData(false), InlineData(true)]
+    public async Task New_document_survives_a_reload_and_a_name_that_exists(bool isDefault)
+    {
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
+        await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        await look.Button("New document").ClickAsync();
+        ILocator name = look.Page.GetByLabel("Name", new() { Exact = true }), space = look.Page.Locator("select[name=space]");
+        await name.FillAsync("plan");
+        await Assertions.Expect(space).ToHaveValueAsync("Private");
+        await space.SelectOptionAsync("Shared");
+        await look.Page.GetByLabel("only a default").SetCheckedAsync(isDefault);
+        await look.Page.GetByLabel("Value as JSON").FillAsync("\"typed\"");
+
+        await look.Page.ReloadAsync();
+        await Assertions.Expect(name).ToHaveValueAsync("plan");
+        await Assertions.Expect(space).ToHaveValueAsync("Shared");
+        await look.Button("Create").ClickAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "already exists");
+        await Assertions.Expect(look.Page.GetByLabel("Value as JSON")).ToHaveValueAsync("\"typed\"");
     }
 
     // The editor is rendered before it gets its value. Text that is typed earlier is based on no version, so saving it is a conflict.

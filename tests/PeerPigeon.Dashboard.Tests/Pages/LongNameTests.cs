@@ -36,7 +36,7 @@ public sealed class LongNameTests(Chromium chromium)
                 await look.Page.Locator(".chip").Last.ClickAsync();
                 await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
                 wide.AddRange(await TooWideAsync("dialog", look.Page));
-                await look.Button("Cancel").ClickAsync();
+                await look.Button("Back").ClickAsync();
             }
 
             if (address.EndsWith("data", StringComparison.Ordinal))

@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
@@ -26,5 +27,26 @@ public sealed class MembersTests(Chromium chromium)
         await edge.DisposeAsync();
         await BrowserPage.ContainsTextAsync(look.Test("left"), "edge-1");
         Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
+    public async Task Relayed_and_forwarded_members_are_shown_with_their_paths()
+    {
+        const string Relayed = "peerpigeon.webrtc.relay = always";
+        await using DashboardRig stage = await DashboardRig.StartAsync(links: "webrtc", settings: $"{Relayed}\npeerpigeon.hub.nat-traversal = on");
+        await stage.JoinAsync(mesh => Join(mesh, "near"), links: "webrtc, direct", Relayed);
+
+        // It has no kind of link in common with the dashboard's peer.
+        await stage.JoinAsync(mesh => Join(mesh, "far"), links: "direct");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/members")).AliveAsync();
+
+        await Assertions.Expect(look.Test("members").Locator("td:nth-child(4)")).ToHaveTextAsync(["forwarded by others", "relay"]);
+
+        void Join(MeshOptions mesh, string name)
+        {
+            mesh.NetworkName = "gaming";
+            mesh.Name = name;
+            mesh.SignalingUrl = new Uri(stage.HubUrl);
+        }
     }
 }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
+using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Tests.Host;
+using PeerPigeon.Hub;
 using Xunit.Abstractions;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
@@ -58,7 +60,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
 
         await look.UseAsync(look.Button("work"), "Space");
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Switch to work?");
-        await look.UseAsync(look.Button("Cancel"));
+        await look.UseAsync(look.Button("Back"));
         await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeHiddenAsync();
         Assert.Equal("gaming", stage.Mesh.OriginalNetworkName.Value);
 
@@ -107,10 +109,14 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Page.GetByLabel("Another network").FocusAsync();
         await look.Page.Keyboard.PressAsync("Enter");
-        await BrowserPage.ContainsTextAsync(look.Test("note"), "Enter the name");
+        await BrowserPage.ContainsTextAsync(look.Test("switch-note"), "Enter the name");
         await look.Page.GetByLabel("Another network").FillAsync("a:b");
         await look.Page.GetByRole(AriaRole.Button, new() { Name = "Switch", Exact = true }).ClickAsync();
-        await BrowserPage.ContainsTextAsync(look.Test("note"), ":");
+        await BrowserPage.ContainsTextAsync(look.Test("switch-note"), ":");
+        await look.Page.GetByLabel("Another network").FillAsync("pigeonhub-mesh");
+        await look.Button("Switch").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("switch-note"), "reserved for hubs");
+        Assert.Equal(MeshErrors.BadNetworkName, Assert.Throws<MeshException>(() => stage.Mesh.SetNetworkName("pigeonhub-mesh")).Code);
         Assert.Equal("gaming", stage.Mesh.OriginalNetworkName.Value);
     }
 
@@ -147,6 +153,36 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
         await stage.JoinAsync("gaming");
         await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
         Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
+    public async Task Refused_token_is_told_from_an_unreachable_hub()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new()
+        {
+            Urls = ["http://127.0.0.1:0"], Services = services => services.AddPeerPigeonHubTokens("the-right-token-0123456789"),
+        });
+        await using DashboardRig stage = await DashboardRig.StartAsync(mesh: options =>
+        {
+            options.SignalingUrl = new Uri(hub.Urls[0]);
+            options.HubToken = "a-wrong-token-0123456789";
+        });
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        ILocator pill = look.Page.Locator("header .pill[role=status]");
+
+        await BrowserPage.ContainsTextAsync(pill, "The hub refused the token");
+        await hub.StopAsync();
+        await BrowserPage.ContainsTextAsync(pill, "Hub unreachable");
+    }
+
+    [BrowserFact]
+    public async Task Peer_whose_home_is_global_announces_no_fallback()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(network: "global");
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#panel"), "does not apply");
+        await Assertions.Expect(look.Page.Locator("#panel")).Not.ToContainTextAsync("about to");
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]

@@ -33,7 +33,7 @@ public sealed class PrivateNetworkTests(Chromium chromium)
         await Assertions.Expect(look.Page.Locator(".chip")).ToHaveTextAsync(["gaming", "work", "family", "test", "payroll"]);
 
         await look.Button("payroll").ClickAsync();
-        await BrowserPage.ContainsTextAsync(look.Test("note"), "payroll is already the home network.");
+        await BrowserPage.ContainsTextAsync(look.Test("switch-note"), "payroll is already the home network.");
         await look.Button("work").ClickAsync();
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "It keeps its network key");
         await look.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Switch" }).ClickAsync();

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Tests.Host;
@@ -39,20 +40,59 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         await look.UseAsync(look.Button("Cancel"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), waiting[^1].MessageId);
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
-        await look.UseAsync(look.Button("Confirm"));
+        await look.UseAsync(look.Button("Cancel it"));
         await BrowserPage.ContainsTextAsync(look.Test("queued"), "cancelled");
-        await Assertions.Expect(look.Page.Locator("#queue-list")).ToBeFocusedAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("queued"), "content erased");
+        await Assertions.Expect(look.Test("queue-result")).ToBeFocusedAsync();
 
         await look.UseAsync(look.Button("role=player"));
         await look.UseAsync(look.Button("Retry"));
         await BrowserPage.ContainsTextAsync(look.Test("queued"), $"{Reason} 2");
         await Assertions.Expect(look.Test("queued").Locator("tr")).ToHaveCountAsync(1);
-        await look.UseAsync(look.Button(dark ? "Purge" : "Purge dead letters"));
+        await look.UseAsync(look.Button(dark ? "Purge" : "Purge failed"));
         await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
-        await look.UseAsync(look.Button("Confirm"));
+        await look.UseAsync(look.Dialog.Locator(".primary"));
         await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Purged");
         Assert.Empty(await stage.Mesh.Queue.ListAsync(new() { State = QueueState.Dead }));
         Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
+    public async Task Bulk_purge_touches_only_the_failed_messages_that_it_has_counted()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(statePath: _state.FullName);
+        JoinedPeer worker = await stage.JoinAsync("gaming", name: "edge-1");
+        await using IAsyncDisposable handler = worker.Mesh.Handle<string, int>("print.*", (_, _) => throw new IOException(Reason));
+        EnqueuedMessage waiting = await stage.Mesh.EnqueueAsync(To.Any, "scan.bill", Reason, TimeSpan.FromHours(1));
+        string[] kept = [waiting.MessageId, await FailAsync("print.label"), await FailAsync("fax.bill", TimeSpan.FromSeconds(1))];
+        await Task.WhenAll(FailAsync("print.bill"), FailAsync("print.bill"));
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/queue")).AliveAsync();
+        ILocator rows = look.Test("queued").Locator("tr"), search = look.Page.GetByLabel("Search messages");
+
+        await search.FillAsync(waiting.MessageId);
+        await Assertions.Expect(rows).ToHaveTextAsync([new Regex("scan.bill.*any member", RegexOptions.Singleline, TimeSpan.FromSeconds(1))]);
+        await look.Button("Content").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.GetByLabel("Content"), Reason);
+        await look.Button("Purge failed").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "There are no failed messages");
+
+        await search.FillAsync("BILL");
+        await look.Page.GetByLabel("State").SelectOptionAsync("dead");
+        await Assertions.Expect(rows).ToContainTextAsync(["print.bill", "print.bill"]);
+        await look.Button("Purge failed").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Dialog, "Purge 2 failed messages?");
+        string later = await FailAsync("print.bill");
+        await look.Dialog.Locator(".primary").ClickAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Purged 2 failed messages.");
+        Assert.Equal([.. kept, later], (await stage.Mesh.Queue.ListAsync()).Where(message => message.HasContent).Select(message => message.MessageId));
+
+        async Task<string> FailAsync(string topic, TimeSpan? lifetime = null)
+        {
+            EnqueuedMessage sent = await stage.Mesh.EnqueueAsync(To.Any, topic, "x", lifetime ?? TimeSpan.FromHours(1), new() { MaxAttempts = 1 });
+            await Assert.ThrowsAsync<MeshException>(() => stage.Mesh.WaitForReceiptAsync(sent.MessageId));
+            return sent.MessageId;
+        }
     }
 
     [BrowserTheory, InlineData(1280, false), InlineData(390, true)]
@@ -78,15 +118,15 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
         Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
         await ConfirmAsync("Delete");
-        await BrowserPage.ContainsTextAsync(look.Page.Locator(".queue [role=alert]"), "still handles");
+        await BrowserPage.ContainsTextAsync(look.Test("subscriber-result"), "still handles");
 
         await billing.DisposeAsync();
         await BrowserPage.ContainsTextAsync(row, "none");
         await ConfirmAsync("Resend failed");
-        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Enqueued 1 message again");
+        await BrowserPage.ContainsTextAsync(look.Test("subscriber-result"), "Resent 1 failed message");
         Assert.Equal([0, 1], (await publisher.Queue.GetUsageAsync()).Subscribers.Select(subscriber => subscriber.Failed));
         await ConfirmAsync("Delete");
-        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), $"Deleted the subscriber {Markup}");
+        await BrowserPage.ContainsTextAsync(look.Test("subscriber-result"), $"Deleted the subscriber {Markup}");
         await Assertions.Expect(look.Test("subscribers").Locator("tr")).ToHaveCountAsync(1);
         Assert.Empty(look.Errors);
 
@@ -97,7 +137,7 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         {
             await look.UseAsync(row.GetByRole(AriaRole.Button, new() { Name = button }));
             await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), Markup);
-            await look.UseAsync(look.Button("Confirm"));
+            await look.UseAsync(look.Dialog.Locator(".primary"));
         }
     }
 }

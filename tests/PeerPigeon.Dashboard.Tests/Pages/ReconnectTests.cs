@@ -93,6 +93,25 @@ public sealed class ReconnectTests(Chromium chromium)
     }
 
     [BrowserFact]
+    public async Task Ended_session_leads_to_the_login_and_then_to_the_tab_that_was_clicked_meanwhile()
+    {
+        const string Token = "0123456789abcdef0123";
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Token = Token);
+        await using DashboardRig restarted = await DashboardRig.StartAsync(options => options.Token = Token);
+        await using CuttableProxy wire = CuttableProxy.To(stage.Url);
+        await using BrowserPage look = await (await chromium.OpenAsync(wire.Url)).LogInAsync(Token);
+
+        await wire.CutAsync();
+        await Assertions.Expect(look.Page.GetByText("Peer not responding")).ToBeVisibleAsync();
+        await look.Tab("Log").ClickAsync();
+        await Assertions.Expect(look.Page.GetByText("Peer not responding")).ToBeVisibleAsync();
+        wire.Restore(restarted.Url);
+        await look.LogInAsync(Token);
+
+        Assert.Equal($"{wire.Url}/log", look.Page.Url);
+    }
+
+    [BrowserFact]
     public async Task Page_reloads_after_its_peer_restarts()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();

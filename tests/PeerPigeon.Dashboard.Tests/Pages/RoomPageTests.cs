@@ -128,14 +128,74 @@ public sealed class RoomPageTests(Chromium chromium)
         await app.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync($"{app.Urls.First()}/pigeon")).AliveAsync();
 
-        await BrowserPage.ContainsTextAsync(look.Test("list-problems"), "acme: it cannot open");
+        await BrowserPage.ContainsTextAsync(look.Test("unopened"), "acme is not open");
+        await Assertions.Expect(look.Page.Locator("#rooms")).ToHaveTextAsync("0 open rooms, 1 not open, 1 with trouble");
         tenants.IsDown = true;
         await Assert.ThrowsAsync<IOException>(() => app.Services.GetRequiredService<MeshRegistry>().RefreshAsync());
 
         await BrowserPage.ContainsTextAsync(look.Test("list-problems"), "the database is down");
-        await Assertions.Expect(look.Test("list-problems")).Not.ToContainTextAsync("secret:");
+        await Assertions.Expect(look.Test("unopened")).Not.ToContainTextAsync("secret is");
         await look.Page.GotoAsync($"{app.Urls.First()}/pigeon/rooms/acme/queue");
         await BrowserPage.ContainsTextAsync(look.Test("no-room"), "it cannot open");
+        await look.Page.GotoAsync($"{app.Urls.First()}/pigeon/no/such/page");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("main"), "Page not found");
+        await look.Page.GetByRole(AriaRole.Link, new() { Name = "Back to the start" }).ClickAsync();
+        await look.AliveAsync();
+    }
+
+    [BrowserFact]
+    public async Task Disconnected_room_counts_as_trouble()
+    {
+        await using DashboardRig rig = await StartAsync();
+        MeshHandle room = await OpenAsync(rig, "acme", "acme");
+        await room.Mesh.DisconnectAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{rig.Url}/rooms")).AliveAsync();
+
+        await Assertions.Expect(look.Page.Locator("#rooms")).ToHaveTextAsync("1 open room, 1 with trouble");
+    }
+
+    [BrowserFact]
+    public async Task Signed_in_user_sees_only_its_tenant_until_the_sign_in_expires()
+    {
+        await using DashboardRig rig = await DashboardRig.StartAsync(
+            options =>
+            {
+                options.AuthorizationPolicy = "staff";
+                options.AuthorizeRoom = (user, room) => ValueTask.FromResult(user.HasClaim("tenant", room));
+            },
+            host: CookieSignIn.AddTo);
+        await OpenAsync(rig, "acme", "acme");
+        await OpenAsync(rig, "globex", "globex");
+        await using BrowserPage look = await chromium.OpenAsync($"{rig.Url}/rooms/acme/log");
+
+        await look.Page.GetByLabel("Tenant").FillAsync("acme");
+        await look.Button("Sign in").ClickAsync();
+        await look.AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "connected to");
+        await look.Page.EvaluateAsync("Blazor.navigateTo('rooms/globex/queue')");
+        await BrowserPage.ContainsTextAsync(look.Test("no-room"), "No access to this room");
+
+        await Assertions.Expect(look.Page.GetByLabel("Tenant")).ToBeVisibleAsync();
+        Assert.Contains(Uri.EscapeDataString("/rooms/globex/queue"), look.Page.Url);
+    }
+
+    [BrowserFact]
+    public async Task Each_room_has_its_own_drafts()
+    {
+        await using DashboardRig rig = await StartAsync();
+        await OpenAsync(rig, "acme", "shop");
+        await OpenAsync(rig, "globex", "shop");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{rig.Url}/rooms/acme/messages")).AliveAsync();
+        ILocator field = look.Page.GetByLabel("Message", new() { Exact = true });
+        await field.FillAsync("for acme");
+
+        await look.Page.EvaluateAsync("Blazor.navigateTo('rooms/globex/messages')");
+        await BrowserPage.ContainsTextAsync(look.Test("room"), "globex");
+        await Assertions.Expect(field).ToHaveValueAsync("");
+        await field.FillAsync("for globex");
+        await look.Page.GoBackAsync();
+
+        await Assertions.Expect(field).ToHaveValueAsync("for acme");
     }
 
     private static Task<DashboardRig> StartAsync() => DashboardRig.StartAsync(HideSecret);

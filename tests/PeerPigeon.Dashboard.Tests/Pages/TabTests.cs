@@ -78,7 +78,7 @@ public sealed class TabTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(chat, "hello back");
         await BrowserPage.ContainsTextAsync(chat, "from a neighbour, not encrypted, signature verified");
 
-        await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).SelectOptionAsync(friend.Mesh.PeerId.ToString());
+        await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).FillAsync(friend.Mesh.PeerId.ToShortString());
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("for you alone");
         await look.UseAsync(look.Button("Send"));
         await BrowserPage.ContainsTextAsync(chat, "acknowledged");
@@ -86,11 +86,10 @@ public sealed class TabTests(Chromium chromium)
         await look.Page.GetByLabel("Show").SelectOptionAsync("direct");
         await Assertions.Expect(chat.Locator("article")).ToHaveCountAsync(1);
 
-        await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).SelectOptionAsync("other");
-        await look.Page.GetByRole(AriaRole.Textbox, new() { Name = "Peer id" }).FillAsync("nobody");
+        await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).FillAsync("nobody");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("to whom?");
         await look.UseAsync(look.Button("Send"));
-        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "is not a peer id");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "is not the name of a member");
         Assert.Empty(look.Errors);
     }
 
@@ -105,16 +104,18 @@ public sealed class TabTests(Chromium chromium)
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
         ILocator to = look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true });
         string chosen = leaving.Mesh.PeerId.ToString();
-        await to.SelectOptionAsync(chosen);
+        await to.FillAsync(chosen);
 
         await leaving.DisposeAsync();
-        await BrowserPage.ContainsTextAsync(to.Locator("option:checked"), ", offline");
+        await look.Tab("Log").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("h1"), "Log");
+        await look.Tab("Messages").ClickAsync();
 
         await Assertions.Expect(to).ToHaveValueAsync(chosen);
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("private");
         await look.UseAsync(look.Button("Send"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), $"direct to {chosen[..8]}");
-        await to.SelectOptionAsync("");
+        await to.FillAsync("");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("for all");
         await look.UseAsync(look.Button("Send"));
         Assert.Equal("for all", await received.Task.WaitAsync(TimeSpan.FromSeconds(30)));
@@ -168,7 +169,7 @@ public sealed class TabTests(Chromium chromium)
         JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
-        ILocator answer = look.Page.Locator("[aria-labelledby=answer]"), watched = look.Page.Locator("[aria-labelledby=watched]");
+        ILocator answer = look.Test("record-result"), watched = look.Page.Locator("[aria-labelledby=watched]");
 
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores/today");
         await look.UseAsync(look.Button("Look up"));
@@ -185,14 +186,101 @@ public sealed class TabTests(Chromium chromium)
         await friend.Mesh.Dht.PutAsync("scores/today", Newtonsoft.Json.Linq.JToken.Parse("{\"bob\": 4}"));
         await BrowserPage.ContainsTextAsync(watched, "{\"bob\":4}");
         await look.Page.GetByLabel("Key", new() { Exact = true }).PressAsync("Enter");
-        await BrowserPage.ContainsTextAsync(answer, "\"bob\": 4");
-        await BrowserPage.ContainsTextAsync(answer, "signature verified");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=answer]"), "\"bob\": 4");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=answer]"), "signature verified");
 
         await look.UseAsync(look.Button("Delete"));
+        await look.UseAsync(look.Button("Delete it"));
         await BrowserPage.ContainsTextAsync(answer, "is deleted");
         await look.UseAsync(look.Button("End subscription to scores/today"));
         await BrowserPage.ContainsTextAsync(watched, "None.");
         Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
+    public async Task Owned_record_is_looked_up_and_deleted_as_such()
+    {
+        await using DashboardRig stage = await DashboardRig.StartOwnerAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("seat");
+        await look.Page.GetByLabel("only this peer may write it").CheckAsync();
+        await look.Page.GetByLabel("Value, JSON or plain text").FillAsync("12A");
+        await look.Button("Put").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("record-result"), "Written as");
+
+        await look.Button("Look up").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=answer]"), "12A");
+        await look.Button("Delete").ClickAsync();
+        await look.Button("Delete it").ClickAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Test("record-result"), "is deleted");
+        Assert.Null(await stage.Mesh.Dht.GetAsync("seat", new() { Owner = stage.Mesh.PeerId }));
+    }
+
+    [BrowserFact]
+    public async Task Log_is_found_by_words_and_names_and_is_cleared_for_one_viewer()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await Until.HoldsAsync(() => stage.Mesh.GetStatus().IsInFallbackMode, "fallback");
+        await stage.JoinAsync("gaming", name: "edge-1");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        foreach ((string words, string entry) in ((string, string)[])[("fallback", "fell back"), ("global fell", "fell back"), ("edge-1 link", "link with")])
+        {
+            await look.Page.GetByLabel("Filter").FillAsync("no such words");
+            await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "No event matches.");
+            await look.Page.GetByLabel("Filter").FillAsync(words);
+            await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), entry);
+        }
+
+        await look.Page.GetByLabel("Filter").FillAsync("");
+        await look.Button("Clear").ClickAsync();
+        await Assertions.Expect(look.Page.Locator(".log")).Not.ToContainTextAsync("fell back");
+        await using BrowserPage other = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        await BrowserPage.ContainsTextAsync(other.Page.Locator(".log"), "fell back");
+    }
+
+    [BrowserFact]
+    public async Task Message_typed_at_home_is_not_sent_in_global_without_a_question()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
+        await stage.JoinAsync("global");
+        await Until.HoldsAsync(() => stage.Mesh.GetStatus() is { ConnectedCount: 1, IsInFallbackMode: false }, "link");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages", 390)).AliveAsync();
+        ILocator field = look.Page.GetByLabel("Message", new() { Exact = true });
+        await field.FillAsync("only for us");
+
+        await friend.DisposeAsync();
+        await Assertions.Expect(look.Test("fallback")).ToBeVisibleAsync();
+        Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
+        await look.Button("Send").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".outcome .bad"), "Nothing was done");
+        await Assertions.Expect(field).ToHaveValueAsync("only for us");
+        Assert.Equal(0, stage.State.Mesh!.Chat.Added);
+
+        await look.Button("Send in global").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "only for us");
+    }
+
+    [BrowserFact]
+    public async Task Keys_typed_after_Enter_begin_the_next_message_and_a_refused_one_stays()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(mesh: options => options.AllowGlobalFallback = false);
+        await stage.JoinAsync("gaming");
+        await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
+        await using CuttableProxy line = CuttableProxy.To(stage.Url, TimeSpan.FromMilliseconds(150));
+        await using BrowserPage look = await (await chromium.OpenAsync($"{line.Url}/messages")).AliveAsync();
+        ILocator field = look.Page.GetByLabel("Message", new() { Exact = true });
+
+        await field.PressSequentiallyAsync("first\nsecond\nthird");
+        await Assertions.Expect(look.Page.Locator("article > p")).ToHaveTextAsync(["first", "second"]);
+        await stage.Mesh.DisconnectAsync();
+        await field.PressAsync("Enter");
+        await Assertions.Expect(look.Page.Locator(".outcome .bad")).ToBeVisibleAsync();
+        await Assertions.Expect(field).ToHaveValueAsync("third");
+        await look.Page.ReloadAsync();
+
+        await Assertions.Expect(field).ToHaveValueAsync("third");
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]

@@ -28,10 +28,12 @@ public sealed class TypedTests(Chromium chromium)
         Assert.Equal(pasted, await received.Task.WaitAsync(WaitTimeout));
         await Assertions.Expect(field).ToHaveValueAsync("");
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "characters in total");
+        await look.Button("Show all").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "5999 größer");
 
         // One message is larger than a frame by itself, and the other only with its envelope.
         foreach ((int length, string said) in ((int, string)[])[
-            (300_000, "300,000 bytes exceeds"), (ProtocolLimits.Default.MaxFrameBytes - 10, "envelope included, exceeds")])
+            (300_000, "300000 characters exceed"), (ProtocolLimits.Default.MaxFrameBytes - 10, "envelope included, exceeds")])
         {
             string tooLong = new('x', length);
             await PasteAsync(look, field, tooLong);
@@ -50,7 +52,7 @@ public sealed class TypedTests(Chromium chromium)
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Page.GetByLabel("Another network").FillAsync(new string('n', 65));
         await look.Button("Switch").ClickAsync();
-        await BrowserPage.ContainsTextAsync(look.Test("note"), "65 characters exceeds 64");
+        await BrowserPage.ContainsTextAsync(look.Test("switch-note"), "65 characters exceeds 64");
 
         await look.Tab("Data").ClickAsync();
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync(new string('k', 513));
@@ -62,18 +64,17 @@ public sealed class TypedTests(Chromium chromium)
     public async Task Malformed_JSON_is_stored_as_text_only_after_a_confirmation()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
-        // In a slow run the lone peer would fall back, and then read the record in another network than it wrote it in.
-        stage.Mesh.SetAllowGlobalFallback(false);
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
-        ILocator answer = look.Page.Locator("[aria-labelledby=answer]"), value = look.Page.GetByLabel("Value, JSON or plain text");
+        ILocator answer = look.Test("record-result"), value = look.Page.GetByLabel("Value, JSON or plain text");
         const string Broken = "{\"ada\": 3";
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores");
         await value.FillAsync(Broken);
         await look.Button("Put").ClickAsync();
-        await BrowserPage.ContainsTextAsync(answer, "looks like JSON but is invalid");
+        await BrowserPage.ContainsTextAsync(look.Dialog, "looks like JSON but is invalid");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
-        await look.Button("Edit value").ClickAsync();
-        await Assertions.Expect(value).ToBeFocusedAsync();
+        await look.Button("Back").ClickAsync();
+        await Assertions.Expect(look.Dialog).ToBeHiddenAsync();
+        await Assertions.Expect(value).ToHaveValueAsync(Broken);
         Assert.Null(await stage.Mesh.Dht.GetAsync("scores"));
 
         await look.Button("Put").ClickAsync();
@@ -81,8 +82,10 @@ public sealed class TypedTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(answer, "Written as 'scores'");
         Assert.Equal(Broken, (string?)(await stage.Mesh.Dht.GetAsync("scores"))!.Value);
 
+        await Assertions.Expect(value).ToHaveValueAsync("");
         await value.FillAsync("plain, as it is");
         await look.Button("Put").ClickAsync();
+        await look.Button("Replace it").ClickAsync();
         await Until.HoldsAsync(async () => (await stage.Mesh.Dht.GetAsync("scores"))!.Value.ToString() == "plain, as it is", "plain text");
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
@@ -33,6 +34,29 @@ public sealed class UnderPathTests(Chromium chromium)
             await look.Page.GotoAsync(start);
             await look.AliveAsync();
         }
+    }
+
+    [BrowserFact]
+    public async Task Deep_link_works_behind_a_proxy_that_terminates_TLS_and_has_a_prefix()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(options =>
+        {
+            options.Token = Token;
+            options.AuthorizeRoom = (_, _) => ValueTask.FromResult(true);
+        });
+        await stage.State.Registry!.OpenAsync("a?b c", new MeshOptions { NetworkName = "acme", SignalingUrl = new Uri(stage.HubUrl) });
+        await using Nginx proxy = await Nginx.StartAsync(stage.Url);
+        string asked = $"{proxy.Url}rooms/a%3Fb%20c/data?new=True";
+
+        await using BrowserPage look = await (await chromium.OpenAsync(asked)).LogInAsync(Token);
+
+        Assert.Equal(asked, look.Page.Url);
+        BrowserContextCookiesResult cookie = (await look.Page.Context.CookiesAsync()).Single(one => one.Name.StartsWith("pigeon", StringComparison.Ordinal));
+        Assert.Equal((true, "/p2p"), (cookie.Secure, cookie.Path));
+        await look.Button("Create").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "Enter a name first");
+        await look.Page.GotoAsync($"{proxy.Url}log");
+        await look.AliveAsync();
     }
 
     [BrowserFact]

@@ -115,6 +115,20 @@ public sealed class GateTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, bearer.StatusCode);
     }
 
+    [Theory]
+    [InlineData("data?document=a%2Fb", "./data?document=a%2Fb")]
+    [InlineData("//evil.example/x", "./evil.example/x")]
+    [InlineData("https://evil.example", "./https://evil.example")]
+    [InlineData("../../admin", "./admin")]
+    [InlineData("a/%2e%2e/%2E%2E\\admin", "./admin")]
+    [InlineData(".\t./admin", "./.%09./admin")]
+    public async Task Login_returns_only_to_a_page_of_the_dashboard(string page, string location)
+    {
+        using HttpResponseMessage answer = await SendAsync(HttpMethod.Post, "/token", [], $"token={Token}&page={Uri.EscapeDataString(page)}");
+
+        Assert.Equal(location, answer.Headers.Location!.OriginalString);
+    }
+
     [Theory, InlineData("xn--a-"), InlineData("127.0.0.1:99999")]
     public async Task Malformed_Host_header_is_a_400(string host)
     {

@@ -77,7 +77,7 @@ internal sealed class DocumentUpdates
     // An existing document keeps its space, and its expiry unless the caller gives another one.
     private static StoreOptions GuardOf(Document? before, StoreOptions options) => before is null
         ? options with { IfVersion = "" }
-        : options with { IfVersion = before.Version, IfNoConflicts = true, KeepsExpiry = true };
+        : options with { IfVersion = before.Version, SeenConflicts = [], KeepsExpiry = true };
 
     private static void RequireNoConflicts(string name, Document? document)
     {

@@ -218,6 +218,8 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     {
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw new MeshException(MeshErrors.BadNetworkName, error);
+        if (network == NetworkName.HubMesh)
+            throw new MeshException(MeshErrors.BadNetworkName, $"'{network}' is reserved for hubs; choose another name");
         if (_view.Managed is { Profile.Network: var home } && network != home)
         {
             throw new MeshException(

@@ -16,8 +16,8 @@ internal static class CallNetworks
     {
         (InFallback rule, NetworkName? begunIn) = command switch
         {
-            SendBroadcast m => (ForMessage(m.Options.InGlobal, status), null),
-            SendJson m => (ForMessage(m.Options.InGlobal, status), null),
+            SendBroadcast m => (ForMessage(m.Options.InGlobal, status), m.Options.Network),
+            SendJson m => (ForMessage(m.Options.InGlobal, status), m.Options.Network),
             SendStream { Network: { } begun } => (begun.IsGlobal ? InFallback.Follows : InFallback.StaysHome, begun),
             SendBytes or SendStream => (ForMessage(inGlobal: false, status), null),
             UseDht m => (m.Rule, m.Network),

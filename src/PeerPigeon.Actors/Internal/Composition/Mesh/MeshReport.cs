@@ -41,6 +41,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             Hub = new(next.Connected, next.SignalingUrl, next.Connected ? next.Hub.HomeCount : null)
             {
                 IsOwnAddress = next is { Connected: false, IsActive: true, Hub.IsOwnAddress: true },
+                HasRefusedToken = next is { Connected: false, IsActive: true, Hub.HasRefusedToken: true },
             },
             UnreachablePeers = _unreachable,
         };
@@ -66,7 +67,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(SignalingProtocol.HubLost lost)
     {
         view.Overlay.IsHubLost |= lost.Next is null || lost.Pause > TimeSpan.Zero;
-        MeshStatus next = Status with { Connected = false, Hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress } };
+        HubStatus hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress, HasRefusedToken = lost.HasRefusedToken };
+        MeshStatus next = Status with { Connected = false, Hub = hub };
         if (lost.IsOwnAddress)
         {
             Change(MeshStatusChange.Reconnecting, $"waiting for others at {Redact(lost.Hub)}", next);

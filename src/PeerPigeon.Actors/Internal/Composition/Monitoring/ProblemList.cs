@@ -7,6 +7,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.MeshStatus;
 
@@ -77,7 +78,9 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
         foreach ((string network, int waiting) in view.Queue.OtherNetworks.Waiting)
         {
             yield return new Problem(
-                Problem.Messages, $"{waiting} durable messages wait in network '{network}' under this peer's former network name or key",
+                Problem.Messages,
+                $"{Plural.Of(waiting, "durable message waits", "durable messages wait")} in network '{network}' under this peer's former "
+                + "network name or key",
                 "return to that name and key to deliver them, or to list and cancel them");
         }
     }

@@ -116,12 +116,14 @@ internal sealed class QueueMonitor
             return $"{shortage}; pigeon queue shows what is waiting";
         var failed = _outbox.Table.Failed;
         return failed > 0
-            ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
+            ? $"{Plural.Of(failed, "durable message is a dead letter", "durable messages are dead letters")}, rejected or expired; "
+                + "see pigeon queue list, and then retry or purge them"
             : null;
     }
 
     private string? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
-        ? $"{queue[QueueState.Waiting]} durable messages wait for a machine whose name '{queue.Name}' now has another id; if it was replaced, "
+        ? $"{Plural.Of(queue[QueueState.Waiting], "durable message waits", "durable messages wait")} for a machine whose name "
+            + $"'{queue.Name}' now has another id; if it was replaced, "
             + "enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)"
         : null;
 

@@ -263,7 +263,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         : reachable == 0 ? $"{Peers(unreachable)}, none reachable"
         : $"{Peers(reachable + unreachable)}, only {reachable} reachable";
 
-    private static string Peers(int count) => count == 1 ? "1 peer" : $"{count} peers";
+    private static string Peers(int count) => Plural.Of(count, "peer");
 
     private void Report(Assessed assessed)
     {

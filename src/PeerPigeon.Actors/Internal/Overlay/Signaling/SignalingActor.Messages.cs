@@ -67,6 +67,9 @@ public static partial class SignalingProtocol
         /// <summary>Whether the address is this peer's own hub for newcomers.</summary>
         internal bool IsOwnAddress { get; init; }
 
+        /// <inheritdoc cref="HubStatus.HasRefusedToken" />
+        internal bool HasRefusedToken { get; init; }
+
         /// <summary>The hub that is tried next; null: the same one.</summary>
         public Uri? Next { get; init; }
     }

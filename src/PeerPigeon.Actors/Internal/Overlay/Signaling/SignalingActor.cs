@@ -1,3 +1,4 @@
+using System.Net;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -109,7 +110,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case Opened m when m.Attempt == _attempt: OnOpened(m); break;
-            case OpenFailed m when m.Attempt == _attempt: OnConnectionLost(m.Reason); break;
+            case OpenFailed m when m.Attempt == _attempt: OnConnectionLost(m.Reason, m.HasRefusedToken); break;
             case HubSuspected { HasNetworkChanged: true }: OnConnect(_wanted.Value!); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
@@ -209,7 +210,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _connecting = new();
         _mesh.Ports.Signaling.ConnectAsync(wanted.Hub, _mesh.Self, _connecting.Token).PipeTo(
             Self, useConfigureAwait: true, success: connection => new Opened(attempt, connection),
-            failure: error => new OpenFailed(attempt, Innermost(error)));
+            failure: error => new OpenFailed(attempt, error.GetBaseException()));
         Become(Connecting);
     }
 
@@ -349,13 +350,13 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         Retry(reason, pause, isIdConflict: _backoff.IdConflicts > 1);
     }
 
-    private void OnConnectionLost(string reason)
+    private void OnConnectionLost(string reason, bool hasRefusedToken = false)
     {
         Uri lost = _wanted.Value!.Hub;
         TimeSpan pause = _backoff.AfterLoss(_clock.Now);
         bool isNextTried = _hubs!.TryNext(_backoff.WasSteady);
         _wanted.Value = _wanted.Value with { Hub = _hubs.Current };
-        Retry(reason, isNextTried ? TimeSpan.Zero : pause, isIdConflict: false, lost);
+        Retry(reason, isNextTried ? TimeSpan.Zero : pause, isIdConflict: false, lost, hasRefusedToken);
     }
 
     // A peer that reconnects before a legacy hub has processed the close is unreachable there.
@@ -366,7 +367,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _session = null;
     }
 
-    private void Retry(string reason, TimeSpan pause, bool isIdConflict, Uri? lost = null)
+    private void Retry(string reason, TimeSpan pause, bool isIdConflict, Uri? lost = null, bool hasRefusedToken = false)
     {
         Uri hub = lost ?? _wanted.Value!.Hub;
         _isMoving = false;
@@ -383,8 +384,10 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             MeshLog.HubLost.To(_log, WebSocketSignalingConnector.Describe(hub), reason);
         _isLossLogged = true;
         Uri next = _wanted.Value!.Hub;
-        Context.Parent.Tell(
-            new HubLost(hub, reason, pause) { IsRivalled = isIdConflict, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
+        Context.Parent.Tell(new HubLost(hub, reason, pause)
+        {
+            IsRivalled = isIdConflict, IsOwnAddress = isOwnAddress, HasRefusedToken = hasRefusedToken, Next = next == hub ? null : next,
+        });
     }
 
     // The disconnect completes even if sending the goodbye throws.
@@ -424,7 +427,12 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private sealed record Opened(int Attempt, ISignalingConnection Connection) : IDeadLetterSuppression;
 
-    private sealed record OpenFailed(int Attempt, string Reason) : IDeadLetterSuppression;
+    private sealed record OpenFailed(int Attempt, Exception Cause) : IDeadLetterSuppression
+    {
+        public string Reason => Cause.Message;
+
+        public bool HasRefusedToken => Cause is HttpRequestException { StatusCode: HttpStatusCode.Unauthorized };
+    }
 
     private sealed class AnnounceNow : IDeadLetterSuppression
     {

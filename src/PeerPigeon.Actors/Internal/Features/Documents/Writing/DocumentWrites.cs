@@ -35,8 +35,7 @@ internal sealed class DocumentWrites(
         (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, options);
         EntryHead? held = names.Held(key);
         RequireVersion(store.Name, held, store.IsDefault ? "" : store.Options.IfVersion);
-        if (store.Options.IfNoConflicts)
-            RequireNoConflicts(store.Name, key);
+        RequireSeenConflicts(store.Name, key, store.Options.SeenConflicts);
         if (store.Omitted is { } omitted && held is { IsDeleted: false })
             store = store with { Value = KeepStored(omitted, key) ?? store.Value };
         long expires = ExpiryOf(store.Options, held);
@@ -133,6 +132,7 @@ internal sealed class DocumentWrites(
         }
 
         names.RequireOwner(key, delete.Name);
+        RequireSeenConflicts(delete.Name, key, delete.Options.SeenConflicts);
         if (_deleted.Count == MaxDeletedNames)
             _deleted.Clear();
         if (key.IsOwned)
@@ -161,10 +161,11 @@ internal sealed class DocumentWrites(
     }
 
     // A concurrent version that loses leaves the document's version unchanged.
-    private void RequireNoConflicts(string name, DhtKey key)
+    private void RequireSeenConflicts(string name, DhtKey key, IReadOnlyList<string>? seen)
     {
-        bool mayHaveConflicts = table.Replica.Visible(EntryHead.PlaceOf(key)).Count > 1;
-        if (mayHaveConflicts && catalogue.Read(key) is { Conflicts.IsEmpty: false })
+        if (seen is null || table.Replica.Visible(EntryHead.PlaceOf(key)).Count <= 1)
+            return;
+        if (catalogue.Read(key) is { } document && !document.Conflicts.All(conflict => seen.Contains(conflict.Version)))
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has received a concurrent version; read it again");
     }
 

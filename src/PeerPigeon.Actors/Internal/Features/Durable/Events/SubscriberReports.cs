@@ -65,7 +65,7 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
 
         _openSince ??= context.Clock.Now;
         return HasPassed(context.Clock.Now - _openSince, BlockedTopics.StartupTime)
-            ? $"{table.OpenEvents} events wait for the selection of their subscribers, because {ExplainOpenEvents()}"
+            ? $"{Plural.Of(table.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because {ExplainOpenEvents()}"
             : null;
     }
 
@@ -83,7 +83,8 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
         SubscriberStatus? abandoned = Array.Find(absent, one => one.Bytes >= LargeBacklog || HasPassed(one.OldestAge, AbandonedAfter));
         return abandoned is null
             ? null
-            : $"the subscriber '{abandoned.Name}' has no running replica, and {abandoned.Waiting} events with {abandoned.Bytes} bytes wait for it; "
+            : $"the subscriber '{abandoned.Name}' has no running replica, and "
+                + $"{Plural.Of(abandoned.Waiting, "event")} with {abandoned.Bytes} bytes {(abandoned.Waiting == 1 ? "waits" : "wait")} for it; "
                 + "start it, or delete it (pigeon queue unsubscribe) before its events fill the quota";
     }
 

@@ -14,7 +14,7 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
     /// <summary>Describes the oldest block that needs an operator; null if there is none.</summary>
     public static string? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
         blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
-            ? $"{first.Waiting} durable messages on '{first.Topic}' are blocked: " + first.Reason switch
+            ? $"{DescribeBlocked(first.Waiting, first.Topic)}: " + first.Reason switch
             {
                 BlockedReason.NoReceiver => first.LastError ?? "the topic has no receiver; register one, or cancel the messages at their senders",
                 BlockedReason.Failing when RetryPolicy.IsTimeLimitReason(first.LastError) => $"{first.LastError}; {RetryPolicy.TimeLimitRemedy}",
@@ -34,6 +34,9 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
             .Select(same => same.MaxBy(topic => topic.OldestAge)! with { Waiting = same.Sum(topic => topic.Waiting) })
             .OrderByDescending(topic => topic.OldestAge).ThenBy(topic => topic.Topic, StringComparer.Ordinal).Take(MaxListed),
     ];
+
+    public static string DescribeBlocked(long waiting, string topic) =>
+        waiting == 1 ? $"1 durable message on '{topic}' is blocked" : $"{waiting} durable messages on '{topic}' are blocked";
 
     private static bool IsStarting(BlockedTopic topic) => topic.Reason == BlockedReason.NoReceiver && topic.OldestAge < StartupTime;
 }

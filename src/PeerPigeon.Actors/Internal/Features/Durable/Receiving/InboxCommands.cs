@@ -137,20 +137,21 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
 
         if (depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed)
         {
-            return $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
+            return $"{Plural.Of(removed.Waiting, "durable message")} of the removed member '{removed.Member}' "
+                + $"{(removed.Waiting == 1 ? "is" : "are")} held here; at an admin, run "
                 + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`";
         }
 
         if (Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted)
         {
-            return $"{encrypted.Length} durable messages, among them some from '{NameOf(first.Key.From)}', are encrypted for the machine that "
-                + $"this one has replaced, and their sender has not sent them again; if it cannot, {DecryptRemedy}";
+            return $"{Plural.Of(encrypted.Length, "durable message is", "durable messages are")} encrypted for the machine that this one has "
+                + $"replaced, and '{NameOf(first.Key.From)}' has not sent its messages again; if it cannot, {DecryptRemedy}";
         }
 
         if (depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone)
         {
-            return $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still "
-                + "has them; if it has lost them, see `pigeon queue list --incoming`, and retry or purge them";
+            return $"{Plural.Of(gone.Failed, "durable message")} from '{gone.Member}' {(gone.Failed == 1 ? "has" : "have")} failed here, and the "
+                + "sender has not confirmed that it still has a copy; if it has none, see `pigeon queue list --incoming`, and retry or purge them";
         }
 
         return null;

@@ -67,7 +67,8 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         long waiting = outgoing.Addressees.Where(queue => queue.Key.MemberId is { } id && IsGone(id)).Sum(queue => queue.Value[QueueState.Waiting]);
         return waiting == 0
             ? null
-            : $"{waiting} durable messages wait for temporary members that have left; see pigeon queue list --state waiting, and cancel them";
+            : $"{Plural.Of(waiting, "durable message waits", "durable messages wait")} for temporary members that have left; "
+                + "see pigeon queue list --state waiting, and cancel them";
 
         bool IsGone(PeerId id) => !permanent.Contains(id) && !addresses.Temporary.Contains(id) && !addresses.IsListed(id);
     }

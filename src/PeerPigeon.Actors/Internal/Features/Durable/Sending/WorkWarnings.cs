@@ -58,7 +58,7 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
         : null;
 
     private string? DescribeUnhandled(WorkQueue queue) => queue.HasReady && UnhandledFor(queue) >= BlockedTopics.StartupTime
-        ? $"{queue.Waiting} durable messages on '{queue.Topic}' are blocked: no online {queue.To} handles the topic; "
+        ? $"{BlockedTopics.DescribeBlocked(queue.Waiting, queue.Topic)}: no online {queue.To} handles the topic; "
             + RemedyOfUnhandled(queue)
         : null;
 
@@ -73,7 +73,7 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, IR
         if (queue.Candidates is not { } candidates || !candidates.TrueForAll(slots => queue.IsRefusedBy(slots.Worker)))
             return null;
 
-        string blocked = $"{queue.Waiting} durable messages on '{queue.Topic}' are blocked";
+        string blocked = BlockedTopics.DescribeBlocked(queue.Waiting, queue.Topic);
         if (queue.Refusal is (var worker, var reason) && candidates.Exists(slots => slots.Worker == worker))
             return $"{blocked} at {context.View.LabelOf(worker.Id)}: {reason}";
         return queue.SelectsSelf && receivers.ExplainRefusal(queue.Topic, isWork: true) is { } own ? $"{blocked}: {own}" : null;

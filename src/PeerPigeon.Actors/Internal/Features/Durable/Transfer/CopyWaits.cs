@@ -32,8 +32,8 @@ internal sealed class CopyWaits
         {
             then(new MeshProtocol.Refused(
                 MeshErrors.NotAcknowledged,
-                $"{scheduled} durable messages are scheduled, and only this peer has them until they are due; wait for that, or cancel them. "
-                + "The messages are kept"));
+                $"{Plural.Of(scheduled, "durable message is", "durable messages are")} scheduled, and only this peer has a message until it is due; "
+                + "wait for that, or cancel them. The messages are kept"));
             return;
         }
 

@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
+
+namespace PeerPigeon.Dashboard.Queue;
+
+/// <summary>Selects this peer's durable messages for the list, and for the actions on all that have failed.</summary>
+/// <param name="Search">A part of the topic or the id.</param>
+internal sealed record MessageFilter(QueueDepth? Addressee = null, QueueState? State = null, string Search = "")
+{
+    private const int Batch = 1_000;
+
+    public To? To => Addressee is null ? default(To?) : SelectorOf(Addressee);
+
+    /// <summary>Completes "messages".</summary>
+    public string Description =>
+        (Addressee is null ? "" : $" to {(To == Actors.To.Subscribers ? "all subscribers" : LabelOf(Addressee.Member))}")
+        + (State is { } state ? $" with the state {state.ToText()}" : "")
+        + (Search.Length > 0 ? $" with '{Search}' in the topic or id" : "");
+
+    public static To SelectorOf(QueueDepth addressee) => addressee.Id is { } id ? Actors.To.Peer(id) : Actors.To.ParseGroup(addressee.Member);
+
+    public static string LabelOf(string addressee) => addressee switch
+    {
+        _ when addressee == Actors.To.Subscribers.Label => "subscribers not selected yet",
+        _ when addressee == Actors.To.Any.Label => "any member",
+        _ => addressee,
+    };
+
+    /// <summary>The matching messages, oldest first.</summary>
+    /// <param name="wanted">How many the caller will take.</param>
+    public async IAsyncEnumerable<QueuedMessage> ListAsync(
+        IMeshQueue queue, string? after, int wanted, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        QueueQuery query = new() { To = To, State = State, After = after, Limit = Search.Length > 0 ? Batch : Math.Min(wanted, Batch) };
+        while (await queue.ListAsync(query, cancellationToken) is [.., var last] messages)
+        {
+            foreach (QueuedMessage message in messages.Where(Matches))
+                yield return message;
+            query = query with { After = last.MessageId };
+        }
+    }
+
+    /// <summary>The ids of the matching messages that can be retried or purged, oldest first.</summary>
+    public ValueTask<string[]> FindFailedAsync(IMeshQueue queue) => ListAsync(queue, after: null, int.MaxValue, CancellationToken.None)
+        .Where(message => message is { HasContent: true, State: QueueState.Dead or QueueState.Rejected or QueueState.Expired })
+        .Select(message => message.MessageId)
+        .ToArrayAsync();
+
+    private bool Matches(QueuedMessage message) => ((string?[])[message.Topic, message.MessageId, message.ParentId])
+        .Any(text => text?.Contains(Search, StringComparison.OrdinalIgnoreCase) == true);
+}
