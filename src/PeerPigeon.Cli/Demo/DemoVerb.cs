@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Hub;
+using PeerPigeon.Cli.NodeApi;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Dashboard;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using PeerPigeon.Dashboard.Security;
 
 namespace PeerPigeon.Dashboard.Assets;
 
@@ -26,10 +27,7 @@ internal static class EmbeddedAssets
     private static Task ServeAsync(HttpContext http)
     {
         if (http.Request.RouteValues["file"] is not string file || !Files.TryGetValue(file, out Asset? asset))
-        {
-            http.Response.StatusCode = StatusCodes.Status404NotFound;
-            return Task.CompletedTask;
-        }
+            return GatePages.NotFoundAsync(http);
 
         http.Response.ContentType = asset.Type;
         http.Response.ContentLength = asset.Bytes.Length;

@@ -64,14 +64,6 @@ public static class DashboardEndpoints
             endpoints.MapGet($"{prefix}/{{**rest:nonfile}}", serve).WithOrder(order == 0 ? int.MaxValue - 2 : order);
     }
 
-    /// <summary>Tells a browser that an address does not exist, in a host whose only pages are the dashboard's.</summary>
-    internal static void UseDashboardNotFoundPage(this IApplicationBuilder app) => app.UseStatusCodePages(context =>
-    {
-        HttpContext http = context.HttpContext;
-        bool wantsPage = http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase);
-        return wantsPage && http.Response.StatusCode == StatusCodes.Status404NotFound ? GatePages.NotFoundAsync(http) : Task.CompletedTask;
-    });
-
     // A pipeline of its own, with its own base path: a host that has Blazor pages itself keeps them, and its /_blazor.
     internal static RequestDelegate Build(IEndpointRouteBuilder endpoints, DashboardState state, string prefix)
     {
