@@ -116,6 +116,14 @@ groups:
           summary: "{{ $labels.member }} in {{ $labels.network }} has missed a rotation of the network key"
           remedy: "Give that member the current key file, and restart it."
 
+      - alert: PeerPigeonOutdatedVersion
+        expr: member:peerpigeon_member_problems:max{code="outdated_version"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} in {{ $labels.network }} refuses a peer or hub of an earlier version"
+          remedy: "Upgrade the peer or hub that `pigeon status --member {{ $labels.member }}` names."
+
       - alert: PeerPigeonUnknownProblem
         expr: member:peerpigeon_member_problems:max{code="(other)"}
         for: 5m

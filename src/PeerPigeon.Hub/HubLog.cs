@@ -3,6 +3,7 @@ using System.Net;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Hocon;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using LogLevel = Akka.Event.LogLevel;
 
@@ -41,6 +42,12 @@ internal static class HubLog
     public static void SettingUnknown(ILoggingAdapter log, UnknownSetting setting) => Write(
         log, new EventId(2007, nameof(SettingUnknown)), LogLevel.WarningLevel,
         "Configuration: {Problem}", setting.ToString());
+
+    /// <summary>A peer runs a release before 0.7.0, and is refused; logged once for each connection.</summary>
+    /// <remarks>Upgrade it.</remarks>
+    public static void PeerOutdated(ILoggingAdapter log, PeerId peer, string reason) => Write(
+        log, new EventId(2010, nameof(PeerOutdated)), LogLevel.WarningLevel,
+        "Peer {Peer}: {Reason}", peer, reason);
 
     /// <summary>Discovery reached the quorum, and this process forms the cluster.</summary>
     public static void HubBegun(ILoggingAdapter log, int processes) => Write(

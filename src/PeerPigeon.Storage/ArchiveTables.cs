@@ -30,29 +30,6 @@ internal sealed class ArchiveTables(SqliteConnection connection) : IDisposable
 
     private bool Exist => field || (field = connection.HasTable(Blocks));
 
-    /// <summary>Hands every row over as the head that version 0.5.0 would have, and drops the tables. Call it in a transaction.</summary>
-    /// <param name="restore">Writes a head. After a salvage, the queue may have one with that number, which is newer and must stay.</param>
-    /// <returns>The number of damaged blocks, whose keys are lost.</returns>
-    public static int Dissolve(SqliteConnection connection, Action<NetworkName, QueueRow> restore)
-    {
-        var damaged = 0;
-        foreach (object[] values in Scan(connection, Blocks))
-        {
-            if (BlockOf(values) is not { } block)
-            {
-                damaged++;
-                continue;
-            }
-
-            NetworkName network = NetworkName.Parse((string)values[0]);
-            foreach (ArchivedRow row in block.Rows)
-                restore(network, new QueueRow(row.Number, row.Head.ToArray()));
-        }
-
-        connection.Execute($"DROP TABLE IF EXISTS {Blocks}; DROP TABLE IF EXISTS {ArchiveTags.Name}");
-        return damaged;
-    }
-
     public static string DescribeLostKeys(string file) =>
         $"'{file}' has damaged deduplication keys, which are dropped; a repeated call with one of them enqueues its message again";
 

@@ -64,25 +64,6 @@ internal sealed class DocumentFile : IDisposable
         return damaged == 0 ? null : $"the checksum is wrong in {damaged} of its rows";
     });
 
-    /// <summary>Returns a file that is not in use to layout 2. A missing file is not created.</summary>
-    /// <exception cref="RecordStorageException">It cannot be used, or the disk is full. Its content is then unchanged.</exception>
-    public static void Downgrade(string file, Action<string> warn)
-    {
-        if (!File.Exists(file))
-            return;
-
-        LossReport losses = new(file, warn);
-        using DocumentFile open = Open(file, new SqliteRecordOptions { MaxFileBytes = NoLimit }, losses);
-        try
-        {
-            open.Write(() => open.Queue.Downgrade(() => losses.Add(ArchiveTables.DescribeLostKeys(file))), mayUseReserve: false);
-        }
-        catch (SqliteException error)
-        {
-            throw new RecordStorageException(SqliteFaults.Refused(file, error), error);
-        }
-    }
-
     /// <summary>Reads the heads of the durable messages of all networks in a file that is not in use.</summary>
     public static IEnumerable<byte[]> ReadQueueHeads(string file, Action<string> warn)
     {

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The tables of durable messages in <c>documents.db</c>. Version 0.3.0 ignores them.</summary>
+/// <summary>The tables of durable messages in <c>documents.db</c>.</summary>
 /// <remarks>Bodies have their own table, so that updating a head never rewrites one.</remarks>
 internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLost) : IDisposable
 {
@@ -69,25 +69,6 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
         _isExtended |= extends;
         _listed = changes.Any(change => change.Head is { Length: > 0 }) ? network : _listed;
     }
-
-    /// <summary>Returns the file to the layout of versions 0.3.0 to 0.5.0, in one transaction. Close the file afterwards.</summary>
-    public void Downgrade(Action onKeysLost) => InTransaction(() =>
-    {
-        connection.Execute(Create);
-        foreach (NetworkName network in connection.ListNetworks(Heads))
-            _heads.Unpack(network);
-        foreach (NetworkName network in connection.ListNetworks(Bodies))
-            _bodies.Unpack(network);
-
-        int damagedBlocks = ArchiveTables.Dissolve(connection, (network, row) =>
-        {
-            if (_heads.Read(network, row.Number) is null)
-                _heads.Write(network, [new RowEntry(row.Number, row.Head!)]);
-        });
-        if (damagedBlocks > 0)
-            onKeysLost();
-        connection.Pragma("user_version", DocumentLayout.Current.Version);
-    });
 
     public void ClearCaches()
     {

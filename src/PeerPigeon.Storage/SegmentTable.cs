@@ -67,16 +67,6 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
         Put(network, Merge([], changes));
     }
 
-    /// <summary>Gives every entry a row of its own.</summary>
-    public void Unpack(NetworkName network)
-    {
-        for (long next = long.MinValue; Find(network, next, wanted: null) is { } row; next = row.Number + 1)
-        {
-            foreach (RowEntry entry in row.IsSegment ? row.Entries! : [])
-                Put(network, [entry]);
-        }
-    }
-
     public void Dispose()
     {
         _find.Dispose();

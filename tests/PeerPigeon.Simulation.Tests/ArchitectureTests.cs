@@ -29,8 +29,7 @@ public sealed class ArchitectureTests
         string[] words = ["Policy", "Router", "Dht", "Codec", "Topology", "Census"];
 
         Assert.DoesNotContain(Simulator.GetTypes(), type => words.Any(word => type.Name.Contains(word, StringComparison.Ordinal)));
-        // The one actor stands in for released versions, which cannot run in this process.
-        Assert.Equal([typeof(V030StoreActor)], Simulator.GetTypes().Where(typeof(ActorBase).IsAssignableFrom));
+        Assert.DoesNotContain(Simulator.GetTypes(), typeof(ActorBase).IsAssignableFrom);
     }
 
     [Fact]

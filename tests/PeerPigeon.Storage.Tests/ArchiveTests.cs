@@ -77,18 +77,6 @@ public sealed class ArchiveTests : IAsyncLifetime, IDisposable
         Assert.Equal([1, 2, 3, 4], FindAll(storage));
     }
 
-    [Fact]
-    public void Dissolving_returns_every_head_and_drops_the_tables() => Use(connection =>
-    {
-        List<QueueRow> rows = [];
-        using SqliteTransaction transaction = connection.BeginTransaction();
-
-        Assert.Equal(0, ArchiveTables.Dissolve(connection, (_, row) => rows.Add(row)));
-
-        Assert.Equal(Enumerable.Range(1, 4).Select(number => QueueStore.Message(number).Head), rows.Select(row => row.Head));
-        Assert.DoesNotContain(ArchiveTables.Tables, table => connection.HasTable(table.Name));
-    });
-
     private static ArchiveBlock Block(long number, long eraseAt, params int[] rows) =>
         new(number, eraseAt, Array.ConvertAll(rows, row => new ArchivedRow(row, IdTag: 0, KeyTag: 100 * row, QueueStore.Message(row).Head)));
 

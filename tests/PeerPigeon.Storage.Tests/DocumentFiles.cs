@@ -48,7 +48,7 @@ internal static class DocumentFiles
         foreach (StoredEntry row in rows)
         {
             using SqliteCommand insert = new("INSERT INTO documents VALUES ('work', $number, $pending, 0, $proof, $signer, $entry)", connection);
-            insert.Parameters.AddWithValue("$number", unchecked((long)DocumentStore.NumberOf(row.Slot)));
+            insert.Parameters.AddWithValue("$number", unchecked((long)DocumentSlots.NumberOf(row.Slot)));
             insert.Parameters.AddWithValue("$pending", row.IsPending);
             insert.Parameters.AddWithValue("$proof", (int)row.Entry!.Proof.Level);
             insert.Parameters.AddWithValue("$signer", Alice.ToString());

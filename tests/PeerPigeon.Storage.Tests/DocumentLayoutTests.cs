@@ -38,7 +38,7 @@ public sealed class DocumentLayoutTests : IDisposable
             Assert.Null(await storage.WriteAsync(Work, rows));
         string content = Encoding.Latin1.GetString(await File.ReadAllBytesAsync(Path));
         await File.WriteAllBytesAsync(Path, Encoding.Latin1.GetBytes(content.Replace(" 100", " 900", StringComparison.Ordinal)));
-        (ulong damaged, ulong sound) = (DocumentStore.NumberOf(rows[0].Slot), DocumentStore.NumberOf(rows[1].Slot));
+        (ulong damaged, ulong sound) = (DocumentSlots.NumberOf(rows[0].Slot), DocumentSlots.NumberOf(rows[1].Slot));
 
         await using IIndexedDocumentStorage again = Open();
 

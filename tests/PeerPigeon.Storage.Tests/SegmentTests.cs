@@ -20,7 +20,7 @@ public sealed class SegmentTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
-    public void Random_changes_match_a_dictionary_also_after_a_downgrade(int seed)
+    public void Random_changes_match_a_dictionary_also_after_a_restart(int seed)
     {
         _random = new(seed);
         using (DocumentFile file = Open())
@@ -36,13 +36,8 @@ public sealed class SegmentTests : IDisposable
             Assert.Equal(3, file.Database.Connection.Pragma("user_version"));
         }
 
-        DocumentFile.Downgrade(_store.File, _warnings.Add);
-
-        using DocumentFile downgraded = Open();
-        AssertMatches(downgraded);
-        Assert.Equal(2, downgraded.Database.Connection.Pragma("user_version"));
-        Assert.Equal(_model.Count, CountRows(downgraded, QueueTables.Heads));
-        Assert.Equal(_model.Values.Count(row => row.Body is not null), CountRows(downgraded, QueueTables.Bodies));
+        using DocumentFile reopened = Open();
+        AssertMatches(reopened);
         Assert.Empty(_warnings);
     }
 
@@ -141,12 +136,6 @@ public sealed class SegmentTests : IDisposable
     }
 
     private static QueueRow Deletion(long number) => new(number, Head: null, Body: []);
-
-    private static long CountRows(DocumentFile file, string table)
-    {
-        using SqliteCommand count = file.Database.Connection.Command($"SELECT count(*) FROM {table}");
-        return (long)count.ExecuteScalar()!;
-    }
 
     private DocumentFile Open(long maxBytes = 1 << 30) => DocumentFile.Open(
         _store.File, new SqliteRecordOptions { Sync = DiskSync.Normal, MaxFileBytes = maxBytes }, new LossReport(_store.File, _warnings.Add));

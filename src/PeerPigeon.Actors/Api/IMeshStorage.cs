@@ -188,12 +188,6 @@ public interface IMeshStorage
     /// <summary>Accepts the documents of a blocked owner again. They are restored if other members still have them.</summary>
     Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Declares for the whole network that no member of version 0.2.0 will return, so that deletions stop leaving tombstones.</summary>
-    /// <remarks>This happens automatically when each such member has been upgraded. If one does return, the mode starts again.</remarks>
-    /// <returns>Whether compatibility mode was on.</returns>
-    /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: such a member is in the network now.</exception>
-    Task<bool> EndCompatibilityAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
-
     /// <summary>
     /// Re-encrypts all entries that this peer may write, in all of its buckets, with the newest network key. Lists those that still use an older key.
     /// </summary>

@@ -42,9 +42,6 @@ public sealed partial record MeshMembers
         /// <summary>The kinds of problems that it has reported. Its own list has their details.</summary>
         public ImmutableArray<MeshStatus.Problem> Problems { get; init; } = [];
 
-        /// <inheritdoc cref="Internal.Base.Members.MemberRecord.IsV040" />
-        internal bool? IsV040 { get; init; }
-
         /// <summary>Whether it has set <see cref="MeshOptions.IsTemporary"/>.</summary>
         internal bool IsTemporary { get; init; }
     }

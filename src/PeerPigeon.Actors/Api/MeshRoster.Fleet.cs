@@ -15,21 +15,17 @@ public sealed partial class MeshRoster
     /// <param name="hubs">Up to 16, the preferred one first. Without any, each member returns to its own.</param>
     /// <param name="includeTokens">Whether the URLs may contain an <c>access_token</c>, which every member can then read.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The names of the members that cannot follow, because they run version 0.4.0.</returns>
-    public async Task<ImmutableArray<string>> SetHubsAsync(
-        IEnumerable<Uri> hubs, bool includeTokens = false, CancellationToken cancellationToken = default)
+    public async Task SetHubsAsync(IEnumerable<Uri> hubs, bool includeTokens = false, CancellationToken cancellationToken = default)
     {
         Uri[] all = [.. hubs ?? throw new ArgumentNullException(nameof(hubs))];
         await ChangeAsync(admin => admin.SetHubs(all, includeTokens), cancellationToken);
-        return FindOlderMembers();
     }
 
     /// <summary>Names the only members that count as servers. Each also needs <see cref="NodeType.Server"/>, and a replacement inherits it.</summary>
     /// <param name="names">Up to 16 members. Without any, every member may be a server again.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <inheritdoc cref="SetHubsAsync" path="/returns" />
     /// <exception cref="MeshException">A name is not in the roster, or its member was last seen as a leaf.</exception>
-    public async Task<ImmutableArray<string>> SetServersAsync(IEnumerable<string> names, CancellationToken cancellationToken = default)
+    public async Task SetServersAsync(IEnumerable<string> names, CancellationToken cancellationToken = default)
     {
         string[] all = [.. names ?? throw new ArgumentNullException(nameof(names))];
         await ChangeAsync(
@@ -40,11 +36,10 @@ public sealed partial class MeshRoster
                 admin.SetServers(all);
             },
             cancellationToken);
-        return FindOlderMembers();
     }
 
     /// <summary>Asks a member for its status and problems.</summary>
-    /// <exception cref="MeshException">This peer is no admin, or the member cannot be reached or runs version 0.4.0.</exception>
+    /// <exception cref="MeshException">This peer is no admin, or the member cannot be reached.</exception>
     public async Task<MemberStatus> GetStatusAsync(To member, CancellationToken cancellationToken = default)
     {
         _ = Network;
@@ -68,7 +63,4 @@ public sealed partial class MeshRoster
         _ = Network;
         return new RemoteQueue(_remote, Single(member));
     }
-
-    private ImmutableArray<string> FindOlderMembers() =>
-        [.. Table.Where(member => member.IsV040 == true).Select(member => member.Name!).Order(StringComparer.Ordinal)];
 }

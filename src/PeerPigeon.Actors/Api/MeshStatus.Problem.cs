@@ -41,6 +41,9 @@ public sealed partial record MeshStatus
         /// <summary>Members of the private network use a message key that this peer does not have, so it cannot address or read them.</summary>
         public const string OutdatedKey = "outdated_key";
 
+        /// <summary>A peer or hub runs a release before 0.7.0, and is refused.</summary>
+        public const string OutdatedVersion = "outdated_version";
+
         /// <summary>The detail and the remedy.</summary>
         public override string ToString() => $"{Detail}; {Remedy}";
     }

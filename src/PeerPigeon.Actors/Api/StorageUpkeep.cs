@@ -32,12 +32,6 @@ public sealed record StorageUsage(
 {
     /// <summary>The buckets of this peer and the one that was called, largest first.</summary>
     public ImmutableArray<BucketUsage> Buckets { get; init; } = [];
-
-    /// <summary>Whether the default bucket is written so that members of version 0.2.0 can take part.</summary>
-    public bool IsCompatibilityMode { get; init; }
-
-    /// <summary>The members of version 0.2.0 that keep compatibility mode on. Those that only version 0.3.0 has seen are not listed.</summary>
-    public ImmutableArray<PeerId> OldMembers { get; init; } = [];
 }
 
 /// <summary>The usage of one group of entries: a map, set or counter, the documents of one owner, all shared documents, or all deletions.</summary>

@@ -4,9 +4,6 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>The member table, and the diagnosis and repair of other members, shared by JSON Lines and the HTTP API.</summary>
-/// <remarks>
-/// Another member's queue has commands of its own. An older peer would ignore a field that names the member, and act on its own queue.
-/// </remarks>
 internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
 {
     public static IReadOnlyList<string> Names { get; } =

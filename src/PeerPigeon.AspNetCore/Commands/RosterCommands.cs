@@ -96,15 +96,14 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         return new() { ["revision"] = mesh.Roster.GetSnapshot().Revision };
     }
 
-    private async Task<JObject> ListChangedAsync(Task<ImmutableArray<string>> change)
+    private async Task<JObject> ListChangedAsync(Task change)
     {
-        ImmutableArray<string> older = await change;
+        await change;
         IEnumerable<string> offline = mesh.GetMemberTable().Where(member => !member.IsOnline).Select(member => member.Name!);
         return new()
         {
             ["revision"] = mesh.Roster.GetSnapshot().Revision,
-            ["cannotFollow"] = new JArray(older),
-            ["offline"] = new JArray(offline.Except(older, StringComparer.Ordinal).Order(StringComparer.Ordinal)),
+            ["offline"] = new JArray(offline.Order(StringComparer.Ordinal)),
         };
     }
 

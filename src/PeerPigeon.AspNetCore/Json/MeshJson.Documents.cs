@@ -76,8 +76,6 @@ internal static partial class MeshJson
         ["maxBytes"] = usage.MaxBytes,
         ["shares"] = new JArray(usage.Shares.Select(Of)),
         ["buckets"] = new JArray(usage.Buckets.Select(Of)),
-        ["compatibilityMode"] = usage.IsCompatibilityMode,
-        ["oldMembers"] = new JArray(usage.OldMembers.Select(member => member.ToString())),
         ["blocked"] = new JArray(usage.BlockedOwners.Select(owner => owner.ToString())),
     };
 

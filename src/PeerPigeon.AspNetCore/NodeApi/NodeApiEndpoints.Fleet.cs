@@ -7,7 +7,7 @@ namespace PeerPigeon.AspNetCore;
 // The member table, and the diagnosis and repair of other members. The bodies have the fields of the JSON Lines commands.
 internal sealed partial class NodeApiEndpoints
 {
-    private const string AsksMember = "Needs the role admin. The member has 60 s to answer, and gives 404 no_handler if it runs version 0.4.0.";
+    private const string AsksMember = "Needs the role admin. The member has 60 s to answer.";
     private const string ChangesMember = $"{AsksMember} It logs the change. This request needs the API's token, also on loopback.";
 
     private static readonly int[] MemberProblems = [400, 404, 409, 503, 504];

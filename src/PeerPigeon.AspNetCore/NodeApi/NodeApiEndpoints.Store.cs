@@ -56,12 +56,6 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(PrunedBody), Json)],
             Problems = [400, 403, 409, 503, 507],
         },
-        new("POST", "/api/store/end-compatibility", "Declare that all members of version 0.2.0 are upgraded or retired", async http =>
-            await OkAsync(http, new JObject { ["ended"] = await _commands.Storage.EndCompatibilityAsync(http.RequestAborted) }))
-        {
-            Responses = [(200, typeof(CompatibilityEndedBody), Json)],
-            Problems = [409, 507],
-        },
     ];
 
     private PeerId OwnerIn(HttpContext http) =>

@@ -12,7 +12,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     /// <summary>Bytes of one request body, 1 MiB; a longer one is refused with 413. Raising it lets one request hold more memory.</summary>
     public const int MaxBodyBytes = 1_048_576;
 
-    /// <summary>The error for a path without a route. The command line recognizes an older peer by it, so it must not change.</summary>
+    /// <summary>The error for a path without a route.</summary>
     public const string UnknownRoute = "no API route matches this path";
 
     private readonly IPeerPigeonMesh _mesh;

@@ -6,7 +6,7 @@ namespace PeerPigeon.AspNetCore;
 
 [Description("Something at a peer that needs an operator.")]
 internal sealed record PeerProblemBody(
-    [property: Description("no_hub, no_server, disk, memory, damaged_state, messages, wrong_clock, clone, roster or outdated_key. Others may be added.")]
+    [property: Description("no_hub, no_server, disk, memory, damaged_state, messages, wrong_clock, clone, roster, outdated_key or outdated_version. Others may be added.")]
     string Code,
     [property: Description("What is wrong.")] string Detail,
     [property: Description("What to do about it.")] string Remedy);

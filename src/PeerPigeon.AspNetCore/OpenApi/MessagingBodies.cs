@@ -7,7 +7,7 @@ namespace PeerPigeon.AspNetCore;
 
 internal static class MessagingDescriptions
 {
-    public const string Headers = "A string for each name: up to 128 headers, and 16 KiB in total. The receiver needs version 0.4.0.";
+    public const string Headers = "A string for each name: up to 128 headers, and 16 KiB in total.";
 }
 
 [Description("A message for the subscribers of a topic.")]

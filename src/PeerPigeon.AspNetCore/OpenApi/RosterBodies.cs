@@ -131,5 +131,4 @@ internal sealed record ServersRequest([property: Description("Up to 16 names. Wi
 [Description("The result of a change of the hubs or the servers.")]
 internal sealed record ListChangedBody(
     [property: Description("The number of statements.")] int Revision,
-    [property: Description("The members that ignore the list, because they run version 0.4.0.")] string[] CannotFollow,
-    [property: Description("The other members that are offline. They follow when they return.")] string[] Offline);
+    [property: Description("The members that are offline. They follow when they return.")] string[] Offline);

@@ -38,8 +38,6 @@ internal sealed record StoreBody(
     [property: Description("The limit set by storage.bytes.")] long MaxBytes,
     [property: Description("The usage of the requested bucket, or of the default one, largest first.")] StoreShareBody[] Shares,
     [property: Description("The buckets of this peer and the requested one, largest first.")] BucketBody[] Buckets,
-    [property: Description("Whether the default bucket is written so that members of version 0.2.0 can take part.")] bool CompatibilityMode,
-    [property: Description("Ids of the members of version 0.2.0 that keep that mode on, as far as they are known.")] string[] OldMembers,
     [property: Description("Ids of the peers whose documents this one does not keep.")] string[] Blocked);
 
 [Description("A bucket of documents.")]
@@ -62,9 +60,6 @@ internal sealed record PrunedBody(
     [property: Description("Whether nothing was changed.")] bool DryRun,
     [property: Description("Whether this peer is in its own storage.operators. Other members obey it only if it is in theirs.")] bool Operator,
     [property: Description("What was removed from this peer, or would be.")] StoreShareBody[] Removed);
-
-[Description("The result of ending compatibility mode.")]
-internal sealed record CompatibilityEndedBody([property: Description("False if the mode was already off.")] bool Ended);
 
 [Description("The result of clearing the storage losses.")]
 internal sealed record LossesClearedBody([property: Description("The losses that were listed.")] string[] Cleared);

@@ -8,7 +8,7 @@ internal static class CommandGroups
         ("Run peers and hubs", ["demo", "hub", "join", "key", "bridge", "grant"]),
         ("Inspect and diagnose", ["networks", "status", "peers", "members", "ping", "doctor"]),
         ("Send and receive", ["send", "dm", "pub", "sub", "ask", "queue", "forget", "connect"]),
-        ("Store data", ["store", "dht", "backup", "restore", "downgrade"]),
+        ("Store data", ["store", "dht", "backup", "restore"]),
         ("Administer a managed network", ["init", "invite", "roles", "policy", "remove", "roster", "recover", "repair", "hubs", "servers"]),
         ("Test and measure", ["sim", "lab", "bench"]),
         ("Set up the shell", ["completion"]),

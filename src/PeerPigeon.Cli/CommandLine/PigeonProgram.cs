@@ -31,7 +31,6 @@ internal static class PigeonProgram
         ("queue", QueueCommand.Create), ("ping", PingCommand.Create), ("forget", ForgetCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
         ("connect", ConnectCommand.Create), ("backup", BackupCommand.Create), ("restore", BackupCommand.CreateRestore),
-        ("downgrade", DowngradeCommand.Create),
         ("init", InitCommand.Create), ("invite", InviteCommand.Create), ("roles", MemberCommands.CreateRoles), ("policy", PolicyCommand.Create),
         ("remove", MemberCommands.CreateRemove), ("roster", MemberCommands.CreateRoster), ("recover", InitCommand.CreateRecover),
         ("repair", RepairCommand.Create), ("hubs", RosterListCommands.CreateHubs), ("servers", RosterListCommands.CreateServers),

@@ -15,7 +15,7 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events,
     /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
-        "storePut", "storeGet", "storeList", "storeDelete", "storeWatch", "storeGrant", "storeRevoke", "storeUsage", "storePrune", "storeEndCompatibility",
+        "storePut", "storeGet", "storeList", "storeDelete", "storeWatch", "storeGrant", "storeRevoke", "storeUsage", "storePrune",
     ];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
@@ -44,7 +44,6 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events,
         "storeRevoke" => MeshJson.Of(await storage.RevokeAsync(fields.Text("name"), fields.Peer("reader"), stop)),
         "storeUsage" => await StoreMaintenance.UsageAsync(mesh.Storage, fields, stop),
         "storePrune" => await StoreMaintenance.PruneAsync(mesh.Storage, fields, stop),
-        "storeEndCompatibility" => new JObject { ["ended"] = await storage.EndCompatibilityAsync(stop) },
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a document command"),
     };
 

@@ -54,9 +54,7 @@ internal static class NodeChecks
     private static Finding Privacy(JObject status)
     {
         string home = NodeJson.Text(status["originalNetworkName"]);
-        return status["privacy"] is { } privacy
-            ? Finding.Ok(Check, $"the network {home} is {NodeJson.Text(privacy)}")
-            : Finding.Warning(Check, $"the peer in {home} does not report who can read its messages: it runs version 0.1.0", "update it");
+        return Finding.Ok(Check, $"the network {home} is {NodeJson.Text(status["privacy"])}");
     }
 
     private static IEnumerable<Finding> ProblemsOf(JObject status) =>

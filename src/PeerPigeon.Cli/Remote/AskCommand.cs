@@ -90,7 +90,9 @@ internal static class AskCommand
 
     private static async Task AskAllAsync(NodeClient node, JObject request, bool requiresAll, bool json, CliEnvironment env)
     {
-        JObject[] outcomes = [.. NodeJson.Objects((await PostToAllAsync(node, request, requiresAll))["replies"])];
+        request["includeAbsent"] = true;
+        JObject answer = await node.PostAsync("api/ask/all", request, ("replies", JTokenType.Array));
+        JObject[] outcomes = [.. NodeJson.Objects(answer["replies"])];
         (JObject[] replies, JObject[] absent) = (Array.FindAll(outcomes, reply => !IsAbsent(reply)), Array.FindAll(outcomes, IsAbsent));
         foreach (JObject reply in replies)
         {
@@ -118,25 +120,6 @@ internal static class AskCommand
             throw Failed($"{failed} of {replies.Length} requests failed; the output has the reasons");
         if (requiresAll && absent.Length > 0)
             throw Failed($"{absent.Length} of {outcomes.Length} members did not answer, because they are offline; the output names them");
-    }
-
-    private static async Task<JObject> PostToAllAsync(NodeClient node, JObject request, bool requiresAll)
-    {
-        const string Field = "includeAbsent";
-        request[Field] = true;
-        try
-        {
-            return await node.PostAsync("api/ask/all", request, ("replies", JTokenType.Array));
-        }
-        catch (CliException older)
-            when (older.ErrorCode == MeshErrors.BadCommand && older.Message.Contains($"'{Field}' is not a field", StringComparison.Ordinal))
-        {
-            // An older node refuses the field before it asks any member, so the request does not run twice.
-            if (requiresAll)
-                throw node.TooOld("list of the absent members for --require-all");
-            request.Remove(Field);
-            return await node.PostAsync("api/ask/all", request, ("replies", JTokenType.Array));
-        }
     }
 
     private static bool IsAbsent(JObject reply) => NodeJson.Raw((reply["error"] as JObject)?["code"]) == MeshErrors.UnknownPeer;

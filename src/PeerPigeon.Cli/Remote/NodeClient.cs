@@ -153,10 +153,6 @@ internal sealed class NodeClient : IDisposable
         static IEnumerable<PeerId> IdsOf(IEnumerable<JObject> peers) => peers.Select(peer => NodeJson.Peer(peer["peerId"])).OfType<PeerId>();
     }
 
-    /// <summary>The error for a node whose version lacks something.</summary>
-    public CliException TooOld(string lacking) =>
-        Failed($"the peer at {Node} runs an older version, which has no {lacking}; upgrade it ({MeshErrors.NotFound})", MeshErrors.NotFound);
-
     public void Dispose() => _http.Dispose();
 
     private async Task<JObject> ObjectAsync(
@@ -272,8 +268,6 @@ internal sealed class NodeClient : IDisposable
         {
             if (JsonText.Parse(text) is JObject problem && NodeJson.Raw(problem["code"]) is { } code)
             {
-                if (NodeJson.Raw(problem["detail"]) == NodeApiEndpoints.UnknownRoute)
-                    return TooOld($"/{path.Split('?')[0]}");
                 return code == MeshErrors.Unauthorized
                     ? Failed(path.Split('/') is [_, "backup"] or [_, "roster", _, ..] or [_, "members", _, "queue", "cancel" or "retry"]
                         ? $"{(path is "api/backup" ? "a backup" : "administration")} needs a token: run {Node} with --http-token-file, "

@@ -38,7 +38,7 @@ internal static class NodeJson
 
     public static JToken Content(JObject message) => message["content"] ?? JValue.CreateNull();
 
-    /// <summary>The problems in a status, apart from one that repeats an entry of its <c>storageLosses</c>. An older peer reports none.</summary>
+    /// <summary>The problems in a status, apart from one that repeats an entry of its <c>storageLosses</c>.</summary>
     public static IEnumerable<JObject> OtherProblems(JObject status) => Objects(status["problems"])
         .Where(problem => !(status["storageLosses"] as JArray ?? []).Any(loss => Raw(loss) == Raw(problem["detail"])));
 

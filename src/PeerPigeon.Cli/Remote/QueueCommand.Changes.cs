@@ -106,7 +106,7 @@ internal static partial class QueueCommand
             ]),
         NodeVerb.Sub(
             "queue", "cancel", "Cancel waiting messages. The exit code is 1 if one had already finished in another way.", env,
-            CancelAsync, [Ids], [CancelledTopic, MemberOption.Option, MemberRole, MemberRoleAlias],
+            CancelAsync, [Ids], [CancelledTopic, MemberOption.Option, MemberRole],
             ["pigeon queue cancel ID", "pigeon queue cancel ID --member shop-31", "pigeon queue cancel --topic reports --member-role shop"],
             ["One message-changed line for each: messageId, state."], RoleHelp),
         NodeVerb.Sub(
@@ -161,7 +161,7 @@ internal static partial class QueueCommand
         request["strictOrder"] = parsed.GetValue(StrictOrder);
         request["workTimeoutMs"] = parsed.GetValue(WorkTimeout) * 1000;
         request["acceptChangedId"] = parsed.GetValue(AcceptChangedId);
-        await AddNewerOptionsAsync(Name, request, due, node, parsed);
+        AddScheduling(Name, request, due, parsed);
         request["content"] = await ValueInput.ReadAsync(Name, parsed, env, node.Stopping);
 
         JObject sent = await node.PostAsync(isForAll ? "api/enqueue/all" : "api/enqueue", request, ("messageId", JTokenType.String));
@@ -202,31 +202,14 @@ internal static partial class QueueCommand
             : throw Usage.Error(verb, $"--not-before is '{text}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
     }
 
-    private static async Task AddNewerOptionsAsync(string verb, JObject request, DateTimeOffset? due, NodeClient node, ParseResult parsed)
+    private static void AddScheduling(string verb, JObject request, DateTimeOffset? due, ParseResult parsed)
     {
-        JObject options = [];
         if (due is { } time)
-            options["notBefore"] = time.ToUnixTimeMilliseconds();
+            request["notBefore"] = time.ToUnixTimeMilliseconds();
         if (parsed.GetValue(OrderingKey) is { } key)
-            options["orderingKey"] = NodeVerb.Validate(verb, () => QueueFields.CheckKey(key, "ordering"));
+            request["orderingKey"] = NodeVerb.Validate(verb, () => QueueFields.CheckKey(key, "ordering"));
         if (parsed.GetValue(CancelOnWorkTimeout) is { } cancels)
-            options["cancelOnWorkTimeout"] = cancels == "on";
-        if (options.Count == 0 && !parsed.GetValue(Subscribers))
-            return;
-
-        // An older peer ignores fields that it does not know, and would send the message at once.
-        JObject usage = await ReadUsageAsync(node, MemberOption.OwnApi);
-        if (parsed.GetValue(Subscribers) && !usage.ContainsKey("subscribers"))
-            throw node.TooOld("durable subscribers");
-        if (!usage.ContainsKey("scheduled"))
-        {
-            throw new CliException(
-                ExitCodes.Failed,
-                $"pigeon {verb}: the peer runs version 0.6.0 or earlier, which lacks --not-before, --ordering-key and --cancel-on-work-timeout; "
-                + "upgrade it");
-        }
-
-        request.Merge(options);
+            request["cancelOnWorkTimeout"] = cancels == "on";
     }
 
     private static Task RejectAsync(NodeClient node, ParseResult parsed, CliEnvironment env) =>

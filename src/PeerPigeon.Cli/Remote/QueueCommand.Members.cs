@@ -18,9 +18,6 @@ internal static partial class QueueCommand
         Description = "At an admin of a managed network: run it at every member with this role", HelpName = "ROLE",
     };
 
-    // Kept for scripts, but not shown, because --role selects a work queue in the other subcommands.
-    private static readonly Option<string?> MemberRoleAlias = new("--role") { Hidden = true, HelpName = "ROLE" };
-
     private static readonly Option<string?> UnsupportedMember = new("--member", "--member-role") { Hidden = true };
 
     private static readonly (string, IReadOnlyList<string>) RoleHelp = ("For a role",
@@ -35,7 +32,7 @@ internal static partial class QueueCommand
         command.Options.Add(UnsupportedMember);
         command.Validators.Add(result =>
         {
-            if (Array.Exists([MemberOption.Option, MemberRole, MemberRoleAlias, UnsupportedMember], option => result.GetResult(option) is not null))
+            if (Array.Exists([MemberOption.Option, MemberRole, UnsupportedMember], option => result.GetResult(option) is not null))
                 result.AddError(reason);
         });
     }
@@ -43,7 +40,7 @@ internal static partial class QueueCommand
     /// <summary>The role whose members are to run the verb, or null.</summary>
     private static string? ReadMemberRole(string verb, ParseResult parsed, string? alias = null)
     {
-        string[] roles = [.. new[] { parsed.GetValue(MemberRole), parsed.GetValue(MemberRoleAlias), alias }.OfType<string>()];
+        string[] roles = [.. new[] { parsed.GetValue(MemberRole), alias }.OfType<string>()];
         return roles.Length + (parsed.GetValue(MemberOption.Option) is null ? 0 : 1) <= 1 ? roles.FirstOrDefault()
             : throw Usage.Error(verb, "give either one member with --member, or one role of members");
     }

@@ -60,7 +60,6 @@ internal static partial class QueueCommand
         {
             MemberOption.Option,
             MemberRole,
-            MemberRoleAlias,
             NodeUrl.Option,
             NodeUrl.Room,
             NodeUrl.Json,

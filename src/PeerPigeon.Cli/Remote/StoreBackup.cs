@@ -37,14 +37,6 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             : throw new CliException(ExitCodes.Failed, "pigeon store: the peer is still catching up with its network; try again when it is ready");
     }
 
-    /// <param name="store">The peer's store usage report.</param>
-    /// <exception cref="CliException">The peer is of a version without buckets and defaults.</exception>
-    public static void RequireBuckets(JObject store)
-    {
-        if (store["buckets"] is not JArray)
-            throw new CliException(ExitCodes.Failed, "pigeon store: the peer is of a version without buckets and defaults; upgrade it");
-    }
-
     /// <summary>Whether the peer has compared a bucket with another member.</summary>
     /// <param name="store">The peer's store usage report.</param>
     /// <param name="bucket">The bucket's name.</param>
@@ -132,9 +124,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             throw new CliException(
                 ExitCodes.UsageError,
                 $"pigeon store import: the file has {buckets.Count} buckets, whose names could collide in one; omit --bucket, or export a single bucket");
-        JObject store = await AwaitCatchUpAsync(node, into);
-        if (buckets.Any(bucket => bucket is not null))
-            RequireBuckets(store);
+        await AwaitCatchUpAsync(node, into);
         BackupSource destination = await SourceAsync();
         IAsyncEnumerable<JObject> content = BackupFile.ReadAsync(file, onHeader: null, node.Stopping).Select(item => In(into, item));
         if (confirm is not null && await new ImportPreview(node).FindOverwrittenAsync(content) is { } overwritten)
@@ -370,24 +360,12 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private async Task WriteCounterAsync(JObject item, string path)
     {
-        JObject current = await node.GetAsync($"{path}&entries", ("value", JTokenType.Integer));
-        long added = (long)item["value"]! - (long)current["value"]!;
-        string? cause = item["entries"] is JArray { Count: > 0 } ? null : "the file has only its total";
-        if (current["entries"] is null)
-        {
-            cause = "the peer is of version 0.4.0 or earlier";
-            if (added != 0)
-                await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"{path}&amount={added}"), null, null);
-        }
-        else
-        {
-            JObject result = await node.PutAsync(
-                path, new JObject { ["value"] = item["value"], ["entries"] = item["entries"] }, ("added", JTokenType.Integer));
-            added = (long)result["added"]!;
-            if (NodeJson.Number(result["unreadable"]) > 0)
-                cause = "its entries need a network key that the peer lacks";
-        }
-
+        JObject result = await node.PutAsync(
+            path, new JObject { ["value"] = item["value"], ["entries"] = item["entries"] }, ("added", JTokenType.Integer));
+        long added = (long)result["added"]!;
+        string? cause = NodeJson.Number(result["unreadable"]) > 0 ? "its entries need a network key that the peer lacks"
+            : item["entries"] is JArray { Count: > 0 } ? null
+            : "the file has only its total";
         if (cause is not null && added != 0)
         {
             _mayDouble.Enqueue(string.Create(

@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The subcommands that report and reclaim space: usage, prune, end-compatibility and clear-losses.
+// The subcommands that report and reclaim space: usage, prune and clear-losses.
 internal static partial class StoreCommand
 {
     private const int MaxKeepersShown = 8;
@@ -41,7 +41,7 @@ internal static partial class StoreCommand
             "store", "usage", "Show storage use by bucket, owner and collection, who keeps each bucket, and whether the peer has caught up.", env,
             UsageAsync, [], [OnlyBucket], ["pigeon store usage", "pigeon store usage --bucket prices"],
             [
-                "One store-usage line: networkName, catchUp, pending, entries, maxEntries, bytes, maxBytes, blocked, compatibilityMode, oldMembers,",
+                "One store-usage line: networkName, catchUp, pending, entries, maxEntries, bytes, maxBytes, blocked,",
                 "shares (of one bucket) with kind, name, owner, and buckets with name, id, kept, bytes, quota, unreadable, keepers, shares.",
             ]),
         Sub(
@@ -57,9 +57,6 @@ internal static partial class StoreCommand
                     "Counters keep their values. This peer absorbs their shares after 30 days, or a year if the writer had a state directory.",
                     "A peer that has compared with no other member needs --owner for documents, and drops only its own unreadable copies.",
                 ])),
-        NodeVerb.Sub(
-            "store", "end-compatibility", "Declare that all members of version 0.2.0 have been upgraded or retired.", env, EndCompatibilityAsync,
-            [], [], ["pigeon store end-compatibility"], ["One compatibility-ended line: ended (false: the mode was off)."]),
         NodeVerb.Sub(
             "store", "clear-losses", "Stop reporting the storage losses that pigeon status lists.", env, ClearLossesAsync,
             [], [MemberOption.Option], ["pigeon store clear-losses", "pigeon store clear-losses --member shop-31"],
@@ -95,13 +92,6 @@ internal static partial class StoreCommand
 
         foreach (JToken owner in usage["blocked"] as JArray ?? [])
             env.Out.WriteLine($"blocked: {NodeJson.Text(owner)}");
-        if (NodeJson.Flag(usage["compatibilityMode"]))
-        {
-            string members = usage["oldMembers"] is JArray { Count: > 0 } ids ? $" ({string.Join(", ", ids.Select(NodeJson.Text))})" : "";
-            env.Out.WriteLine(
-                $"compatibility mode is on, because members of version 0.2.0 were seen{members}; "
-                + "upgrade them, or run pigeon store end-compatibility if they are gone");
-        }
     }
 
     private static async Task PruneAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -128,16 +118,6 @@ internal static partial class StoreCommand
             env.Out.WriteLine("shares of counters keep their space for 30 days, or a year if their writer had a state directory");
         if (!NodeJson.Flag(result["operator"]) && !parsed.GetValue(OnlyUnreadable) && !parsed.GetValue(OnlyDropped))
             env.Error.WriteLine("pigeon store prune: other members keep the documents until they list this peer's id in peerpigeon.storage.operators");
-    }
-
-    private static async Task EndCompatibilityAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
-    {
-        await StoreBackup.AwaitCatchUpAsync(node);
-        JObject answer = await node.WriteAsync(HttpMethod.Post, "api/store/end-compatibility", body: null, ifVersion: null, ("ended", JTokenType.Boolean));
-        if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("compatibility-ended", answer);
-        else
-            env.Out.WriteLine(NodeJson.Flag(answer["ended"]) ? "compatibility mode has ended" : "compatibility mode was off");
     }
 
     private static async Task ClearLossesAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -163,20 +163,13 @@ internal static partial class StoreCommand
         return verb;
     }
 
-    // Creates a subcommand with --bucket. An older peer would ignore the bucket or the default, and overwrite another document.
+    // Creates a subcommand with --bucket.
     private static Verb Sub(
         string parent, string name, string description, CliEnvironment env, Func<NodeClient, ParseResult, CliEnvironment, Task> handler,
         Argument[] arguments, Option[] options, string[] examples, string[] json, params (string Title, IReadOnlyList<string> Lines)[] more)
     {
-        Option? own = Array.Find(options, option => option.Name == Bucket.Name);
-        return NodeVerb.Sub(parent, name, description, env, RunAsync, arguments, own is null ? [Bucket, .. options] : options, examples, json, more);
-
-        async Task RunAsync(NodeClient node, ParseResult parsed, CliEnvironment environment)
-        {
-            if (parsed.GetResult(own ?? Bucket) is not null || (options.Contains(AsDefault) && parsed.GetValue(AsDefault)))
-                StoreBackup.RequireBuckets(await node.GetAsync("api/store", ("shares", JTokenType.Array)));
-            await handler(node, parsed, environment);
-        }
+        bool hasOwn = Array.Exists(options, option => option.Name == Bucket.Name);
+        return NodeVerb.Sub(parent, name, description, env, handler, arguments, hasOwn ? options : [Bucket, .. options], examples, json, more);
     }
 
     private static Option<string?> SpaceOption(string description)

@@ -68,8 +68,6 @@ internal static class SubscribeCommand
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject message in messages)
         {
-            if (group is not null && !message.ContainsKey("group"))
-                throw new CliException(ExitCodes.Failed, "pigeon sub: the peer ignores --group and would deliver every message; upgrade it to 0.4.0");
             Print(message, json, env);
             await env.Out.FlushAsync(node.Stopping);
         }

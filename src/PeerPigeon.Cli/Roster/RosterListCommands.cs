@@ -27,8 +27,7 @@ internal static class RosterListCommands
         Description = "Sign a URL at which another web server answers; members will send it their hub token",
     };
 
-    private static readonly string[] ChangeOutput =
-        ["One roster-changed line: revision, cannotFollow (the members of version 0.4.0) and offline (those that follow when they return)."];
+    private static readonly string[] ChangeOutput = ["One roster-changed line: revision, and offline (those that follow when they return)."];
 
     public static Command CreateHubs(CliEnvironment env)
     {
@@ -106,11 +105,7 @@ internal static class RosterListCommands
         return verb;
     }
 
-    private static async Task<JObject> ReadAsync(string list, NodeClient node)
-    {
-        JObject roster = await node.GetAsync("api/roster", ("members", JTokenType.Array));
-        return roster[list] is JArray ? roster : throw node.TooOld($"signed {list}");
-    }
+    private static Task<JObject> ReadAsync(string list, NodeClient node) => node.GetAsync("api/roster", (list, JTokenType.Array));
 
     private static async Task SetHubsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -139,8 +134,6 @@ internal static class RosterListCommands
             return;
         if (Join(result["offline"]) is { } offline)
             env.Out.WriteLine($"these members are offline, and will follow when they return: {offline}");
-        if (isSet && Join(result["cannotFollow"]) is { } older)
-            env.Out.WriteLine(env.Colors.Warning($"these members run version 0.4.0, and cannot follow until they are upgraded: {older}"));
     }
 
     private static string? Join(JToken? list) => list is JArray { Count: > 0 } items ? string.Join(", ", items.Select(NodeJson.Text)) : null;

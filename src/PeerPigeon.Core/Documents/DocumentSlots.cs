@@ -5,9 +5,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Locates entries in the <see cref="HashTree"/>, and measures them. The first 12 bits of a slot's hash select its leaf.</summary>
+/// <summary>Locates and measures entries. The first 12 bits of a slot's hash select its leaf, in a tree of 64 branches.</summary>
 internal static class DocumentSlots
 {
+    public const int Width = 64, Leaves = Width * Width;
+
     private const int LeafShift = 64 - 12;
 
     /// <summary>The number of a slot in the tree. Parts share their document's leaf, so synchronizing that leaf transfers both.</summary>

@@ -29,7 +29,7 @@ public sealed record MemberFact(
     PeerId Id, RingPosition Position, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool IsProven, long Incarnation)
 {
     /// <summary>The features of the level that it announced.</summary>
-    internal PeerFeatures Features { get; } = PeerFeatures.Of(Capabilities);
+    internal bool IsOutdated { get; } = PeerFeatures.IsOutdated(Capabilities);
 
     internal MemberProfile? Profile { get; init; }
 

@@ -37,19 +37,12 @@ internal static class MemberExchange
     /// <summary>The directory entries that a digest lacks.</summary>
     /// <param name="neighbour">The sender of the digest.</param>
     /// <param name="digest">The members that it knows.</param>
-    /// <param name="isWhole">Whether the digest lists them all. Otherwise a full one covers only the arc from its first member to its last.</param>
     public static IEnumerable<MemberEntry> DirectoryLackedBy(
-        PeerId neighbour, LinkControl.KnownMembers digest, bool isWhole, MemberRing ring, DateTimeOffset now)
+        PeerId neighbour, LinkControl.KnownMembers digest, MemberRing ring, DateTimeOffset now)
     {
         IEnumerable<MemberEntry> entries = ring.Where(member => member.IsInDirectory && member.IsSound(now));
         if (!entries.Any())
             return [];
-        if (!isWhole && digest.Known.Length > MaxDigest)
-        {
-            ulong first = RingPosition.OfPeer(digest.Known[0].Id).Prefix, last = RingPosition.OfPeer(digest.Known[MaxDigest - 1].Id).Prefix;
-            entries = entries.Where(member => member.Position.Prefix - first <= last - first);
-        }
-
         Dictionary<RingPosition, KnownMember> theirs = ByPosition([.. digest.Known, .. digest.Gone]);
         RingPosition there = RingPosition.OfPeer(neighbour);
         return entries.Where(member => IsLacked(member, theirs, there));

@@ -227,17 +227,12 @@ public sealed class MemberView
     /// <inheritdoc cref="Departures.AreManyIn" />
     internal bool HasManyDeparted(ImmutableArray<KnownMember> known) => _departures.AreManyIn(known);
 
-    /// <summary>Like <see cref="Known"/>, but a view that is too large for one digest lists a random arc of the ring.</summary>
-    internal ImmutableArray<KnownMember> Digest(Random random) => _ring.Count <= MemberExchange.MaxDigest
-        ? Known()
-        : [.. Confirmed().Concat(Confirmed()).Skip(random.Next(_ring.Count)).Take(MemberExchange.MaxDigest)];
-
     /// <summary>The versions of all members that need not be sent again.</summary>
     internal IEnumerable<KnownMember> Confirmed() => _ring.Where(member => member.IsConfirmed).Select(member => member.Known);
 
     /// <inheritdoc cref="MemberExchange.DirectoryLackedBy" />
-    internal IEnumerable<MemberEntry> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, bool isWhole, DateTimeOffset now) =>
-        MemberExchange.DirectoryLackedBy(neighbour, digest, isWhole, _ring, now);
+    internal IEnumerable<MemberEntry> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, DateTimeOffset now) =>
+        MemberExchange.DirectoryLackedBy(neighbour, digest, _ring, now);
 
     /// <summary>The most recently departed members, so that neighbours do not offer them again.</summary>
     public ImmutableArray<KnownMember> LastGone() => _departures.Newest();

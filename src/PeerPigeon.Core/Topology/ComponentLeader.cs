@@ -81,8 +81,8 @@ internal static class ComponentLeader
         if (suspects.Length > 0 || awaitsSuspect)
             return (suspects, Limit(quietFor / 16, SuspectProbeCap));
 
-        // A peer that needs beacons follows another leader by now, and would accept the link.
-        return (Array.FindAll(others, known => known.Value.Traits.IsQuiet), Limit(quietFor * 4, IdleProbeCap));
+        // A legacy peer cannot tell that it is in the same component, and would accept the link.
+        return (Array.FindAll(others, known => known.Value.Traits.IsOurs), Limit(quietFor * 4, IdleProbeCap));
 
         TimeSpan Limit(TimeSpan pause, TimeSpan cap) => TimeSpan.FromTicks(Math.Max(Math.Min(pause.Ticks, cap.Ticks), rules.MergeProbe.Ticks));
     }

@@ -34,8 +34,7 @@ internal static class Eviction
     private static bool MayEvict(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, DateTimeOffset now) =>
         !IsRandom(state, peer, link)
         && Beacons.IsRedundant(state, peer, link, rules, now)
-        && !IdleLinkPolicy.For(rules).IsNeeded(state, link, forNative, now)
-        && !FullNeighbours.IsOneOfTheLast(state, link);
+        && !IdleLinkPolicy.For(rules).IsNeeded(state, link, forNative, now);
 
     // Each peer keeps one random link; if none was chosen randomly, the oldest counts as random.
     private static bool IsRandom(TopologyState state, PeerId peer, OpenLink link) =>

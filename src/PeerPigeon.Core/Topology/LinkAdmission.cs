@@ -40,7 +40,7 @@ internal static class LinkAdmission
     // While beacons pause, peers that need them elect a leader among themselves. Only the member list shows that such a peer is connected.
     private static bool IsSameComponent(TopologyState state, IncomingOffer offer, TopologyRules rules, DateTimeOffset now) =>
         offer.Component == state.Component.Leader
-        || (state.Component.IsQuiet(rules, now) && state.Known[offer.Peer] is { Traits.IsQuiet: false } known
+        || (state.Component.IsQuiet(rules, now) && state.Known[offer.Peer] is { Traits.IsOurs: false } known
             && (known.IsInComponent || state.IsViewPartial));
 
     private static Step FindSlot(TopologyState state, IncomingOffer offer, bool isUnsolicited, TopologyRules rules, DateTimeOffset now)

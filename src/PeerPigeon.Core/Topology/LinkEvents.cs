@@ -71,13 +71,11 @@ internal static class LinkEvents
         return (AllowFormerNeighbours(next, peer), effects);
     }
 
-    public static TopologyState OnLinkCount(TopologyState state, PeerId peer, int links, bool isPartial)
+    public static TopologyState OnLinkCount(TopologyState state, PeerId peer, int links)
     {
         if (!state.Links.TryGetValue(peer, out OpenLink? link))
             return state;
-        if (state.Known.TryGetValue(peer, out KnownPeer? known) && known.Traits.IsPartial != isPartial)
-            state = state with { Known = state.Known.SetItem(peer, known with { Traits = known.Traits with { IsPartial = isPartial } }) };
-        return state with { Links = state.Links.SetItem(peer, link with { IsOurs = true, RemoteLinks = links, IsPartial = isPartial }) };
+        return state with { Links = state.Links.SetItem(peer, link with { IsOurs = true, RemoteLinks = links }) };
     }
 
     public static TopologyState OnGossip(

@@ -59,8 +59,8 @@ internal static class LinkShedding
         PeerId? best = null;
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
-            bool needsUs = relaying > 0 && link.RemoteLinks <= 2 && !link.IsPartial;
-            bool isSpared = needsUs || relays.IsOnTrial(link, now) || FullNeighbours.IsOneOfTheLast(state, link);
+            bool needsUs = relaying > 0 && link.RemoteLinks <= 2;
+            bool isSpared = needsUs || relays.IsOnTrial(link, now);
             if (!isSpared && Beacons.IsRedundant(state, peer, link, rules, now) && (best is null || IsBetterVictim(state, peer, best.Value)))
                 best = peer;
         }
@@ -72,8 +72,6 @@ internal static class LinkShedding
     private static bool IsBetterVictim(TopologyState state, PeerId left, PeerId right)
     {
         OpenLink one = state.Links[left], other = state.Links[right];
-        if (one.IsPartial != other.IsPartial)
-            return one.IsPartial;
         int byLinks = (one.RemoteLinks ?? 0).CompareTo(other.RemoteLinks ?? 0);
         if (byLinks != 0)
             return byLinks > 0;
@@ -86,7 +84,7 @@ internal static class LinkShedding
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
             if (peer != victim
-                && link is { IsOurs: true, IsPartial: false } && link.RemoteLinks < 2
+                && link.IsOurs && link.RemoteLinks < 2
                 && (neediest is null || link.RemoteLinks < state.Links[neediest.Value].RemoteLinks))
                 neediest = peer;
         }

@@ -145,9 +145,7 @@ public static class Topology
     /// <param name="state">The current state.</param>
     /// <param name="peer">The neighbour.</param>
     /// <param name="links">Its number of links.</param>
-    /// <param name="isPartial">Whether it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</param>
-    public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links, bool isPartial = false) =>
-        LinkEvents.OnLinkCount(state, peer, links, isPartial);
+    public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links) => LinkEvents.OnLinkCount(state, peer, links);
 
     /// <summary>The link count to report to neighbours: the links that forward gossip, or all links while there is no traffic.</summary>
     public static int LinksToTell(TopologyState state, TopologyRules rules, DateTimeOffset now) =>

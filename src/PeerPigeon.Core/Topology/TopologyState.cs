@@ -90,18 +90,11 @@ public sealed record TopologyState
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 {
-    /// <summary>Whether it reported that it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</summary>
-    public bool IsPartial { get; init; }
-
-    /// <summary>Whether it pauses its beacons while no link changes.</summary>
-    internal bool IsQuiet { get; init; }
-
     /// <summary>A native peer that we can link with.</summary>
     public static PeerTraits Ours { get; } = new(IsOurs: true, CanLink: true);
 
     /// <summary>The union of two reports.</summary>
-    public PeerTraits Or(PeerTraits other) =>
-        new(IsOurs || other.IsOurs, CanLink || other.CanLink) { IsPartial = IsPartial || other.IsPartial, IsQuiet = IsQuiet || other.IsQuiet };
+    public PeerTraits Or(PeerTraits other) => new(IsOurs || other.IsOurs, CanLink || other.CanLink);
 }
 
 /// <summary>A discovered peer, with its retry state.</summary>
@@ -137,11 +130,6 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
 
     /// <summary>Whether it is incoming and unsolicited: no hub or neighbour introduced the peer.</summary>
     public bool IsStranger { get; init; }
-
-    /// <summary>
-    /// Whether the remote is a native peer that forwards only some kinds of frames. Membership and routed frames then need another link.
-    /// </summary>
-    public bool IsPartial { get; init; }
 
     /// <summary>When it last delivered or announced gossip from another origin; null if never.</summary>
     public DateTimeOffset? BoreAt

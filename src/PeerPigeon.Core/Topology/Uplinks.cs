@@ -43,9 +43,6 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     /// <summary>The number of peers in the network, as far as it is known.</summary>
     public int NetworkSize { get; set; }
 
-    /// <summary>Whether the hub is of a version that does not introduce a returning server to every leaf.</summary>
-    public bool HasV030Hub { get; set; }
-
     public IReadOnlySet<PeerId> Links => _links;
 
     public IEnumerable<PeerId> ServerLinks => _links.Where(IsServer);
@@ -143,7 +140,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
             : candidate.IsAbsent ? Clamp(failing / SparePauseDivisor, PromptRetryCap, ServerRetryCap)
             : Clamp(failing / UnservedPauseDivisor, PromptRetryCap, ServerRetryCap);
         TimeSpan pause = Handshakes.Backoff(rules.RetryBase, candidate.Failures++, cap);
-        pause = candidate is { IsAbsent: true, Failures: > 2 } && !HasV030Hub ? AbsentRetry : pause;
+        pause = candidate is { IsAbsent: true, Failures: > 2 } ? AbsentRetry : pause;
         candidate.RetryAt = now + (pause * (0.5 + (random.NextDouble() / 2)));
     }
 

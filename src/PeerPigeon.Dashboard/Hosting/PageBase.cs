@@ -34,7 +34,7 @@ internal static class PageBase
         return $".{own[Math.Max(0, own.LastIndexOf('/'))..]}/";
     }
 
-    /// <summary>The requested address below the base. It is taken from the raw target, because decoding loses a difference in names of rooms.</summary>
+    /// <summary>The raw address below the base, because decoding loses a difference in names of rooms.</summary>
     public static string Below(HttpRequest request)
     {
         string[] segments = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].Split('/');

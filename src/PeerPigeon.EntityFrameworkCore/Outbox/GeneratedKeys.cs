@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Refuses a message with an entity whose key the database has not generated yet, because that key would arrive as 0.</summary>
-/// <remarks>It finds the entity in the value itself, and in its properties and their items. A key that was copied out of it is only a number.</remarks>
+/// <remarks>It searches the value, its properties and their items. A key that was copied out of an entity is only a number.</remarks>
 internal static class GeneratedKeys
 {
     /// <exception cref="InvalidOperationException">The value has such an entity.</exception>

@@ -133,4 +133,7 @@ public enum Refusal
 
     /// <summary>Limit <c>memory</c>: too many clients are being throttled, or are reading large responses.</summary>
     Memory,
+
+    /// <summary>An announce of a peer that runs a release before 0.7.0.</summary>
+    OutdatedVersion,
 }

@@ -34,6 +34,10 @@ internal static class AnnounceRules
             && !HubProof.Holds(data?.HubProof, settings.Secret, epoch, self))
             refused = Refuse(
                 Refusal.UnprovenHub, $"isHub and the network '{NetworkName.HubMesh}' require a valid hubProof for this hub's epoch; omit them");
+        else if (data is not null && PeerFeatures.IsOutdated(data.Capabilities))
+            refused = Refuse(
+                Refusal.OutdatedVersion,
+                $"this peer runs {PeerFeatures.VersionOf(data.Agent)}, which this hub refuses; upgrade it to {PeerFeatures.MinVersion} or later");
         else if (announced.Count >= limits.NetworksPerSession && !announced.Contains(network))
             refused = Refuse(
                 Refusal.NetworksPerSession,

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
@@ -40,6 +41,7 @@ internal sealed class SessionActor : UntypedActor
     private bool _isHub;
     private bool _isNative;
     private bool _hasEnded;
+    private bool _isLoggedAsOutdated;
     private MonotonicTime? _resumeAt;
     private int _misses;
     private ulong _reported;
@@ -230,6 +232,9 @@ internal sealed class SessionActor : UntypedActor
         Charge(now, _context.Settings.Introductions.Sample - 1);
         if (!AnnounceRules.TryAccept(message, _session.Peer, _announced, _context.Settings, _context.Epoch, out _entering, out FrameVerdict refused))
         {
+            if (refused.Reason == Refusal.OutdatedVersion && !_isLoggedAsOutdated)
+                HubLog.PeerOutdated(Context.GetLogger(), _session.Peer, refused.Error!);
+            _isLoggedAsOutdated |= refused.Reason == Refusal.OutdatedVersion;
             Refuse(refused.Reason, refused.Error);
             return;
         }

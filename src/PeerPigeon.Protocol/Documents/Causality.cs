@@ -15,7 +15,7 @@ internal sealed record Causality(Dot Dot, long Clock)
 
     public const long MaxClock = JsonNumber.MaxSafeInteger;
 
-    /// <summary>Reserved replicas in <see cref="Seen"/>. Version 0.3.0 signs and forwards that list, and would drop a new field.</summary>
+    /// <summary>Reserved replicas in <see cref="Seen"/>. That list is signed, so they are too.</summary>
     public const ulong FloorReplica = ulong.MaxValue, OutlivedReplica = 0;
 
     private static readonly JsonFieldNames Names = new("dot", "clock", "seen", "origins", "since", "provisional", "expires", "sig");

@@ -6,20 +6,11 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>A message of the document sync protocol, in which two members compare hash trees and exchange missing entries.</summary>
-/// <remarks>
-/// The steps between members with <c>storage/3</c> are in docs/internals/protocol.md. Older members use these:
-/// <code>
-/// {"step":"branches","places":[3],"numbers":"…"}          -> "leaves"
-/// {"step":"leaves","places":[3,9],"numbers":"…"}          -> "versions", or nothing if no branch differs
-/// {"step":"versions","places":[200],"numbers":"…"}        -> "entries"
-/// {"step":"entries","entries":[{…}],"numbers":"…"}        -> "entries" without "numbers"
-/// </code>
-/// Numbers are unsigned, of 64 bits, big-endian, one after another in base64url.
-/// </remarks>
+/// <summary>A message of the document sync protocol, in which two members compare hashes and exchange missing entries.</summary>
+/// <remarks>The steps are in docs/internals/protocol.md. Numbers are unsigned, of 64 bits, big-endian, one after another in base64url.</remarks>
 /// <param name="Step">The protocol step.</param>
-/// <param name="Places">The branch to begin with; branches that differ; or leaves that are compared.</param>
-/// <param name="Numbers">Hashes; or the number and the version of each entry; or the numbers of entries that are wanted.</param>
+/// <param name="Places">The indexes of the ranges to split.</param>
+/// <param name="Numbers">Hashes, or the numbers of entries.</param>
 /// <param name="Entries">Entries.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentMessage(
@@ -37,21 +28,15 @@ public sealed record DocumentMessage(
     private const int UnicastDepth = 4;
 
     private static readonly JsonFieldNames Names = new(
-        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session",
+        "step", "places", "numbers", "entries", "without", "now", "forgotten", "settled", "request", "bucket", "session",
         "position", "versions", "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending",
         "bucketName", "packed");
 
     private static readonly string[] Steps =
     [
-        "branches", "leaves", "versions", "entries", "confirm", "confirmed", "buckets", "compare", "compared", "changes", "ack", "fetch", "fetched",
+        "confirm", "confirmed", "buckets", "compare", "compared", "changes", "ack", "fetch", "fetched",
         "close", "find", "found",
     ];
-
-    /// <summary>Whether it is about entries with causality, between members that declare <see cref="Capabilities.CausalDocuments"/>.</summary>
-    internal bool IsCausal { get; init; }
-
-    /// <summary>In gossip: entries of kinds that version 0.2.0 would count as malformed.</summary>
-    internal ImmutableArray<RawJson> More { get; init; } = [];
 
     /// <summary>The first eight bytes of the ids of owners whose entries the comparison leaves out.</summary>
     internal ImmutableArray<ulong> Without { get; init; } = [];
@@ -133,10 +118,7 @@ public sealed record DocumentMessage(
         if (!Numbers.IsEmpty)
             output.Text("numbers"u8, Write(Numbers));
         if (!Entries.IsEmpty)
-            output.Values("entries"u8, Step == DocumentStep.Entries ? Entries : ImmutableArray.CreateRange(Entries, Quote));
-        output.Boolean("causal"u8, IsCausal ? true : null);
-        if (!More.IsEmpty)
-            output.Values("more"u8, More);
+            output.Values("entries"u8, ImmutableArray.CreateRange(Entries, Quote));
         if (!Without.IsEmpty)
             output.Text("without"u8, Write(Without));
         output.Integer("now"u8, Now);
@@ -183,9 +165,9 @@ public sealed record DocumentMessage(
         if (!VersionNotice.TryRead(fields.Raw("versions"), out ImmutableArray<VersionNotice> versions))
             fields.Refuse(RejectReason.BadValue, $"versions is not a base64url list of at most {VersionNotice.MaxCount} notices");
         ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries);
-        message = new((DocumentStep)step, places, numbers, step == (int)DocumentStep.Entries ? entries : ImmutableArray.CreateRange(entries, Unquote))
+        message = new((DocumentStep)step, places, numbers, ImmutableArray.CreateRange(entries, Unquote))
         {
-            IsCausal = fields.IsTrue("causal"), More = fields.Values("more", MaxEntries), Without = without, Now = fields.OptionalInteger("now"),
+            Without = without, Now = fields.OptionalInteger("now"),
             Forgotten = fields.OptionalInteger("forgotten"),
             IsSettled = fields.IsTrue("settled"), Request = fields.OptionalInt("request"),
             Bucket = (ulong)(fields.OptionalInteger("bucket", 1, (long)AnnouncedBuckets.MaxId) ?? 0), Session = fields.OptionalInt("session"),
@@ -239,18 +221,6 @@ public sealed record DocumentMessage(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DocumentStep
 {
-    /// <summary>The hashes of all branches.</summary>
-    Branches,
-
-    /// <summary>The branches that differ, from the asked one on, and the hashes of the leaves of the first of them.</summary>
-    Leaves,
-
-    /// <summary>The numbers and versions of the entries in some leaves.</summary>
-    Versions,
-
-    /// <summary>The entries that the receiver lacks, and those that the sender wants.</summary>
-    Entries,
-
     /// <summary>Asks which of some entries are on the other's disk.</summary>
     Confirm,
 

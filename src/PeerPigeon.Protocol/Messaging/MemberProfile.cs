@@ -150,7 +150,6 @@ internal sealed record MemberProfile(long Run, long Version)
     private static ImmutableArray<string> SubscribersOf(ImmutableArray<TopicInterest> interests) =>
         interests.Any(interest => interest.Subscriber is not null) ? [.. interests.Select(interest => interest.Subscriber ?? "")] : [];
 
-    // A separate field, so that version 0.3.0 reads every subscription as an ordinary one.
     private static ImmutableArray<string> ModesOf(ImmutableArray<TopicInterest> interests) =>
         interests.Any(interest => interest.Mode.Length > 0) ? [.. interests.Select(interest => interest.Mode)] : [];
 }

@@ -34,10 +34,10 @@ internal abstract partial record SessionMessage
         }
     }
 
-    /// <summary>The client dropped publications for the server. From version 0.3.0, the topic is empty if there were too many to name.</summary>
+    /// <summary>The client dropped publications for the server. The topic is empty if there were too many to name.</summary>
     public sealed record Skipped(string Topic, long Count) : SessionMessage
     {
-        /// <summary>The subscriptions and the ages of the publications, as in <see cref="Publish"/>. Version 0.3.0 leaves it out.</summary>
+        /// <summary>The subscriptions and the ages of the publications, as in <see cref="Publish"/>.</summary>
         public (long After, long Version, TimeSpan OldestAge, TimeSpan NewestAge)? Scope { get; init; }
 
         public static Skipped Read(ref BinaryFieldReader fields) => new(fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue))

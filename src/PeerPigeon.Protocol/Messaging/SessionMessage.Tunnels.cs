@@ -15,16 +15,6 @@ internal abstract partial record SessionMessage
         }
     }
 
-    /// <summary>With version 0.3.0: the client opens a tunnel of whole messages and without flow control, or the server accepts it.</summary>
-    public sealed record TunnelOpen(long Id, string Protocol) : TunnelMessage(Id)
-    {
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            WriteHead(output, 6);
-            output.WriteText(Protocol);
-        }
-    }
-
     /// <summary>The next bytes.</summary>
     public sealed record TunnelData(long Id, ReadOnlyMemory<byte> Bytes) : TunnelMessage(Id)
     {

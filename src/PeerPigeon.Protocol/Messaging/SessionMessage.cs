@@ -63,7 +63,6 @@ internal abstract partial record SessionMessage
             4 => new Cancel(fields.ReadNumber()),
             5 => new Reply(
                 fields.ReadNumber(), (ReplyStatus)fields.ReadNumber(byte.MaxValue), fields.ReadText(ProtocolLimits.MaxTextLength), fields.Remaining),
-            6 => new TunnelOpen(fields.ReadNumber(), fields.ReadText(Topics.MaxBytes)),
             7 => new TunnelData(fields.ReadNumber(), fields.Remaining),
             8 => new TunnelClose(fields.ReadNumber()),
             10 => new Greeting(fields.ReadNumber(), fields.ReadNumber()),

@@ -10,7 +10,7 @@ internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, st
 
     private readonly int _headerCost;
 
-    /// <summary>The application's headers. <see cref="Write"/> leaves them out, because version 0.3.0 has no place for them.</summary>
+    /// <summary>The application's headers. <see cref="Write"/> leaves them out; the enclosing format has them.</summary>
     public ImmutableSortedDictionary<string, string> Headers
     {
         get;

@@ -6,10 +6,7 @@ namespace PeerPigeon.Protocol;
 /// The syntax of topics, which is that of NATS subjects: tokens separated by dots. In a pattern, <c>*</c> matches one token, and a final
 /// <c>&gt;</c> matches one or more.
 /// </summary>
-/// <remarks>
-/// Topics are compared in normalized form, but travel as the application spelt them. Members of version 0.3.0 compare them exactly, and would
-/// no longer match a rewritten topic.
-/// </remarks>
+/// <remarks>Topics are compared in normalized form, but travel as the application spelt them.</remarks>
 internal static class Topics
 {
     public const int MaxBytes = 256;

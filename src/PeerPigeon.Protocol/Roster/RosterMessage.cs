@@ -136,7 +136,7 @@ internal abstract record RosterMessage
     /// <summary>Shows a former member the statement that removed it, or a newcomer the one that revoked its issuer.</summary>
     public sealed record Removed(ReadOnlyMemory<byte> Statement) : RosterMessage
     {
-        /// <summary>The grant of its author, followed by the grants behind that. Version 0.4.0 neither sends nor reads them.</summary>
+        /// <summary>The grant of its author, followed by the grants behind that.</summary>
         public ImmutableArray<ReadOnlyMemory<byte>> Grants { get; init; } = [];
 
         private protected override void Write(ArrayBufferWriter<byte> output)

@@ -1,7 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// Notes in fields of a statement that do not affect members or rights, and that version 0.4.0 ignores (docs/internals/protocol.md).
+/// Notes in fields of a statement that do not affect members or rights (docs/internals/protocol.md).
 /// </summary>
 internal static class StatementNotes
 {

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>The names of the protocol features that a peer or native hub can declare. A feature is used only if it is declared.</summary>
+/// <remarks><see cref="Level"/> implies several of them. They are still declared, because version 0.7.0 reads them.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Capabilities
 {
@@ -113,7 +114,7 @@ public static class Capabilities
     /// <summary>Its home is "global". Without this, a member of that network may be in fallback, whatever else it declares.</summary>
     internal const string Resident = "resident/1";
 
-    /// <summary>Stands for protocol level 5, because version 0.5.0 neither sends nor reads <see cref="Level"/>.</summary>
+    /// <summary>Reads binary frames.</summary>
     internal const string Binary = "binary/1";
 
     /// <summary>The protocol level of this version, which <see cref="PeerFeatures"/> reads.</summary>

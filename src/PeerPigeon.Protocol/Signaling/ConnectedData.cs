@@ -43,6 +43,10 @@ public sealed record HubDescription(string Name, string Version, string Epoch, I
     /// <summary>For how long the hub has run, if it says so. Just after its start, the peers of a network may still be reconnecting.</summary>
     internal long? UptimeMs { get; init; }
 
+    /// <summary>Whether it runs an earlier release. A hub declares no protocol level.</summary>
+    internal bool IsOutdated =>
+        System.Version.TryParse(Version.Split('-', '+')[0], out Version? release) && release < System.Version.Parse(PeerFeatures.MinVersion);
+
     /// <summary>Reads the value of <c>hub</c>.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out HubDescription? hub, out Rejection rejection)
     {

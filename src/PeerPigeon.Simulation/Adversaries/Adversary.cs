@@ -17,7 +17,7 @@ namespace PeerPigeon.Simulation;
 internal sealed partial class Adversary : Participant, ISignalingReceiver
 {
     private static readonly ImmutableArray<string> ClaimedCapabilities = [
-        Capabilities.Topology, Capabilities.Probe, Capabilities.Members, Capabilities.Routing, "memory/1"];
+        Capabilities.Topology, Capabilities.Level, Capabilities.Probe, Capabilities.Members, Capabilities.Routing, "memory/1"];
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly AdversaryPlan _plan;

@@ -6,8 +6,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
 {
     private const string Prefix = "bulk/";
 
-    /// <summary>The number of documents so far. Each may have left a tombstone for version 0.2.0.</summary>
-    public int Written { get; private set; }
+    private int _written;
 
     /// <summary>Two devices fill their stores apart, so that the documents do not fit together.</summary>
     public void FillStores()
@@ -22,7 +21,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.Restart(fleet.Pick(all[..3]));
         fleet.Meet(all[..3]);
         quiet.CheckTraffic();
-        fleet.Call(() => all[2].Storage.StoreAsync($"{Prefix}{++Written}", value, Workload.Shared));      // there is always room for own writes
+        fleet.Call(() => all[2].Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));      // there is always room for own writes
 
         // Once there is room, every device gets the documents that it had refused.
         DeleteAll(all[0]);
@@ -45,7 +44,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.Synchronize();
         fleet.World.Advance(2 * DeviceFleet.Minute);      // until every writer has learned that its writes have a copy
         fleet.Stop(away);
-        fleet.Call(() => fleet.Server.Storage.DeleteAsync($"{Prefix}{Written}"));
+        fleet.Call(() => fleet.Server.Storage.DeleteAsync($"{Prefix}{_written}"));
         foreach (Device device in present.Concat(present))
         {
             workload.Act(device);
@@ -60,7 +59,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.Wait(TimeSpan.FromDays(fleet.Random.Next(370, 800)));
         fleet.Meet(present);
         // The history is purged at a start, if there are later entries.
-        fleet.Call(() => fleet.Server.Storage.StoreAsync($"{Prefix}{++Written}", 1, Workload.Shared));
+        fleet.Call(() => fleet.Server.Storage.StoreAsync($"{Prefix}{++_written}", 1, Workload.Shared));
         fleet.World.Advance(2 * DeviceFleet.Minute);
         Array.ForEach(present, fleet.Stop);
         fleet.Meet(present);
@@ -77,7 +76,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
     {
         int bytes = fleet.Random.Next(600_000, 750_000);
         while (fleet.Call(() => device.Storage.GetUsageAsync()).Bytes < bytes)
-            fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++Written}", value, Workload.Shared));
+            fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));
     }
 
     private string[] Names(Device device) =>

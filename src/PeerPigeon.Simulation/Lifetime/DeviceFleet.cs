@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Hocon;
 using PeerPigeon.Transport;
 
@@ -57,13 +56,13 @@ internal sealed class DeviceFleet : IDisposable
     public void Call(Func<Task> call) => World.Runtime.Run(call, 3 * Minute);
 
     /// <summary>Starts a new device, offline.</summary>
-    public Device Add(bool hasDisk = true, ImmutableArray<string> buckets = default, StandIn? standIn = null)
+    public Device Add(bool hasDisk = true, ImmutableArray<string> buckets = default)
     {
         buckets = buckets.IsDefault ? [Item.DefaultBucket] : buckets;
         MeshOptions options = new() { NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, Buckets = buckets };
         options.SetSecrets(Key?.ToText());
         Device device = new(World.AddStopped(options)) { Buckets = buckets };
-        (device.Peer.HasDisk, device.Peer.StandIn) = (hasDisk, standIn);
+        device.Peer.HasDisk = hasDisk;
         Start(device);
         return device;
     }

@@ -25,12 +25,6 @@ internal sealed class DocumentModel
     /// <summary>The devices that have been restored. A concurrent clearing may discard their additions.</summary>
     public HashSet<int> RestoredDevices { get; } = [];
 
-    /// <summary>The last operation made in compatibility mode, in which a clearing may discard all concurrent additions.</summary>
-    public int LastMixedOperation { get; set; }
-
-    /// <summary>Whether data or members of version 0.2.0 have been in the network.</summary>
-    public bool HasTombstones { get; set; }
-
     public IEnumerable<Operation> On(Item item, ImmutableHashSet<Operation> known) => _history.GetValueOrDefault(item, []).Where(known.Contains);
 
     /// <summary>Adds an operation, and derives from its history what it replaces.</summary>
@@ -56,7 +50,7 @@ internal sealed class DocumentModel
 
         operation.Runs = [.. values.SelectMany(value => value.Runs), operation.Run];
         operation.IsTimely &= seen.All(earlier => earlier.IsTimely);
-        if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations || MeetTombstone(heads, seen))
+        if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations)
             _crowded.Add(operation.Item);
         _history.TryAdd(operation.Item, []);
         _history[operation.Item].Add(operation);
@@ -81,7 +75,7 @@ internal sealed class DocumentModel
     private (Operation[] Must, Operation[] May) Versions(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now)
     {
         Operation[] all = [.. On(item, known)], heads = Heads(all);
-        if (heads.Length >= MaxVersions || MeetTombstone(heads, all) || (HasTombstones && OutlivesTwoDeletions(heads, all)))
+        if (heads.Length >= MaxVersions)
             _crowded.Add(item);
         // Any member may delete an expired version, and with it a concurrent edit of the same document.
         HashSet<int> expired = [.. all.Where(write => write.Expires <= now + ClockTolerance).SelectMany(write => write.Creations)];
@@ -96,21 +90,8 @@ internal sealed class DocumentModel
     {
         Operation[] all = [.. On(counter, known)], clearings = [.. all.Where(one => one.Kind == OperationKind.Clear)], may = Heads(all);
         return ([.. may.Where(addition => addition.Key >= OldestKey
-            && clearings.All(clearing => addition.Seen.Contains(clearing) || !MayDiscard(clearing, addition)))], may);
-
-        // A restored device may be back in compatibility mode.
-        bool MayDiscard(Operation clearing, Operation addition) => RestoredDevices.Contains(addition.Device) || clearing.Number <= LastMixedOperation
-            || (LastMixedOperation > 0 && RestoredDevices.Contains(clearing.Device));
+            && clearings.All(clearing => addition.Seen.Contains(clearing) || !RestoredDevices.Contains(addition.Device)))], may);
     }
-
-    // A tombstone for version 0.2.0 may also delete an edit that has merged the deleted value with another one, as in a crowded item.
-    private bool MeetTombstone(Operation[] heads, Operation[] all) => HasTombstones && Undeleted(heads, all).Any(write =>
-        write.Item.Type != ItemType.Element
-        && all.Any(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other) && other.Creations.Overlaps(write.Creations)));
-
-    // An item has one tombstone, so the second deletion displaces the one that a late edit should lose to.
-    private static bool OutlivesTwoDeletions(Operation[] heads, Operation[] all) =>
-        heads.Except(Undeleted(heads, all)).Any(write => all.Count(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other)) > 1);
 
     // The writes and additions that no operation has replaced, deleted or cleared after seeing them.
     private static Operation[] Heads(Operation[] all) =>

@@ -26,7 +26,6 @@ internal sealed class LifetimeScenario
     private readonly BulkEpisodes _bulk;
     private readonly PrivateEpisode _private;
     private readonly KeyRotation _rotation;
-    private readonly Upgrade _upgrade;
     private readonly SortedDictionary<string, int> _totals = new(StringComparer.Ordinal);
 
     private LifetimeScenario(DeviceFleet fleet, ImmutableArray<string> features)
@@ -35,12 +34,13 @@ internal sealed class LifetimeScenario
         _workload = new(fleet, _model, ChooseItems()) { Expiring = Has("expiry") ? 0.4 : 0 };
         (_checks, _quiet) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
         (_writers, _faults, _bulk) = (new(fleet, _workload, _checks), new(fleet, _model, _workload, _checks), new(fleet, _workload, _quiet));
-        (_private, _rotation, _upgrade) = (new(fleet), new(fleet, _model, _workload), new(fleet, _model, _workload));
+        _private = new(fleet);
+        _rotation = new(fleet, _model, _workload);
     }
 
     /// <summary>The features. A plan enables one of them for every seed.</summary>
     public static ImmutableArray<string> Plans { get; } =
-        ["crowds", "restarts", "restores", "clocks", "expiry", "rotation", "full", "absence", "upgrade", "private", "buckets"];
+        ["crowds", "restarts", "restores", "clocks", "expiry", "rotation", "full", "absence", "private", "buckets"];
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -49,9 +49,6 @@ internal sealed class LifetimeScenario
         string[] others = [.. Plans.Where(plan => plan != first && fleet.Random.Next(8) == 0)];
         fleet.Random.Shuffle(others);
         ImmutableArray<string> features = [first, .. others];
-        // The stand-in for older versions does not encrypt, and such a member restores deletions that it has missed for over a year.
-        if (features.Contains("upgrade") && features.Any(feature => feature is "rotation" or "absence"))
-            features = first is "rotation" or "absence" ? features.Remove("upgrade") : features.Remove("rotation").Remove("absence");
         LifetimeScenario scenario = new(fleet, features);
         Findings findings = new(fleet.World);
         try
@@ -102,8 +99,6 @@ internal sealed class LifetimeScenario
         _model.ClockTolerance += Has("clocks") ? 2 * FaultEpisodes.MaxSkew : TimeSpan.Zero;
         for (var i = 0; i < regulars; i++)
             _fleet.Regulars.Add(_fleet.Add(buckets: ChooseBuckets(isServer: i == 0)));
-        if (Has("upgrade"))
-            Run(("upgrades", _upgrade.Begin));
         for (var round = 0; round < Rounds; round++)
         {
             for (var i = 0; i < StepsPerRound; i++)
@@ -164,16 +159,14 @@ internal sealed class LifetimeScenario
     // A quiet period, in which all regular devices are connected.
     private void Rest(bool isLast)
     {
-        _upgrade.BeforeQuietPeriod();
-        _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
+        _fleet.Meet([.. _fleet.Regulars]);
         _fleet.Regulars.ForEach(_checks.Check);
         foreach (Device device in isLast ? _fleet.Absent.ToArray() : [])
             _writers.Return(device, _fleet.Server);
         if (isLast)
-            _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
+            _fleet.Meet([.. _fleet.Regulars]);
         _quiet.CheckTraffic();
         _fleet.Regulars.ForEach(_checks.Check);
-        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _model.HasTombstones ? _bulk.Written + _private.Written : 0));
-        _upgrade.AfterQuietPeriod();
+        _fleet.Regulars.ForEach(_quiet.CheckStore);
     }
 }

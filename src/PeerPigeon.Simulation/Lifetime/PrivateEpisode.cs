@@ -11,8 +11,7 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
     // Longer than a former custodian keeps its copy.
     private static readonly TimeSpan ReleaseTime = TimeSpan.FromHours(1);
 
-    /// <summary>The number of documents so far. Each may have left a tombstone for version 0.2.0.</summary>
-    public int Written { get; private set; }
+    private int _written;
 
     public void Play()
     {
@@ -23,7 +22,7 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
 
         // The reader is away when it is granted access, and the owner when the reader returns.
         fleet.Meet([owner, .. others]);
-        string name = fleet.Call(() => owner.Storage.StoreAsync($"private/{++Written}", 1)).Name;
+        string name = fleet.Call(() => owner.Storage.StoreAsync($"private/{++_written}", 1)).Name;
         fleet.Call(() => owner.Storage.GrantAsync(name, reader.Peer.Id));
         fleet.Call(() => owner.Storage.WaitForCopiesAsync(Custodians, DeviceFleet.Minute));
         fleet.Synchronize();

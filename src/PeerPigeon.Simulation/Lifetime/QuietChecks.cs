@@ -29,8 +29,7 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
     }
 
     /// <param name="device">A device that has synchronized with all that are running.</param>
-    /// <param name="otherVersions">The number of entries that it stores outside the model.</param>
-    public void CheckStore(Device device, int otherVersions)
+    public void CheckStore(Device device)
     {
         foreach (Item item in workload.Items.Where(item => !device.Keeps(item)))
             ViolationException.ThrowUnless(
@@ -38,7 +37,7 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
                 $"device {device} stores entries of bucket {item.Bucket}, which it does not keep");
         foreach (IGrouping<string, Item> bucket in workload.Items.Where(device.Keeps).GroupBy(item => item.Bucket, StringComparer.Ordinal))
         {
-            int versions = otherVersions + bucket.Sum(item => LiveVersions(device, item));
+            int versions = bucket.Sum(item => LiveVersions(device, item));
             CheckClearedSums(device, bucket);
             int runs = bucket.SelectMany(item => model.On(item, device.Known)).Select(operation => operation.Run).Distinct().Count();
             long limit = BytesOfDeletions + (runs * BytesPerRun) + (versions * BytesPerVersion);

@@ -59,14 +59,6 @@ internal sealed class Workload(DeviceFleet fleet, DocumentModel model, Immutable
             Record(device, changed, kind, number, life);
     }
 
-    /// <summary>Records a write that a device has made by other means, with the value that <paramref name="write"/> receives.</summary>
-    public void RecordWrite(Device device, Item item, Action<int> write)
-    {
-        fleet.World.Advance(DeviceFleet.Second / 10);
-        write(++Count);
-        Record(device, item, OperationKind.Write, Count, life: null);
-    }
-
     private void Record(Device device, Item item, OperationKind kind, int number, TimeSpan? life)
     {
         DateTimeOffset now = fleet.World.Now;

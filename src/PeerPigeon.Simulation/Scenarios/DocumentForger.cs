@@ -7,9 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>A simulated malicious member with its own key, which spreads forged document entries and replays old versions of genuine ones.</summary>
-/// <remarks>
-/// It floods them, sends them unsolicited to single members, and plants them on its disk, from where its peer offers them to others.
-/// </remarks>
+/// <remarks>It sends them unsolicited to single members, and plants them on its disk, from where its peer offers them to others.</remarks>
 internal sealed class DocumentForger
 {
     private const string Label = "list/milk";
@@ -30,20 +28,16 @@ internal sealed class DocumentForger
     /// <summary>Entries that it offered.</summary>
     public int Offered { get; private set; }
 
-    /// <summary>Sends one forged or replayed entry to all members or to one.</summary>
+    /// <summary>Sends one forged or replayed entry to one member.</summary>
     /// <param name="members">The members whose documents it targets.</param>
     public void Offer(IReadOnlyList<SimulatedPeer> members)
     {
         if (!_peer.IsUp)
             return;
         SimulatedPeer victim = _scenario.Pick(members);
-        RawJson payload = new DocumentMessage(DocumentStep.Entries, [], [], [Forge(victim)]).Encode();
+        RawJson payload = new DocumentMessage(DocumentStep.Fetched, [], [], [Forge(victim)]).Encode();
         Offered++;
-        if (_scenario.Random.Next(2) == 0)
-            _peer.TellRouter(_peer.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, payload));
-        else
-            _peer.TellRouter(
-                _peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(payload).Encode()));
+        _peer.TellRouter(_peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(payload).Encode()));
     }
 
     /// <summary>Restarts with forged entries on its disk. Its peer treats them as verified, and offers them whenever it synchronizes.</summary>

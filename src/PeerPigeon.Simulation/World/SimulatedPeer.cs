@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
@@ -122,9 +121,6 @@ public sealed class SimulatedPeer : Participant
 
     /// <summary>The entries of all buckets, on its disk or in memory.</summary>
     internal IReadOnlyList<StoredEntry> StoredEntries => Memory?.ReadAll() ?? Disk.ReadAll();
-
-    /// <summary>The older version that its next run stands in for.</summary>
-    internal StandIn? StandIn { get; set; }
 
     /// <summary>If set, its storage actor draws the same random numbers in every run.</summary>
     internal ulong? StorageSeed { get; set; }

@@ -42,7 +42,7 @@ internal sealed class SimulatedPeerEnvironment(SimulatedPeer peer) : VirtualEnvi
         return Task.FromResult(new MeshConnectors(hubs, [links], Lan: null, ReleaseAsync: static () => ValueTask.CompletedTask));
     }
 
-    public override MeshPorts Adapt(MeshPorts ports) => ports with { StandIn = peer.StandIn, Documents = ChooseDocuments(ports) };
+    public override MeshPorts Adapt(MeshPorts ports) => ports with { Documents = ChooseDocuments(ports) };
 
     /// <summary>Ends all links without a goodbye.</summary>
     public void CutLinks() => peer.World.Links.Crash(_links);

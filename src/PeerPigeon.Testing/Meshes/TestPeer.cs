@@ -1,6 +1,5 @@
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -91,9 +90,6 @@ public sealed class TestPeer : IProcessMeshes
 
     /// <summary>The number of undisposed results of <see cref="BeginOutage"/>.</summary>
     internal int Outages { get; set; }
-
-    /// <summary>The earlier version that the peer imitates, from its next start.</summary>
-    internal StandIn? StandIn { get; set; }
 
     internal TestProcess Process { get; }
 

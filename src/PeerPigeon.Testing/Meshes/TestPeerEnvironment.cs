@@ -37,7 +37,7 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
 
     public override Random NewRandom() => world.NewRandom();
 
-    public override MeshPorts Adapt(MeshPorts ports) => ports with { StandIn = peer.StandIn, Tap = Messages };
+    public override MeshPorts Adapt(MeshPorts ports) => ports with { Tap = Messages };
 
     public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
     {

@@ -40,7 +40,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
         _queue.Values.Sum(row => (long)row.Head!.Length + (row.Body?.Length ?? 0)) + _archive.Rows.Sum(row => (long)row.Head.Length);
 
     /// <summary>The size of the documents' values and index rows.</summary>
-    public long DocumentBytes => _written.Values.Sum(row => row.Index.Length + DocumentStore.SizeOf(row.Entry!.Entry));
+    public long DocumentBytes => _written.Values.Sum(row => row.Index.Length + DocumentSlots.SizeOf(row.Entry!.Entry));
 
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
@@ -100,9 +100,9 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
         foreach (StoredEntry change in changes)
         {
             if (change.Entry is null)
-                _written.Remove((network, DocumentStore.NumberOf(change.Slot)));
+                _written.Remove((network, DocumentSlots.NumberOf(change.Slot)));
             else
-                _written[(network, DocumentStore.NumberOf(change.Slot))] = change;
+                _written[(network, DocumentSlots.NumberOf(change.Slot))] = change;
         }
 
         return null;

@@ -6,16 +6,18 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DocumentSignatures
 {
+    // The causality's signature covers the whole entry, and is the only one that is verified. The format still needs a value beside the key.
+    private const string NoSignature = "AA";
+
     /// <summary>The entry with this key's signature.</summary>
     public static DocumentEntry Sign(this IPeerKey key, DocumentEntry entry)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(entry);
-        // Two signatures: version 0.2.0 checks the first, and does not keep what the second covers.
-        DocumentEntry signed = entry.With(ContentSignatures.Make(key, entry.SignedBytes()));
-        return signed.Causality is { } causality
-            ? signed.With(signed.Signature, causality with { Signature = ContentSignatures.Make(key, signed.CausalSignedBytes()).Value })
-            : signed;
+        if (entry.Causality is not { } causality)
+            return entry.With(ContentSignatures.Make(key, entry.SignedBytes()));
+        DocumentEntry keyed = entry.With(new FrameSignature(key.PublicKey, NoSignature));
+        return keyed.With(keyed.Signature, causality with { Signature = ContentSignatures.Make(key, keyed.CausalSignedBytes()).Value });
     }
 
     /// <summary>Verifies the entry's signature and returns what it proves. Costs nothing for an unsigned entry.</summary>

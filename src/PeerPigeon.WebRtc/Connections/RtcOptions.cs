@@ -60,7 +60,7 @@ public sealed record RtcOptions
     /// <summary>Whether the endpoint may share its thread with others. Its observers must then never block.</summary>
     internal bool SharesThread { get; init; }
 
-    /// <summary>Whether connections judge their paths by data. Tests turn it off to stand in for browsers and version 0.3.0.</summary>
+    /// <summary>Whether connections judge their paths by data. Tests turn it off to stand in for browsers.</summary>
     internal bool MonitorsPaths { get; init; } = true;
 
     /// <summary>Lists the interfaces of this machine, for tests in which that fails.</summary>

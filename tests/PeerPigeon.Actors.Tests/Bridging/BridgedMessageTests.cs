@@ -112,8 +112,7 @@ public sealed class BridgedMessageTests : IDisposable
         Assert.Equal((Team, bench.Actors.Self, 2), (frame.Network, frame.From, bench.SentTo(Peer(1)).Count));
         Assert.True(BridgeTrail.TryRead(frame.Bridge, out BridgeTrail? sent, out _));
         Assert.Equal((trail.Message, trail.Origin), (sent.Message, sent.Origin));
-        Assert.True(bench.Actors.Mesh.Ports.Verifier.Verify(
-            frame.Signature!.Key, frame.SignedBytes(), System.Buffers.Text.Base64Url.DecodeFromChars(frame.Signature.Value)));
+        Assert.Equal(FrameStanding.Verified, bench.Actors.Mesh.Ports.Verifier.Judge(frame));
     }
 
     private static (MeshBench Bench, FakeLink Link, FakeLink Other) Start(string settings)

@@ -397,20 +397,16 @@ public sealed class ServiceStreamTests : MessagingSpec
         Assert.InRange(SecondsOf(() => AssertEchoes(stream, 7)), 0, 0.1);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void Frames_of_remoting_are_flushed_when_a_peer_leaves(bool isV030)
+    [Fact]
+    public void Frames_of_remoting_are_flushed_when_a_peer_leaves()
     {
         TestPeer other = Add("other");
-        other.Crash();
-        other.StandIn = isV030 ? new(static (_, _) => null, Lacks: [Capabilities.Messaging2]) : null;
-        other.Start();
         ServiceStream? accepted = null;
         EndpointsOf(other).RemotingListener = tunnel => (accepted = new(tunnel, ((PeerPigeonMesh)other.Mesh).View.Overlay)) is not null;
         Pass(5);
         ServiceStream stream = World.Run(() => ((PeerPigeonMesh)_office.Mesh).OpenRemotingAsync(other.Id));
         Task reading = World.Begin(() => accepted!.ReadExactlyAsync(new byte[4 * ((1 << 20) + 4)]).AsTask());
 
-        Assert.Equal(isV030, stream.Tunnel.IsV030);
         Assert.Equal(4, Enumerable.Range(0, 10).Count(_ => stream.Tunnel.TryWriteFrame(new byte[1 << 20])));
         _office.Leave();
         World.Run(() => reading);

@@ -10,7 +10,7 @@ public sealed class DhtBatchTests : IDisposable
 
     private readonly DhtBench _bench = new("dht.requests { per-second = 10, burst = 10 }");
 
-    public DhtBatchTests() => _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(Member, [Capabilities.Dht, Capabilities.DhtBatches]));
+    public DhtBatchTests() => _bench.LinkMember(Member);
 
     public void Dispose() => _bench.Dispose();
 
@@ -18,14 +18,14 @@ public sealed class DhtBatchTests : IDisposable
     public void Requests_to_a_member_that_has_not_answered_yet_wait_and_share_a_frame()
     {
         _bench.Get("a");
-        Assert.IsType<RecordMessage.Find>(Assert.Single(_bench.Requests()).Message);
+        Assert.IsType<RecordMessage.Find>(Assert.Single(_bench.Sent()).Message);
         _bench.Get("b");
         _bench.Get("c");
-        Assert.Empty(_bench.Requests());
+        Assert.Empty(_bench.Sent());
 
         _bench.Advance(0.02);
 
-        var batch = Assert.IsType<RecordMessage.Batch>(Assert.Single(_bench.Requests()).Message);
+        var batch = Assert.IsType<RecordMessage.Batch>(Assert.Single(_bench.Sent()).Message);
         Assert.Equal(["team:b", "team:c"], batch.Messages.Select(message => Assert.IsType<RecordMessage.Find>(Read(message)).Key));
     }
 
@@ -33,33 +33,33 @@ public sealed class DhtBatchTests : IDisposable
     public void Requests_to_a_member_with_many_pending_requests_wait_for_earlier_answers()
     {
         PeerId other = Peer(2);
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(other, [Capabilities.Dht, Capabilities.DhtBatches]));
+        _bench.LinkMember(other);
         _bench.Get("a");
         _bench.Get("b");
         _bench.Get("c");
-        foreach ((PeerId to, RecordMessage request) in _bench.Requests())
+        foreach ((PeerId to, RecordMessage request) in _bench.Sent())
             Answer(to, request);
-        ILookup<PeerId, RecordMessage> asked = _bench.Requests().ToLookup(request => request.To, request => request.Message);
+        ILookup<PeerId, RecordMessage> asked = _bench.Sent().ToLookup(request => request.To, request => request.Message);
         _bench.Get("d");
 
         Answer(Member, Assert.Single(asked[Member]));
-        Assert.Empty(_bench.Requests());
+        Assert.Empty(_bench.Sent());
         Answer(other, Assert.Single(asked[other]));
 
-        Assert.Equal([Member, other], _bench.Requests().Select(request => request.To));
+        Assert.Equal([Member, other], _bench.Sent().Select(request => request.To));
     }
 
     [Fact]
     public void Requests_sent_over_a_closed_link_are_retried_at_once()
     {
         _bench.Get("a");
-        RecordMessage asked = Assert.Single(_bench.Requests()).Message;
+        RecordMessage asked = Assert.Single(_bench.Sent()).Message;
 
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourGone(Peer(2)));
-        Assert.Empty(_bench.Requests());
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourGone(Member));
+        _bench.Links.Close(Peer(2));
+        Assert.Empty(_bench.Sent());
+        _bench.Links.Close(Member);
 
-        (PeerId to, RecordMessage again) = Assert.Single(_bench.Requests());
+        (PeerId to, RecordMessage again) = Assert.Single(_bench.Sent());
         Assert.Equal((Member, asked), (to, again));
     }
 
@@ -69,7 +69,7 @@ public sealed class DhtBatchTests : IDisposable
         _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.LinkRecordsReceived(
             Member, new RecordMessage.Find(7, "team:a").Encode(), new(default, isBinary: false, owner: null)));
 
-        (PeerId to, RecordMessage answer) = Assert.Single(_bench.Requests());
+        (PeerId to, RecordMessage answer) = Assert.Single(_bench.Sent());
         Assert.Equal((Member, 7L), (to, Assert.IsType<RecordMessage.Found>(answer).Request));
     }
 
@@ -77,19 +77,19 @@ public sealed class DhtBatchTests : IDisposable
     public void Requests_do_not_wait_behind_an_old_unanswered_request()
     {
         PeerId gone = Peer(2);
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(gone, [Capabilities.Dht, Capabilities.DhtBatches]));
+        _bench.LinkMember(gone);
         _bench.Get("a");
         _bench.Get("b");
         _bench.Get("c");
-        Answer(Member, _bench.Requests().Single(request => request.To == Member).Message);
-        RecordMessage asked = Assert.Single(_bench.Requests()).Message;
+        Answer(Member, _bench.Sent().Single(request => request.To == Member).Message);
+        RecordMessage asked = Assert.Single(_bench.Sent()).Message;
         _bench.Advance(0.05);
         Answer(Member, asked);
-        _bench.Requests();
+        _bench.Sent();
 
         _bench.Get("d");
 
-        Assert.Equal(Member, Assert.Single(_bench.Requests()).To);
+        Assert.Equal(Member, Assert.Single(_bench.Sent()).To);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class DhtBatchTests : IDisposable
     {
         _bench.Receive(Member, new RecordMessage.Batch([new RecordMessage.Find(1, "team:a").Encode(), new RecordMessage.Find(2, "team:b").Encode()]));
 
-        var batch = Assert.IsType<RecordMessage.Batch>(Assert.Single(_bench.Requests()).Message);
+        var batch = Assert.IsType<RecordMessage.Batch>(Assert.Single(_bench.Sent()).Message);
         Assert.Equal([1, 2], batch.Messages.Select(message => Assert.IsType<RecordMessage.Found>(Read(message)).Request));
     }
 
@@ -107,7 +107,7 @@ public sealed class DhtBatchTests : IDisposable
         _bench.Receive(
             Member, new RecordMessage.Batch([FakeTransport.Json("""{"kind":"find","request":1}"""), new RecordMessage.Find(2, "team:b").Encode()]));
 
-        Assert.Equal(2, Assert.IsType<RecordMessage.Found>(Assert.Single(_bench.Requests()).Message).Request);
+        Assert.Equal(2, Assert.IsType<RecordMessage.Found>(Assert.Single(_bench.Sent()).Message).Request);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.DhtMalformed));
     }
 
@@ -116,31 +116,31 @@ public sealed class DhtBatchTests : IDisposable
     {
         RawJson[] records = [.. Enumerable.Range(0, 8).Select(i => _bench.Record($"team:{i}", "one", Member).Encode())];
         Say(new RecordMessage.Store(1, [.. records]));
-        _bench.Requests();
+        _bench.Sent();
 
         Say(new RecordMessage.Store(2, [.. records]));
 
-        var busy = Assert.IsType<RecordMessage.Busy>(Assert.Single(_bench.Requests()).Message);
+        var busy = Assert.IsType<RecordMessage.Busy>(Assert.Single(_bench.Sent()).Message);
         Assert.Equal((2, 800), (busy.Request, busy.After));
         Say(new RecordMessage.Find(3, "team:0"));
-        Assert.IsType<RecordMessage.Busy>(Assert.Single(_bench.Requests()).Message);
+        Assert.IsType<RecordMessage.Busy>(Assert.Single(_bench.Sent()).Message);
         _bench.Advance(0.8);
         Say(new RecordMessage.Store(4, [.. records]));
-        Assert.IsType<RecordMessage.Stored>(Assert.Single(_bench.Requests()).Message);
+        Assert.IsType<RecordMessage.Stored>(Assert.Single(_bench.Sent()).Message);
     }
 
     [Fact]
     public void Busy_member_is_retried_and_not_considered_gone()
     {
         Probe reader = _bench.Get("a");
-        long first = Assert.Single(_bench.Requests()).Message.Request;
+        long first = Assert.Single(_bench.Sent()).Message.Request;
         _bench.Receive(Member, new RecordMessage.Busy(first, 500));
         _bench.Advance(0.4);
-        Assert.Empty(_bench.Requests());
+        Assert.Empty(_bench.Sent());
 
         _bench.Advance(0.4);
         _bench.Receive(
-            Member, new RecordMessage.Found(Assert.Single(_bench.Requests()).Message.Request, _bench.Record("team:a", "one", Member).Encode(), []));
+            Member, new RecordMessage.Found(Assert.Single(_bench.Sent()).Message.Request, _bench.Record("team:a", "one", Member).Encode(), []));
 
         Assert.Equal("one", reader.Only<DhtProtocol.Got>().Record!.Record.Value.ToToken());
         Assert.Empty(_bench.Members.All<MembersProtocol.Doubt>());

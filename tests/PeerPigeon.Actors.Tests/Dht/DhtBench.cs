@@ -59,16 +59,22 @@ public sealed class DhtBench : IDisposable
         ],
         members.Length + 1);
 
-    /// <summary>The messages sent to other members since the last call.</summary>
+    /// <summary>The messages for other members since the last call, once they have waited for their batches.</summary>
     public IReadOnlyList<(PeerId To, RecordMessage Message)> Requests()
+    {
+        Advance(0.02);
+        return [.. Sent().SelectMany(sent => Unpack(sent.Message), (sent, message) => (sent.To, message))];
+
+        static IEnumerable<RecordMessage> Unpack(RecordMessage sent) => sent is RecordMessage.Batch batch ? batch.Messages.Select(Read) : [sent];
+    }
+
+    /// <summary>The messages and batches sent to other members since the last call.</summary>
+    public IReadOnlyList<(PeerId To, RecordMessage Message)> Sent()
     {
         IReadOnlyList<Unicast> all = Router.All<Unicast>();
         List<(PeerId, RecordMessage)> sent = [];
         foreach (Unicast routed in all.Skip(_read))
-        {
-            Assert.True(RecordMessage.TryRead(routed.Payload, out RecordMessage? message, out _));
-            sent.Add((routed.To, message));
-        }
+            sent.Add((routed.To, Read(routed.Payload)));
 
         _read = all.Count;
         return sent;
@@ -104,7 +110,11 @@ public sealed class DhtBench : IDisposable
 
     public void ReceiveFromLegacy(PeerId peer, DhtMessage message) => Actors.Tell(Dht, new DhtProtocol.NeighbourSaid(peer, message), Link);
 
-    public void LinkLegacyPeer(PeerId peer) => Actors.Tell(Dht, new DhtProtocol.TabLinked(peer, Link.Ref));
+    public void LinkLegacyPeer(PeerId peer) => Links.Open(peer, Link.Ref);
+
+    public void LinkMember(PeerId peer) => Links.OpenNative(peer, ActorRefs.Nobody, Capabilities.Dht);
+
+    internal FakeLinks Links => field ??= new(table => Actors.Tell(Dht, table));
 
     /// <summary>The queries sent to legacy neighbours: key and request id.</summary>
     public IReadOnlyList<(string Key, string Request)> Queries() =>
@@ -125,4 +135,10 @@ public sealed class DhtBench : IDisposable
     public void Advance(double seconds) => Actors.Time.Advance(TimeSpan.FromSeconds(seconds));
 
     public void Dispose() => Actors.Dispose();
+
+    private static RecordMessage Read(RawJson json)
+    {
+        Assert.True(RecordMessage.TryRead(json, out RecordMessage? message, out _));
+        return message;
+    }
 }

@@ -110,9 +110,9 @@ public sealed class DhtLegacyTests : IDisposable
 
         Probe gone = _bench.Get("b");
         FindNothing();
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourGone(_legacyPeer));
+        _bench.Links.Close(_legacyPeer);
         Assert.Empty(gone.Messages);
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(_other, []));
+        _bench.Links.Identify(_other);
         Assert.Null(gone.Only<DhtProtocol.Got>().Record);
     }
 

@@ -1,6 +1,5 @@
-using PeerPigeon.Actors.Compatibility.Api;
+using Akka.Actor;
 using PeerPigeon.Actors.Internal.Features.Dht;
-using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
@@ -11,11 +10,12 @@ public sealed class DhtMembersTests
 {
     private readonly DhtMembers _members;
     private readonly List<PeerId> _begun = [];
-    private LinkTable _links = LinkTable.Empty;
+    private readonly FakeLinks _links;
 
     public DhtMembersTests()
     {
-        _members = new(Peer(0xff), () => _links);
+        _links = new(_ => _members!.RecomputeHolders());
+        _members = new(Peer(0xff), () => _links.Table);
         _members.MemberStarted += _begun.Add;
     }
 
@@ -23,11 +23,11 @@ public sealed class DhtMembersTests
     public void Linked_member_owns_records_even_while_suspected()
     {
         _members.OnMembers([Member(1, isSuspected: true), Member(2, isSuspected: true), Member(3)]);
-        Apply(new DhtProtocol.NeighbourLinked(Peer(1), [Capabilities.Dht]));
+        _links.OpenNative(Peer(1), ActorRefs.Nobody, Capabilities.Dht);
 
         Assert.Equal([Peer(1), Peer(3)], _members.Holders.Others);
 
-        Apply(new DhtProtocol.NeighbourGone(Peer(1)));
+        _links.Close(Peer(1));
 
         Assert.Equal([Peer(3)], _members.Holders.Others);
     }
@@ -39,24 +39,6 @@ public sealed class DhtMembersTests
         _members.OnMembers([Member(1), Member(2, incarnation: 2)]);
 
         Assert.Equal([Peer(1), Peer(2), Peer(2)], _begun);
-    }
-
-    [Fact]
-    public void Neighbour_leaves_the_legacy_list_when_it_identifies_as_native()
-    {
-        Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
-        Assert.Equal(Peer(1), Assert.Single(_links.Legacy).Peer);
-
-        Apply(new DhtProtocol.NeighbourLinked(Peer(1), [Capabilities.Dht]));
-        Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
-
-        Assert.Empty(_links.Legacy);
-    }
-
-    private void Apply(object message)
-    {
-        _links = _links.Apply(message);
-        _members.RecomputeHolders();
     }
 
     private static MemberFact Member(int number, bool isSuspected = false, long incarnation = 1) => new(

@@ -62,25 +62,6 @@ public sealed class DhtRenewingTests : IDisposable
     }
 
     [Fact]
-    public void Record_that_an_older_build_considers_superseded_is_renewed_and_wins_there_too()
-    {
-        _bench.Know(_members);
-        _bench.Put("a", "two");
-        _bench.AnswerAll(Agree);
-        DhtRecord ours = Held(Agree);
-        DhtRecord renewal = _bench.Record("team:a", "one", _members[0], secondsAhead: -60).Renew(ours.Timestamp + 5);
-
-        _bench.Know(incarnation: 2, _members);      // it restarted, so it is sent the records that it should hold
-        Pass(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(0.5), (peer, request) => request is RecordMessage.Digest { Entries.Length: > 0 } digest
-            ? new RecordMessage.Lacking(digest.Request, [0], [], digest.Entries[0].Timestamp < renewal.Timestamp ? [renewal.Encode()] : [])
-            : Agree(peer, request));
-
-        DhtRecord now = Held(Agree);
-        Assert.Equal((ours.Value, ours.Timestamp), (now.Value, now.Written));
-        Assert.True(now.Timestamp > renewal.Timestamp);
-    }
-
-    [Fact]
     public void Write_over_a_future_dated_renewal_supersedes_it_and_keeps_its_own_write_time()
     {
         _bench.Know(_members);

@@ -17,7 +17,7 @@ public sealed class DhtRequestsTests : IDisposable
 
     public DhtRequestsTests()
     {
-        var mail = new DhtBatcher(new(_actors.Self, () => LinkTable.Empty), _actors.Mesh.Counters.Dht, _router, _clock);
+        var mail = new DhtBatcher(_actors.Mesh.Counters.Dht, _router, _clock);
         _requests = new(_actors.Mesh, mail, _membership, new SeededRandom(1), _clock, new(_clock));
     }
 

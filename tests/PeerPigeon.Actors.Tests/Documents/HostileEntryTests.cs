@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 
@@ -15,7 +16,7 @@ public sealed class HostileEntryTests : DocumentBench
         Do(() => peers[0].Mesh.Storage.Map("map").SetAsync("field", "true"));
         DocumentEntry real = Assert.Single(peers[0].Disk.Entries).Entry!.Entry;
 
-        Flood(peers[1], [.. "#\t\n".Select(mark => DocumentEntry.Create(
+        Offer(peers[1], [.. "#\t\n".Select(mark => DocumentEntry.Create(
             real.Key, default, peers[1].Id, real.Time, kind: DocumentKind.Map, item: $"field{mark}{real.Id:x16}"))]);
         RestartOffline(peers[0]);
 
@@ -28,7 +29,7 @@ public sealed class HostileEntryTests : DocumentBench
         SimulatedPeer[] peers = Members(2);
         (DhtKey key, PeerId liar) = (DhtKey.Plain(peers[0].Home, "large"), peers[1].Id);
 
-        Flood(
+        Offer(
             peers[1], DocumentEntry.Create(key, RawJson.From(new JObject { ["sha256"] = new JObject() }), liar, time: 1, parts: 1),
             DocumentEntry.Create(key, RawJson.FromString("MQ"), liar, time: 1, kind: DocumentKind.Part, item: $"1.{liar}.0000"));
 
@@ -58,10 +59,12 @@ public sealed class HostileEntryTests : DocumentBench
         Assert.Single(peers[0].Disk.VersionsOf("family:theirs"));
     }
 
-    private void Flood(SimulatedPeer liar, params DocumentEntry[] entries)
+    // The liar offers whatever its disk has.
+    private void Offer(SimulatedPeer liar, params DocumentEntry[] entries)
     {
-        DocumentMessage message = new(DocumentStep.Entries, [], [], [.. entries.Select(entry => entry.Encode())]);
-        liar.TellRouter(liar.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode()));
+        liar.Crash();
+        liar.Disk.Write(liar.Home, [.. entries.Select(entry => new StoredEntry(entry.Slot, new(entry, RecordProof.Unsigned), IsPending: true))]);
+        liar.Join();
         World.Advance(Minute);
     }
 }

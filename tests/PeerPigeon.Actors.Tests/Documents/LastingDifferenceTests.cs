@@ -101,40 +101,6 @@ public sealed class LastingDifferenceTests() : DocumentBench("peerpigeon.storage
         Assert.Equal(21, Names(victim).Length);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Released_member_with_more_than_fits_is_downloaded_once_and_still_gets_new_writes(bool isCausal)
-    {
-        SimulatedPeer member = Members(1)[0];
-        V030Store store = new(isCausal);
-        SimulatedPeer released = World.AddStopped(new() { NetworkName = "family", AllowGlobalFallback = false });
-        store.InstallAt(released);
-        Store(member, "early", 1);
-        for (var i = 0; i < 2 * Count; i++)
-        {
-            DocumentEntry entry = DocumentEntry.Create(DhtKey.Plain(member.Home, $"d{i}"), RawJson.FromString(new('x', Size)), released.Id, time: 1);
-            store.Add(new(entry, RecordProof.Unsigned));
-        }
-
-        long first = Meter(() =>
-        {
-            released.Join();
-            World.Advance(2 * Minute);
-        });
-        long later = Meter(() =>
-        {
-            Store(member, "late", 2);
-            World.Advance(Second / 2);
-            Assert.Equal(["early", "late"], store.Entries.Select(one => one.Entry.Key.Name).Where(name => name is "early" or "late").Order());
-            World.Advance(10 * Minute);
-        });
-
-        Assert.Equal((CatchUpState.Compared, 0), (member.Mesh.Storage.CatchUp, member.Mesh.Storage.PendingCount));
-        Assert.InRange(first, 2 * Count * Size, 2.4 * Count * Size);
-        Assert.InRange(later, 0, 20 * Size);
-    }
-
     private SimulatedPeer[] Full()
     {
         SimulatedPeer[] peers = Members(2);

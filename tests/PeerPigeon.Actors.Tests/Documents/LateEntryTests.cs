@@ -95,7 +95,7 @@ public sealed class LateEntryTests : DocumentBench
     }
 
     [Fact]
-    public void Operator_ends_the_compatibility_mode_that_an_earlier_version_recorded()
+    public void Compatibility_mode_that_an_earlier_version_recorded_ends_at_the_start()
     {
         SimulatedPeer[] peers = Members(2);
         DocumentEntry note = DocumentEntry.Create(
@@ -103,20 +103,11 @@ public sealed class LateEntryTests : DocumentBench
             .With(signature: null, new(new(7, 1), Clock: 0));
         RestartOffline(peers[0], () => peers[0].Disk.Plant("family:legacy-members", new(note, RecordProof.Unsigned)));
         Visit(peers[0]);
-        Assert.True(LeavesTombstone("during"));
 
-        Assert.True(Run(() => peers[0].Mesh.Storage.EndCompatibilityAsync()));
-        World.Advance(Minute);
-
-        Assert.False(LeavesTombstone("after"));
-        Assert.False(Run(() => peers[1].Mesh.Storage.EndCompatibilityAsync()));
-
-        bool LeavesTombstone(string name)
-        {
-            Store(peers[1], name, 1);
-            Delete(peers[1], name);
-            World.Advance(Second);
-            return peers[1].Disk.VersionsOf($"family:{name}").Count > 0;
-        }
+        Assert.All(peers, peer => Assert.Equal("0", $"{peer.Disk.Entries.Single(row => row.Entry!.Entry.Key.Equals(note.Key)).Entry!.Entry.Value}"));
+        Store(peers[1], "deleted", 1);
+        Delete(peers[1], "deleted");
+        World.Advance(Second);
+        Assert.Empty(peers[1].Disk.VersionsOf("family:deleted"));
     }
 }

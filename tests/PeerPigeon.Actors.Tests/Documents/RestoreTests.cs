@@ -89,8 +89,9 @@ public sealed class RestoreTests : DocumentBench
         Delete(peers[0], name);
         World.Advance(Minute);
 
-        RawJson replay = new DocumentMessage(DocumentStep.Entries, [], [], [entry.With(entry.Signature, causality: null).Encode()]).Encode();
-        peers[1].TellRouter(peers[1].Home, new NetworkRouterProtocol.Flood(Subtypes.Document, replay));
+        SimulatedPeer returning = World.AddStopped(new() { NetworkName = "family", AllowGlobalFallback = false });
+        returning.Disk.Plant($"family:{name}", new(entry.With(entry.Signature, causality: null), RecordProof.Unsigned));
+        returning.Join();
         World.Advance(Minute);
 
         Assert.All(peers, peer => Assert.Empty(Names(peer)));

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;

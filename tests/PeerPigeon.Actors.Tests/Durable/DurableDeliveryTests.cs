@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 
@@ -28,7 +28,6 @@ public sealed class DurableDeliveryTests : DurableSpec
         Pass(30);
         Assert.Empty(again);
         Assert.Equal((0, 0), (World.Peers.Sum(Bodies), Carrier.State!.Disk.QueueRows));
-        Assert.Empty(World.Peers.SelectMany(Documents));
         Restart(Office);
         Array.ForEach(sent, AwaitReceipt);
     }

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
@@ -73,8 +72,4 @@ public abstract class DurableSpec : MessagingSpec
 
     /// <summary>The number of messages whose content is on a peer's disk.</summary>
     protected static int Bodies(TestPeer peer) => peer.State!.Disk.QueueBodies;
-
-    /// <summary>The messages and receipts in the format of version 0.3.0.</summary>
-    protected static Core.StoredEntry[] Documents(TestPeer peer) => [.. peer.State!.Disk.Read(peer.Mesh.OriginalNetworkName)
-        .Where(row => row.Entry!.Entry.Key is { IsOwned: true } key && QueueKey.IsReserved(key.Label))];
 }

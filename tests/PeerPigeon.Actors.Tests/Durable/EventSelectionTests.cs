@@ -132,7 +132,7 @@ public sealed class EventSelectionTests() : EventSpec("peerpigeon.storage.queue-
     {
         EnqueuedMessage sent = Raise(1);
         Pass(70);
-        Assert.Contains("1 events wait for the selection", Assert.Single(WarningsOf(Office)), StringComparison.Ordinal);
+        Assert.Contains("1 event waits for the selection", Assert.Single(WarningsOf(Office)), StringComparison.Ordinal);
 
         AddReplica("billing");
         AwaitReceipt(sent);

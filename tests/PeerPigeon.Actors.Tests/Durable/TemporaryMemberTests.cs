@@ -58,7 +58,7 @@ public sealed class TemporaryMemberTests : FormerMemberSpec
         replica.Leave();
         Pass(5);
         string detail = Assert.Single(Office.Mesh.GetProblems()).Detail;
-        Assert.StartsWith("1 durable messages wait for temporary members that have left", detail, StringComparison.Ordinal);
+        Assert.StartsWith("1 durable message waits for temporary members that have left", detail, StringComparison.Ordinal);
 
         World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId));
         Pass(5);

@@ -75,7 +75,7 @@ public sealed class WorkQueueTests : DurableSpec
 
         Pass(30);
         Assert.StartsWith(
-            "1 durable messages on 'ordres' are blocked: no online member with tag role=printer handles the topic",
+            "1 durable message on 'ordres' is blocked: no online member with tag role=printer handles the topic",
             Assert.Single(WarningsOf(Office)), StringComparison.Ordinal);
 
         if (ending == "is handled")

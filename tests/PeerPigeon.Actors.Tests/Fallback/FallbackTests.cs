@@ -215,7 +215,7 @@ public sealed class FallbackTests : FallbackBench
         Advance(13);
         Reopen();
         Sighting sighting = Sighting.Create(Team, secret: null, Peer(7), new byte[Sighting.SaltBytes]);
-        Bench.DeliverFromHub($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","capabilities":["topology/1","probe/1","fake/1"],"sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
+        Bench.DeliverFromHub($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","capabilities":["topology/1","level/7","probe/1","fake/1"],"sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
         LinkIn("global", Peer(1));
         Advance(6);
         Reopen();

@@ -15,7 +15,7 @@ public sealed class SignedHubTests : ChainSpec
         Open(shops: 4);
         Shops[0].Leave();
 
-        Assert.Empty(SetHubs(Spare.Address));
+        SetHubs(Spare.Address);
         Pass(15);
         AssertAt(Spare);
         if (!isOldHubUp)
@@ -209,7 +209,7 @@ public sealed class SignedHubTests : ChainSpec
         Assert.Empty(Offices[1].Mesh.Roster.GetSnapshot().Voided);
     }
 
-    private string[] SetHubs(params Uri[] hubs) => [.. World.Run(() => Office.Mesh.Roster.SetHubsAsync(hubs))];
+    private void SetHubs(params Uri[] hubs) => World.Run(() => Office.Mesh.Roster.SetHubsAsync(hubs));
 
     private void AssertAt(TestHub hub) => Assert.All(
         World.Peers.Where(peer => peer.IsRunning).Select(peer => peer.Mesh.GetStatus()),

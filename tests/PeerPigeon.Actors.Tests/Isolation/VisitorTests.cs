@@ -6,29 +6,26 @@ namespace PeerPigeon.Actors.Tests.Isolation;
 public sealed class VisitorTests : MessagingSpec
 {
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 1)]
-    [InlineData(true, 8)]
-    public void Read_does_not_wait_for_visitors(bool areOlder, int count)
+    [InlineData(1)]
+    [InlineData(8)]
+    public void Read_does_not_wait_for_visitors(int count)
     {
-        AddVisitors(count, areOlder);
-        TestPeer resident = Add("resident", "global", isOlder: false);
+        AddVisitors(count);
+        TestPeer resident = AddIn("global", "resident");
         Pass(1);
 
         Assert.InRange(SecondsOf(() => Assert.Null(World.Run(() => resident.Mesh.Storage.GetAsync("settings")))), 0, 5);
         Assert.Equal(CatchUpState.Alone, resident.Mesh.Storage.CatchUp);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Residents_find_each_other_among_visitors_for_documents_and_custody(bool areOlder)
+    [Fact]
+    public void Residents_find_each_other_among_visitors_for_documents_and_custody()
     {
-        AddVisitors(6, areOlder);
-        TestPeer keeper = Add("keeper", "global", areOlder), addressee = Add("addressee", "global", areOlder);
+        AddVisitors(6);
+        TestPeer keeper = AddIn("global", "keeper"), addressee = AddIn("global", "addressee");
         World.Run(() => keeper.Mesh.Storage.StoreAsync("settings", 1, new() { Space = DocumentSpace.Shared }));
         Pass(30);
-        TestPeer sender = Add("sender", "global", isOlder: false);
+        TestPeer sender = AddIn("global", "sender");
 
         Assert.Equal(CatchUpState.Compared, World.Run(() => sender.Mesh.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromSeconds(10))));
         Assert.NotNull(World.Run(() => sender.Mesh.Storage.GetAsync("settings")));
@@ -39,20 +36,17 @@ public sealed class VisitorTests : MessagingSpec
         Assert.Equal(1, keeper.State!.Disk.QueueBodies);
     }
 
-    private void AddVisitors(int count, bool areOlder)
+    private void AddVisitors(int count)
     {
-        TestPeer[] visitors = [.. Enumerable.Range(0, count).Select(i => Add("visitor", $"elsewhere-{i}", areOlder))];
+        TestPeer[] visitors = [.. Enumerable.Range(0, count).Select(i => AddIn($"elsewhere-{i}", "visitor"))];
         Pass(60);
         Assert.All(visitors, visitor => Assert.True(visitor.Mesh.IsUsingGlobalFallback));
     }
 
-    // A stand-in declares the same capabilities in every network, as 0.4.0 does.
-    private TestPeer Add(string name, string network, bool isOlder)
+    private TestPeer AddIn(string network, string name) => Add(name, mesh =>
     {
-        TestPeer peer = World.AddPeer(mesh => (mesh.NetworkName, mesh.Name, mesh.StatePath) = (network, name, name));
-        peer.Crash();
-        peer.StandIn = isOlder ? new((_, _) => null, Lacks: []) : null;
-        peer.Start();
-        return peer;
-    }
+        mesh.NetworkName = network;
+        mesh.AllowGlobalFallback = true;
+        mesh.StatePath = name;
+    });
 }

@@ -13,26 +13,25 @@ internal enum Layer
 /// <summary>The layer of a source file and, in <see cref="Layer.Features"/>, its feature.</summary>
 internal sealed record Component(Layer Layer, string? Feature = null)
 {
-    // The folders of Api and Compatibility are not layers, so their files are assigned by path. The longest matching prefix decides.
+    // The folders of Api, Compatibility and Migrations are not layers, so their files are assigned by path. The longest matching prefix decides.
     private static readonly Dictionary<Component, string[]> Prefixes = new()
     {
-        [new(Layer.Base)] = ["Api/", "Api/MeshRoster.Types", "Compatibility/V030/StandIn", "Compatibility/V030/StoredValues"],
-        [new(Layer.Overlay)] = ["Compatibility/Api/", "Compatibility/Legacy/"],
-        [new(Layer.Transport)] = ["Api/Messaging/ServiceStream", "Compatibility/V030/Tunnel"],
+        [new(Layer.Base)] = ["Api/", "Api/MeshRoster.Types", "Migrations/StoredValues"],
+        [new(Layer.Overlay)] = ["Compatibility/Legacy/"],
+        [new(Layer.Transport)] = ["Api/Messaging/ServiceStream"],
         [new(Layer.Features, "Dht")] =
         [
             "Compatibility/Legacy/AdoptedRecords", "Compatibility/Legacy/LegacyQueries", "Compatibility/Legacy/LegacyRecordProtocol",
             "Compatibility/Legacy/LegacyRequests",
         ],
-        [new(Layer.Features, "Documents")] =
-            ["Compatibility/Legacy/LegacyDocument", "Compatibility/V020/", "Compatibility/V030/Documents/", "Compatibility/V040/V040Visitors"],
-        [new(Layer.Features, "Durable")] = ["Compatibility/V030/Durable/", "Compatibility/V040/V040Downgrade"],
+        [new(Layer.Features, "Documents")] = ["Compatibility/Legacy/LegacyDocument", "Migrations/Compatibility"],
+        [new(Layer.Features, "Durable")] = ["Migrations/"],
         [new(Layer.Features, "Files")] = ["Api/MeshStream", "Compatibility/Legacy/LegacyStreamSender"],
         [new(Layer.Features, "Messaging")] = ["Api/Messaging/TopicMessage"],
         [new(Layer.Composition)] =
         [
             "Api/Hosting/", "Api/PubSub/", "Api/IMeshDht", "Api/IMeshStorage", "Api/IPeerPigeonMesh", "Api/Messaging/IPeerPigeonMesh",
-            "Api/MeshNewcomers", "Api/MeshRoster", "Api/SharedValues", "Compatibility/Api/AddAkkaExtensions",
+            "Api/MeshNewcomers", "Api/MeshRoster", "Api/SharedValues",
         ],
     };
 

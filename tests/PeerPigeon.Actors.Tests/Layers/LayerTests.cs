@@ -31,7 +31,7 @@ public sealed class LayerTests
         Dictionary<string, string> sources = new(StringComparer.Ordinal)
         {
             ["Api/SendOptions.cs"] = "using Gossip; class SendOptions { Relay? relay; }",
-            ["Compatibility/V020/Copies.cs"] = "class Copies { Queue? queue; }",
+            ["Compatibility/Legacy/LegacyDocumentCopies.cs"] = "class Copies { Queue? queue; }",
             ["Internal/Base/Runtime/Clock.cs"] = "class Clock { int Store { get; } int Now => Store + 1.Twice(); } static partial class LinkProtocol { }",
             ["Internal/Overlay/Gossip/Relay.cs"] = "namespace Gossip; class Relay { Copies? copies; Transfer.Part? part; }",
             ["Internal/Overlay/Links/Link.cs"] = "using static LinkProtocol; class Link { object Sent => new Put(); }",
@@ -44,7 +44,7 @@ public sealed class LayerTests
         Assert.Equal(
             [
                 "Api/SendOptions.cs uses Relay of a higher layer",
-                "Compatibility/V020/Copies.cs uses Queue in a cycle of features",
+                "Compatibility/Legacy/LegacyDocumentCopies.cs uses Queue in a cycle of features",
                 "Internal/Base/Runtime/Clock.cs uses Numbers of a higher layer",
                 "Internal/Features/Documents/Store.cs uses Queue in a cycle of features",
                 "Internal/Features/Durable/Queue.cs uses Topic in a cycle of features",

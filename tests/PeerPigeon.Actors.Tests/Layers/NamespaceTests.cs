@@ -25,8 +25,8 @@ public sealed class NamespaceTests
             .Where(file => !Declares(file.Value, Root) && !Declares(file.Value, NamespaceOf(file.Key)))
             .Select(file => file.Key);
 
-        // The first must be in the global namespace, and the second is part of a partial class.
-        Assert.Equal(["Compatibility/Api/AddAkkaExtensions.cs", "Compatibility/V030/Tunnel.V030.cs"], misplaced.Order(StringComparer.Ordinal));
+        // It must be in the global namespace.
+        Assert.Equal(["Api/Hosting/AddAkkaExtensions.cs"], misplaced);
     }
 
     private static bool IsDeclaredInProject(Type type) => !type.IsNested && type.Namespace?.StartsWith(Root, StringComparison.Ordinal) == true;
@@ -39,6 +39,7 @@ public sealed class NamespaceTests
     {
         ["Internal", string layer, string feature, ..] => $"{Root}.Internal.{layer}.{feature}",
         ["Compatibility", string version, ..] => $"{Root}.Compatibility.{version}",
+        ["Migrations", ..] => $"{Root}.Migrations",
         _ => Root,
     };
 }

@@ -305,7 +305,7 @@ public sealed class RemotePeerTests : IDisposable
     [Fact]
     public void Stopping_actor_sends_goodbye_on_its_link()
     {
-        FakeLink link = Open(Capabilities.Topology);
+        FakeLink link = Open(Capabilities.Topology, Capabilities.Level);
         _actors.Stop(_peer);
 
         Assert.Equal(LinkReasons.LeftNetwork, Assert.Single(link.Controls.OfType<LinkControl.Goodbye>()).Reason);
@@ -315,7 +315,7 @@ public sealed class RemotePeerTests : IDisposable
     [Fact]
     public void Link_closed_with_queued_frames_still_sends_the_goodbye()
     {
-        FakeLink link = Open(Capabilities.Topology);
+        FakeLink link = Open(Capabilities.Topology, Capabilities.Level);
         link.IsFull = true;
         _actors.Tell(_peer, new SendFrame(Encoding.UTF8.GetBytes("1")));
         link.IsFull = false;

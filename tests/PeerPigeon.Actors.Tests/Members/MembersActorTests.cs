@@ -232,7 +232,7 @@ public sealed class MembersActorTests : IDisposable
         {
             _bench.Link(key.Id);
             _bench.Receive(key, Alive());
-            _bench.Tell(new MembersProtocol.LinkDown(key.Id, IsDoubtful: true, IsLost: true));
+            _bench.Links.Close(key.Id, isLost: true);
         }
 
         _bench.Advance(1.9);
@@ -262,8 +262,8 @@ public sealed class MembersActorTests : IDisposable
             _bench.Receive(key, Alive());
         }
 
-        _bench.Tell(new MembersProtocol.LinkDown(one.Id, IsDoubtful: true, IsLost: true));
-        _bench.Tell(new MembersProtocol.LinkDown(two.Id, IsDoubtful: false, IsLost: false));
+        _bench.Links.Close(one.Id, isLost: true);
+        _bench.Links.Close(two.Id);
         _bench.Advance(1);
         _bench.Link(one.Id);
         _bench.Advance(10);
@@ -311,7 +311,7 @@ public sealed class MembersActorTests : IDisposable
         MemberNotice.Gone gone = Assert.IsType<MemberNotice.Gone>(_bench.SentNotices[^1]);
         Assert.Equal((last.Incarnation, last.Sequence + 1), (gone.Incarnation, gone.Sequence));
 
-        _bench.Tell(new MembersProtocol.LinkDown(_near, IsDoubtful: false, IsLost: false));
+        _bench.Links.Close(_near);
         _bench.Advance(300);
         Assert.IsType<MemberNotice.Gone>(_bench.SentNotices[^1]);
         _bench.Link(_near);

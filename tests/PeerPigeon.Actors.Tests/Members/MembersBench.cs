@@ -34,6 +34,8 @@ public sealed class MembersBench : IDisposable
 
     public IReadOnlyList<MemberNotice> SentNotices => [.. Router.All<NetworkRouterProtocol.Flood>().Select(flood => Read(flood.Content))];
 
+    internal FakeLinks Links => field ??= new(Tell);
+
     public EcdsaPeerKey Key()
     {
         _keys.Add(EcdsaPeerKey.Create());
@@ -43,7 +45,7 @@ public sealed class MembersBench : IDisposable
     public Probe Link(PeerId peer)
     {
         Probe link = Actors.NewProbe();
-        Tell(new MembersProtocol.LinkUp(peer, link.Ref));
+        Links.OpenNative(peer, link.Ref, Capabilities.Members);
         return link;
     }
 

@@ -13,7 +13,7 @@ public sealed class MembersExchangeTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void New_neighbour_is_sent_a_summary_of_known_members()
+    public void Neighbour_with_another_hash_is_sent_a_summary_of_known_members()
     {
         EcdsaPeerKey known = _bench.Key(), gone = _bench.Key();
         _bench.Receive(known, Alive(1000, 3), via: _near);
@@ -22,7 +22,11 @@ public sealed class MembersExchangeTests : IDisposable
         Probe link = _bench.Link(_near);
         _bench.Advance(1);
 
-        LinkControl.KnownMembers told = Assert.IsType<LinkControl.KnownMembers>(Assert.Single(Said(link)));
+        LinkControl.MembersHash own = Assert.IsType<LinkControl.MembersHash>(Assert.Single(Said(link)));
+        _bench.Tell(new MembersProtocol.Told(_near, own with { All = own.All + 1, IsReply = true }));
+        _bench.Advance(5);
+
+        LinkControl.KnownMembers told = Assert.Single(Said(link).OfType<LinkControl.KnownMembers>());
         Assert.Equal(new KnownMember(known.Id, 1000, 3), Assert.Single(told.Known));
         Assert.Equal(new KnownMember(gone.Id, 1000, 4), Assert.Single(told.Gone));
     }
@@ -56,7 +60,8 @@ public sealed class MembersExchangeTests : IDisposable
             _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.KnownMembers([], [])));
 
         Assert.Single(Said(link).OfType<LinkControl.Announcements>());
-        Assert.Equal(9, _bench.Actors.Drops(DropReason.MemberOverBudget));
+        _bench.Advance(60);
+        Assert.Equal(2, Said(link).OfType<LinkControl.Announcements>().Count());
     }
 
     [Fact]

@@ -21,7 +21,8 @@ public sealed class OwnAnnouncementTests : IDisposable
             Ports = _actors.Mesh.Ports with { Cipher = _cipher, WallClock = () => _actors.Time.Now + _clockOffset },
         };
         (IActorRef members, _) = _actors.StartBelow(MembersActor.Props(mesh, Team, _router.Ref, _actors.NewProbe().Ref));
-        _actors.Tell(members, new MembersProtocol.LinkUp(Peer(1), _actors.NewProbe().Ref));
+        FakeLinks links = new(table => _actors.Tell(members, table));
+        links.OpenNative(Peer(1), _actors.NewProbe().Ref, Capabilities.Members);
         _actors.Time.Advance(TimeSpan.FromMinutes(1));
     }
 

@@ -21,7 +21,7 @@ public sealed class MalformedFrameTests : IDisposable
     // One valid value for each field; invalid ones are substituted for it.
     private static readonly string[] Frames =
     [
-        """{"type":"pigeon","kind":"hello","agent":"a","capabilities":["topology/1","probe/1","members/1","dht/1","gossip/1","routing/1"],"links":1,"maxPeers":3}""",
+        """{"type":"pigeon","kind":"hello","agent":"a","capabilities":["topology/1","level/7","probe/1","members/1","dht/1","gossip/1","routing/1"],"links":1,"maxPeers":3}""",
         """{"type":"pigeon","kind":"ping","nonce":1}""", """{"type":"pigeon","kind":"pong","nonce":1}""",
         """{"type":"pigeon","kind":"goodbye","reason":"x"}""",
         $$"""{"type":"pigeon","kind":"handover","peers":[{{Peer9}}]}""", $$"""{"type":"pigeon","kind":"have","ids":[{{Id}}],"hops":[1],"ages":[1]}""",
@@ -42,7 +42,7 @@ public sealed class MalformedFrameTests : IDisposable
 
     private static readonly (string Subtype, string Content)[] Notices =
     [
-        (Subtypes.Member, """{"kind":"alive","incarnation":946684800000,"sequence":1,"lease":86400000,"capabilities":["topology/1"],"agent":"a"}"""),
+        (Subtypes.Member, """{"kind":"alive","incarnation":946684800000,"sequence":1,"lease":86400000,"capabilities":["topology/1","level/7"],"agent":"a"}"""),
         (Subtypes.Dht, """{"kind":"find","request":1,"key":"team:k"}"""),
         (Subtypes.Dht, $$"""{"kind":"found","request":1,"record":{{Record}},"nearer":[]}"""),
         (Subtypes.Dht, $$"""{"kind":"store","request":1,"records":[{{Record}}]}"""),

@@ -66,7 +66,7 @@ public sealed class MeshBench : IDisposable
     public void OfferBy(PeerId peer, string network = "team", bool hasKey = false)
     {
         string signs = hasKey ? ",\"signatures/1\"" : "";
-        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1"{{signs}}]},"fromPeerId":"system","networkName":"{{network}}"}""");
+        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","level/7","probe/1"{{signs}}]},"fromPeerId":"system","networkName":"{{network}}"}""");
         Offer(peer, network);
     }
 
@@ -75,7 +75,7 @@ public sealed class MeshBench : IDisposable
         DeliverFromHub($$"""{"type":"offer","data":{"type":"fake-offer","attempt":"1"},"fromPeerId":"{{peer}}","targetPeerId":"{{Actors.Self}}","networkName":"{{network}}"}""");
 
     public void Discover(PeerId peer, string network = "team") =>
-        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1","fake/1"]},"fromPeerId":"system","networkName":"{{network}}"}""");
+        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","level/7","probe/1","fake/1"]},"fromPeerId":"system","networkName":"{{network}}"}""");
 
     public void DeliverFromHub(string json)
     {

@@ -15,7 +15,7 @@ public sealed class PeerTableTests
         "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "ServedLeaves", "SignalPaths",
         "LinkChanges", "TopologyState", "Uplinks", "Yield",
         // Peers that the local peer addresses; an id in another letter case matches no entry.
-        "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
+        "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "TransferQueue",
         // FormerIds, which HomePeerTable compares by their bytes.
         "MeshContext",
     ];

@@ -29,13 +29,19 @@ public sealed class ProtocolFuzzTests
         {
             using MeshBench bench = new("scoring.enabled = off");
             List<string> errors = bench.Actors.Errors();
+            bench.Mesh.SetAllowGlobalFallback(false);
             bench.Connect();
             FakeLink link = bench.LinkWith(key.Id, isSealed: true);
             JObject example = Adapt(text, bench.Actors.Self);
             foreach (string json in Damage(example, random))
             {
                 if (link.Closed is not null && example.Value<string>("type") is null or "gossip" or "pigeon")
+                {
+                    // A peer whose hello has lost its level is refused for 30 s.
+                    bench.Actors.Time.Advance(TimeSpan.FromSeconds(31));
                     link = bench.LinkWith(key.Id, isSealed: true);
+                }
+
                 Deliver(bench, link, key, example, json, string.Create(CultureInfo.InvariantCulture, $"fuzz {++sent}"));
                 bench.Actors.Time.Advance(TimeSpan.FromMilliseconds(20));
                 Assert.True(errors.Count == 0, $"{json[..Math.Min(json.Length, 2000)]}\n{errors.FirstOrDefault()}");

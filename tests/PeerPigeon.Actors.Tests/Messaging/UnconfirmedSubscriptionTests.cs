@@ -33,22 +33,6 @@ public abstract class UnconfirmedSubscriptionTests(ulong seed)
         Assert.Single(log.Messages, line => $"{line}".Contains("are listed here", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Member_that_is_too_old_to_confirm_is_reported()
-    {
-        Listener log = new();
-        World.System.EventStream.Subscribe(log, typeof(Warning));
-        (TestPeer subscriber, TestPeer old) = (Add("subscriber"), Add("old"));
-        old.Leave();
-        old.StandIn = new(static (_, _) => null, Lacks: [Capabilities.Messaging2]);
-        old.Start();
-        Pass(15);
-
-        World.Run(() => subscriber.Mesh.WaitUntilKnownAsync());
-
-        Assert.Single(log.Messages, line => $"{line}".Contains("cannot confirm", StringComparison.Ordinal));
-    }
-
     public sealed class UsualEstimate() : UnconfirmedSubscriptionTests(seed: 52);
 
     /// <summary>The subscriber estimates no more members than it lists.</summary>

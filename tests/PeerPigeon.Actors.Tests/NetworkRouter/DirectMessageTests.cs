@@ -291,7 +291,7 @@ public sealed class DirectMessageTests : IDisposable
         _bench.Link(legacyPeer, isNative: false);
         _bench.Arrive(Message(_far, "one", legacyPeer), _near);
 
-        _bench.Tell(new DetachLink(legacyPeer));
+        _bench.Unlink(legacyPeer);
 
         Assert.Contains(new LinkControl.NoWay(FrameId.FromText("one")), _bench.ControlSentTo(_near));
         Assert.DoesNotContain(_bench.SentTo(_near).Concat(_bench.SentTo(_other)), frame => frame.Subtype == Subtypes.Ack);

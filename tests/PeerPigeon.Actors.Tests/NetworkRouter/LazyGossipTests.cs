@@ -56,7 +56,7 @@ public sealed class LazyGossipTests : IDisposable
     [Fact]
     public void Own_broadcasts_are_sent_in_full_even_to_pruned_neighbours()
     {
-        _bench.Tell(new NetworkRouterProtocol.DetachLink(_javaScript));
+        _bench.Unlink(_javaScript);
         _bench.Notice(_one, new LinkControl.Prune(_bench.Actors.Self));
         _bench.Broadcast("one of them wants it in full");
         Assert.Empty(_bench.SentTo(_one));
@@ -326,7 +326,7 @@ public sealed class LazyGossipTests : IDisposable
     public void Replacement_link_gets_full_frames_again()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
-        _bench.Tell(new NetworkRouterProtocol.DetachLink(_two));
+        _bench.Unlink(_two);
         _bench.LinkGossip(_two);
 
         Arrive(1, _one);

@@ -148,7 +148,7 @@ public sealed class PublishingTests : IDisposable
         _bench.Tell(new LinkCongested(Peer(1)));
         Probe asker = _bench.Broadcast("hello");
 
-        _bench.Tell(new DetachLink(Peer(1)));
+        _bench.Unlink(Peer(1));
 
         asker.Only<Published>();
     }

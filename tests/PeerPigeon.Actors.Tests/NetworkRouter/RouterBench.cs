@@ -11,6 +11,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
 {
     private readonly Dictionary<PeerId, Probe> _links = [];
     private readonly NetworkMemory _memory;
+    private FakeLinks _table;
     private int _unreleased;
 
     /// <summary>The capabilities of native peers.</summary>
@@ -21,6 +22,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
         Actors = new(settings);
         Application = Actors.NewProbe();
         _memory = new(Actors.Mesh.Settings.Router, Actors.Time.Now);
+        _table = new(table => Actors.Tell(Router!, table));
         (Router, Network) = Start();
     }
 
@@ -41,6 +43,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
     public void Return()
     {
         _links.Clear();
+        _table = new(table => Actors.Tell(Router!, table));
         (Router, Network) = Start();
     }
 
@@ -52,18 +55,20 @@ public sealed class RouterBench : IDisposable, IFrameOwner
     private void Link(PeerId peer, bool isNative, bool isSealed, string[] more)
     {
         _links[peer] = Actors.NewProbe();
-        Tell(new NetworkRouterProtocol.AttachLink(peer, _links[peer].Ref) { IsSealed = isSealed });
+        _table.Open(peer, _links[peer].Ref, isSealed);
         if (isNative)
-            Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, .. more]));
+            _table.Identify(peer, [.. Understood, .. more]);
     }
 
     /// <summary>Adds a link to a native peer that supports lazy gossip.</summary>
     public void LinkGossip(PeerId peer)
     {
         Link(peer, isNative: false);
-        Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, Capabilities.LazyGossip]));
+        _table.Identify(peer, [.. Understood, Capabilities.LazyGossip]);
         Forget(peer);
     }
+
+    public void Unlink(PeerId peer) => _table.Close(peer);
 
     /// <summary>Lists members that have announced no support for encryption.</summary>
     public void ListWithoutEncryption(params (PeerId Id, bool IsProven)[] members)

@@ -79,7 +79,7 @@ public sealed class RoutingTests : IDisposable
     public void Unsigned_frame_in_the_name_of_a_peer_with_a_known_key_creates_no_route()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
-        _bench.Tell(new DetachLink(_one));
+        _bench.Unlink(_one);
         _bench.Arrive(Frames.Json(_far, id: "pretended"), _via);
 
         _bench.Arrive(DirectMessage("dm", _far), _legacyPeer);
@@ -228,7 +228,7 @@ public sealed class RoutingTests : IDisposable
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("dm", to: _far);
 
-        _bench.Tell(new DetachLink(_one));
+        _bench.Unlink(_one);
 
         Assert.Contains(_bench.SentTo(_two), frame => frame.IdText == "dm");
     }
@@ -269,8 +269,8 @@ public sealed class RoutingTests : IDisposable
     public void Previous_hop_gets_NoWay_when_only_a_legacy_neighbour_is_left_for_a_native_target()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
-        _bench.Tell(new DetachLink(_one));
-        _bench.Tell(new DetachLink(_two));
+        _bench.Unlink(_one);
+        _bench.Unlink(_two);
 
         Arrive("dm", to: _far);
 
@@ -290,8 +290,8 @@ public sealed class RoutingTests : IDisposable
     [Fact]
     public void Frame_goes_to_a_legacy_neighbour_when_no_native_one_is_left()
     {
-        _bench.Tell(new DetachLink(_one));
-        _bench.Tell(new DetachLink(_two));
+        _bench.Unlink(_one);
+        _bench.Unlink(_two);
 
         Arrive("dm", to: _far);
 

@@ -13,7 +13,7 @@ public sealed class RoutingZoneTests : IDisposable
     public RoutingZoneTests()
     {
         foreach (PeerId peer in (PeerId[])[_via, _one, _two])
-            _bench.Link(peer, isNative: true, Capabilities.Binary);
+            _bench.Link(peer);
     }
 
     public void Dispose() => _bench.Dispose();
@@ -27,7 +27,7 @@ public sealed class RoutingZoneTests : IDisposable
         Assert.Equal([null, 1, null], DistancesIn(Assert.Single(ZonesTo(_one))));
 
         _bench.Forget(_via);
-        _bench.Tell(new DetachLink(_one));
+        _bench.Unlink(_one);
         _bench.Advance(3600);
         Assert.Equal([null, 1, null], DistancesIn(Assert.Single(ZonesTo(_via))));
 
@@ -46,13 +46,12 @@ public sealed class RoutingZoneTests : IDisposable
     }
 
     [Fact]
-    public void Earlier_version_gets_no_zone_but_is_listed()
+    public void Legacy_peer_gets_no_zone()
     {
-        _bench.Link(_far);
+        _bench.Link(_far, isNative: false);
         _bench.Advance(5);
 
         Assert.Empty(ZonesTo(_far));
-        Assert.Equal(1, Assert.Single(ZonesTo(_via)).DistanceTo(_far));
     }
 
     [Theory, InlineData(1, false), InlineData(60, true)]

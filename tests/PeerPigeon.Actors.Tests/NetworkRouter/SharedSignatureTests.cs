@@ -13,7 +13,7 @@ public sealed class SharedSignatureTests : IDisposable
     [Fact]
     public void Batched_broadcasts_share_one_signature_and_each_is_verified()
     {
-        Link(Capabilities.SharedSignatures);
+        _bench.Link(Peer(1));
 
         GossipFrame[] sent = Say(5);
 
@@ -25,7 +25,7 @@ public sealed class SharedSignatureTests : IDisposable
     [Fact]
     public void Frame_that_reuses_the_signature_of_another_is_forged()
     {
-        Link(Capabilities.SharedSignatures);
+        _bench.Link(Peer(1));
         GossipFrame[] sent = Say(2);
 
         var mixed = GossipFrame.Create(
@@ -37,62 +37,16 @@ public sealed class SharedSignatureTests : IDisposable
     [Fact]
     public void Single_broadcast_has_its_own_signature()
     {
-        Link(Capabilities.SharedSignatures);
+        _bench.Link(Peer(1));
 
         Assert.Null(Assert.Single(Say(1)).Signature!.Place);
-    }
-
-    [Fact]
-    public void Signatures_are_not_shared_while_a_native_neighbour_lacks_support()
-    {
-        Link();
-
-        AssertAlone(Say(3));
-    }
-
-    [Fact]
-    public void Signatures_are_not_shared_while_a_new_link_is_unidentified()
-    {
-        _bench.Link(Peer(1), isNative: false);
-        AssertAlone(Say(3));
-
-        _bench.Advance(5);
-        Assert.All(Say(3), frame => Assert.NotNull(frame.Signature!.Place));
-    }
-
-    [Fact]
-    public void Signatures_are_not_shared_while_a_known_member_lacks_support()
-    {
-        Link(Capabilities.SharedSignatures);
-        _bench.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(60)));
-        _bench.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(20)));
-
-        _bench.Advance(59);
-        AssertAlone(Say(3));
-
-        _bench.Advance(1);
-        Assert.All(Say(3), frame => Assert.NotNull(frame.Signature!.Place));
-    }
-
-    [Fact]
-    public void Pending_broadcasts_are_signed_separately_when_a_member_without_support_joins()
-    {
-        Link(Capabilities.SharedSignatures);
-        _bench.Forget(Peer(1));
-        for (var i = 0; i < 3; i++)
-            _bench.Router.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString($"{i}"), SendOptions.Default), _bench.Application.Ref);
-        _bench.Router.Tell(new SignSeparately(_bench.Actors.Clock.Now + TimeSpan.FromSeconds(60)), _bench.Application.Ref);
-
-        _bench.Advance(0);
-
-        AssertAlone([.. _bench.SentTo(Peer(1))]);
     }
 
     // The messages are queued in the mailbox together, followed by the command to leave.
     [Fact]
     public void Pending_broadcasts_are_sent_before_the_router_suspends()
     {
-        Link(Capabilities.SharedSignatures);
+        _bench.Link(Peer(1));
         _bench.Forget(Peer(1));
         Probe asker = _bench.Actors.NewProbe();
         _bench.Router.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString("last"), SendOptions.Default), asker.Ref);
@@ -104,8 +58,6 @@ public sealed class SharedSignatureTests : IDisposable
         Assert.Single(_bench.SentTo(Peer(1)));
     }
 
-    private void Link(params string[] more) => _bench.Link(Peer(1), isNative: true, more);
-
     private GossipFrame[] Say(int count)
     {
         _bench.Forget(Peer(1));
@@ -113,11 +65,5 @@ public sealed class SharedSignatureTests : IDisposable
             _bench.Router.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString($"{i}"), SendOptions.Default), _bench.Application.Ref);
         _bench.Advance(0);
         return [.. _bench.SentTo(Peer(1))];
-    }
-
-    private static void AssertAlone(GossipFrame[] sent)
-    {
-        Assert.Equal(3, sent.Length);
-        Assert.All(sent, frame => Assert.Null(frame.Signature!.Place));
     }
 }

@@ -69,7 +69,7 @@ public sealed class ScoringTests : IDisposable
             bench.Actors.Find("/user/*/networks/team"),
             new ScoringProtocol.Yield(10, [Peer(2), Peer(3)], ImmutableSortedDictionary<PeerId, int>.Empty));
 
-        bench.DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{Peer(4)}}","capabilities":["topology/1"]},"fromPeerId":"system","networkName":"team"}""");
+        bench.DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{Peer(4)}}","capabilities":["topology/1","level/7"]},"fromPeerId":"system","networkName":"team"}""");
         OfferInNeed(Peer(4));
         OfferInNeed(Peer(1));
         bench.Actors.Time.RunUntilIdle();
@@ -158,7 +158,8 @@ public sealed class ScoringTests : IDisposable
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
         _bench.Deliver(
-            link, Text(new LinkControl.Hello("peerpigeon-actors/test", [Capabilities.Topology, Capabilities.Probe, Capabilities.LazyGossip], 3, 3)));
+            link,
+            Text(new LinkControl.Hello("test", [Capabilities.Topology, Capabilities.Level, Capabilities.Probe, Capabilities.LazyGossip], 3, 3)));
         for (var i = 0; i < 300; i += 100)
             _bench.Deliver(link, Text(new LinkControl.Have([.. Enumerable.Range(i, 100).Select(number => FrameId.FromText($"{number:x32}"))], [], [])));
         for (var i = 0; i < brought; i++)
@@ -204,7 +205,7 @@ public sealed class ScoringTests : IDisposable
 
     private static void Greet(MeshBench bench, FakeLink link) =>
         bench.Deliver(
-            link, System.Text.Encoding.UTF8.GetString(new LinkControl.Hello("peerpigeon-actors/test", ["topology/1", "probe/1"], 3, 3).Encode()));
+            link, System.Text.Encoding.UTF8.GetString(new LinkControl.Hello("peerpigeon-actors/test", ["topology/1", "level/7", "probe/1"], 3, 3).Encode()));
 
     private static string Text(LinkControl control) => System.Text.Encoding.UTF8.GetString(control.Encode());
 

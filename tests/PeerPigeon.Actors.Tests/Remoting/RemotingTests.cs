@@ -151,7 +151,8 @@ public sealed class RemotingTests : RemotingFixture
     [Fact]
     public async Task Host_does_not_start_without_a_key_or_a_choice_of_members()
     {
-        ValidationException open = await Assert.ThrowsAsync<ValidationException>(() => StartAsync(mesh => (mesh.NetworkKey, mesh.NullSecrets) = (null, [])));
+        ValidationException open = await Assert.ThrowsAsync<ValidationException>(
+            () => StartAsync(mesh => (mesh.NetworkKey, mesh.NullSecrets) = (null, [])));
         ValidationException undecided = await Assert.ThrowsAsync<ValidationException>(() => StartAsync(remoting: _ => { }));
 
         Assert.Contains("NetworkKey", open.Message, StringComparison.Ordinal);

@@ -9,7 +9,7 @@ public sealed class SessionLinkTests : FleetSpec
 
     private readonly TestPeer _shop;
 
-    public SessionLinkTests() : base(settings: "peerpigeon.storage.compare-every = 1 hour")
+    public SessionLinkTests()
     {
         _shop = DistantShops[0];
         Serve(Office);

@@ -32,18 +32,4 @@ public sealed class CapabilityListTests
         Assert.Equal(ReleasedLimit - 1, announced.Length);
         Assert.Contains(Capabilities.Level, announced, StringComparer.Ordinal);
     }
-
-    [Theory]
-    [InlineData("level/6", true)]
-    [InlineData("level/7", true)]
-    [InlineData("level/10", false)]
-    [InlineData("dht/1", false)]
-    public void Neighbour_is_sent_the_frames_of_its_level_and_of_lower_ones(string required, bool isSupported)
-    {
-        Neighbour neighbour = new(VirtualActors.Peer(1), ActorRefs.Nobody, MonotonicTime.Start);
-
-        neighbour.SetCapabilities(["level/7"]);
-
-        Assert.Equal(isSupported, neighbour.Supports(required));
-    }
 }

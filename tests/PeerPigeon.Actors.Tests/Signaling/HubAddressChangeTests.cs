@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.SignalingProtocol;
@@ -65,7 +66,7 @@ public sealed class HubAddressChangeTests : IDisposable
 
         _actors.Tell(signaling, new Connect(FakeHub.Address, VirtualActors.Team, VirtualActors.Team, Unlisted: false));
 
-        Assert.True(mesh.Only<HubLost>().IsOwnAddress);
+        Assert.Equal(HubLoss.OwnAddress, mesh.Only<HubLost>().Cause);
         Assert.StartsWith("Waiting for others at", Assert.Single(infos), StringComparison.Ordinal);
     }
 

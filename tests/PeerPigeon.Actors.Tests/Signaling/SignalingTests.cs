@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.SignalingProtocol;
 
@@ -113,8 +114,8 @@ public sealed class SignalingTests : IDisposable
             JoinAndLose(reason);
 
         HubLost[] lost = [.. _mesh.All<HubLost>()];
-        Assert.False(lost[0].IsRivalled);       // it may have been this peer's own previous connection
-        Assert.All(lost.Skip(1), again => Assert.True(again.IsRivalled));
+        Assert.Equal(HubLoss.Unreachable, lost[0].Cause);  // it may have been this peer's own previous connection
+        Assert.All(lost.Skip(1), again => Assert.Equal(HubLoss.IdInUse, again.Cause));
         Assert.All(lost.Skip(3), again => Assert.InRange(again.Pause.TotalSeconds, 8, 70));
         string warning = Assert.Single(warnings);
         Assert.Contains($"Another process uses peer id {_actors.Self}", warning, StringComparison.Ordinal);

@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -23,16 +25,15 @@ internal sealed class FakeNetworkActor : ReceiveActor
                 .Tell(new RemotePeerProtocol.TakeOffer(links, CountingLinks.SomeOffer, peer, []));
         }
 
+        LinkTable table = LinkTable.Empty;
         Receive<RemotePeerProtocol.LinkOpened>(link =>
         {
-            _router.Tell(new NetworkRouterProtocol.AttachLink(link.Peer, Sender));
-            if (tree is { } origin)
-            {
-                _router.Tell(new NetworkRouterProtocol.MarkOurs(link.Peer, [Capabilities.Topology, Capabilities.LazyGossip]));
-                if (link.Peer != Samples.Peer(1) && link.Peer != Samples.Peer(2))
-                    _router.Tell(new NetworkRouterProtocol.TakeNotice(link.Peer, new LinkControl.Prune(origin)));
-            }
-
+            table = table.Set(new LinkEntry(link.Peer, Sender));
+            if (tree is not null)
+                table = table.Identify(link.Peer, [Capabilities.Topology, Capabilities.Level, Capabilities.LazyGossip]);
+            _router.Tell(table);
+            if (tree is { } origin && link.Peer != Samples.Peer(1) && link.Peer != Samples.Peer(2))
+                _router.Tell(new NetworkRouterProtocol.TakeNotice(link.Peer, new LinkControl.Prune(origin)));
             if (++_open == count)
                 opened.SetResult(_router);
         });

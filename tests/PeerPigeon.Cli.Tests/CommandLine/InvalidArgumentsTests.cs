@@ -29,7 +29,7 @@ public sealed class InvalidArgumentsTests : IDisposable
     [Theory]
     [InlineData(
         "", "no verb given; use one of demo, hub, join, networks, status, peers, send, dm, members, pub, sub, ask, "
-            + "queue, ping, forget, dht, store, bridge, grant, connect, backup, restore, downgrade, "
+            + "queue, ping, forget, dht, store, bridge, grant, connect, backup, restore, "
             + "init, invite, roles, policy, remove, roster, recover, "
             + "repair, hubs, servers, key, sim, lab, bench, doctor, completion")]
     [InlineData("jion ws://HERE", "did you mean join?")]

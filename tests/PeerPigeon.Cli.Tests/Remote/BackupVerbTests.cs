@@ -66,32 +66,6 @@ public sealed class BackupVerbTests : IDisposable
         Assert.Empty(MeshOf(again).GetStatus().StorageLosses);
     }
 
-    [Fact]
-    [Trait("Tier", "Commit")]
-    public async Task Downgrade_needs_a_stopped_peer_includes_its_rooms_and_keeps_every_message()
-    {
-        const int LayoutNumberAt = 63;
-        string[] directories = [State, Path.Combine(State, "rooms", "room-a")];
-        await RunAsync(1, null, "downgrade", "--state", State);
-        Assert.Contains("is not a state directory", _error, StringComparison.Ordinal);
-        foreach (string directory in directories)
-        {
-            await using ApiHost host = await StartAsync(directory);
-            await SellAsync(MeshOf(host), 200);
-            await RunAsync(1, null, "downgrade", "--state", directory);
-            Assert.Contains("in use", _error, StringComparison.Ordinal);
-        }
-
-        Assert.Equal([3, 3], directories.Select(LayoutOf));
-
-        await RunAsync(0, null, "downgrade", "--state", State);
-
-        Assert.Equal([2, 2], directories.Select(LayoutOf));
-        Assert.Equal(200, await CountWaitingAsync(State));
-
-        static int LayoutOf(string directory) => File.ReadAllBytes(Path.Combine(directory, "documents.db"))[LayoutNumberAt];
-    }
-
     [UnixFact("file modes")]
     [UnsupportedOSPlatform("windows")]
     public async Task Backup_of_an_admin_is_private_and_has_its_roster_but_not_the_recovery_key()

@@ -6,7 +6,7 @@ using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 
-/// <summary>The fleet verbs against prepared answers: those of older nodes, and those that real members take too long to produce.</summary>
+/// <summary>The fleet verbs against prepared answers, which real members take too long to produce.</summary>
 public sealed class FleetAnswerTests : IAsyncLifetime
 {
     private const string Status = """
@@ -32,26 +32,6 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     public async Task InitializeAsync() => _node = await ApiHost.StartAsync(static _ => { }, routes => routes.Map("{**path}", AnswerAsync));
 
     public async Task DisposeAsync() => await _node.DisposeAsync();
-
-    [Fact]
-    public async Task Older_node_never_acts_on_itself_for_another_member()
-    {
-        foreach (string line in (string[])["queue retry --all --member shop", "queue retry --all --role shop", "queue --member shop retry --all",
-            "store clear-losses --member shop", "status --member shop", "ping shop", "hubs", "servers set office",
-            "ask work 1 --all --require-all", "queue unsubscribe billing", "queue add paid 1 --subscribers"])
-        {
-            Assert.Empty(await RunAsync(1, line));
-            Assert.Contains("runs an older version", _error, StringComparison.Ordinal);
-        }
-    }
-
-    [Fact]
-    public async Task Older_node_still_serves_the_verbs_that_it_had()
-    {
-        Assert.StartsWith("edge ", (await RunAsync(0, "members"))[1], StringComparison.Ordinal);
-        Assert.Equal(["edge (bbbbbbbb)  7"], await RunAsync(0, "ask work 1 --all"));
-        Assert.Equal(["1 message retried"], await RunAsync(0, "queue retry --role shop"));
-    }
 
     [Theory]
     [InlineData("""{"messageId":"1","mayLackAddressees":true}""", true)]
@@ -106,10 +86,7 @@ public sealed class FleetAnswerTests : IAsyncLifetime
 
     private async Task AnswerAsync(HttpContext http)
     {
-        using StreamReader body = new(http.Request.Body);
-        if ((await body.ReadToEndAsync(http.RequestAborted)).Contains("includeAbsent", StringComparison.Ordinal))
-            await Problems.WriteProblemAsync(http, MeshErrors.BadCommand, "'includeAbsent' is not a field of this call; use only to, tag, role");
-        else if (_answers.TryGetValue(http.Request.Path.Value!, out string? answer))
+        if (_answers.TryGetValue(http.Request.Path.Value!, out string? answer))
             await http.Response.WriteAsync(answer, http.RequestAborted);
         else
             await Problems.WriteProblemAsync(http, MeshErrors.NotFound, "no API route matches this path");

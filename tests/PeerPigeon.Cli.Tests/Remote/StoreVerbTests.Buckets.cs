@@ -49,8 +49,6 @@ public sealed partial class StoreVerbTests
             await OneAsync(["store", .. put, "60"]);
             Assert.Equal("60", await OneAsync(["store", .. put, "10", "--default"]));
         }
-
-        Assert.Equal("compatibility mode was off", await OneAsync("store", "end-compatibility"));
     }
 
     [Fact]

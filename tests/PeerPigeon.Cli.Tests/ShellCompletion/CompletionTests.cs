@@ -14,7 +14,7 @@ public class CompletionTests
     [UnixTheory("bash")]
     [InlineData("pigeon jo", "join")]
     [InlineData("pigeon dht ", "put get delete --help")]
-    [InlineData("pigeon store ", "put get list delete watch grant revoke map set counter usage prune end-compatibility clear-losses block unblock reencrypt export import --help")]
+    [InlineData("pigeon store ", "put get list delete watch grant revoke map set counter usage prune clear-losses block unblock reencrypt export import --help")]
     [InlineData("pigeon store list --space s", "shared")]
     [InlineData("pigeon join --link ", "webrtc direct")]
     [InlineData("pigeon join ws://h --no-", "--no-fallback")]

@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Core.Tests;
 
 public sealed class QuietTopologyTests
@@ -45,15 +43,6 @@ public sealed class QuietTopologyTests
     [Fact]
     public void Beacon_that_may_predate_the_change_does_not_confirm_the_leader() =>
         Assert.Equal(Woken.Self, After(Following(beaconAt: 0.5), 11).Component.Leader);
-
-    [Theory, InlineData(true, typeof(TopologyEffect.Refuse)), InlineData(false, typeof(TopologyEffect.Accept))]
-    public void Probe_of_a_peer_that_cannot_pause_is_answered_from_the_member_list(bool isMember, Type answer)
-    {
-        PeerId released = Given.Peer(70);
-        TopologyState state = KnownPeers.OnMembers(Following(beaconAt: 8).Knowing(70), _ => isMember, isViewPartial: false);
-
-        Assert.IsType(answer, Topology.Offered(state, released, isOurs: true, LinkNeed.Merge, released, Given.Rules, Given.At(60)).Effects[0]);
-    }
 
     [Fact]
     public void Peer_with_two_links_backs_refused_offers_off_to_an_hour_until_it_loses_one()

@@ -85,7 +85,8 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         await look.Dialog.Locator(".primary").ClickAsync();
 
         await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Purged 2 failed messages.");
-        Assert.Equal([.. kept, later], (await stage.Mesh.Queue.ListAsync()).Where(message => message.HasContent).Select(message => message.MessageId));
+        Assert.Equal(
+            [.. kept, later], (await stage.Mesh.Queue.ListAsync()).Where(message => message.HasContent).Select(message => message.MessageId));
 
         async Task<string> FailAsync(string topic, TimeSpan? lifetime = null)
         {

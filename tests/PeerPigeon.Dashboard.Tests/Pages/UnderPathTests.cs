@@ -51,7 +51,8 @@ public sealed class UnderPathTests(Chromium chromium)
         await using BrowserPage look = await (await chromium.OpenAsync(asked)).LogInAsync(Token);
 
         Assert.Equal(asked, look.Page.Url);
-        BrowserContextCookiesResult cookie = (await look.Page.Context.CookiesAsync()).Single(one => one.Name.StartsWith("pigeon", StringComparison.Ordinal));
+        BrowserContextCookiesResult cookie = (await look.Page.Context.CookiesAsync())
+            .Single(one => one.Name.StartsWith("pigeon", StringComparison.Ordinal));
         Assert.Equal((true, "/p2p"), (cookie.Secure, cookie.Path));
         await look.Button("Create").ClickAsync();
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "Enter a name first");

@@ -7,7 +7,7 @@ public sealed class FleetIntroductionSpecs : IDisposable
 {
     private const string Server = "\"server/1\"";
     private const string Leaf = "\"leaf/1\",\"coarse-counts/1\"";
-    private const string Ordinary = "\"topology/1\"";
+    private const string Ordinary = "\"topology/1\",\"level/7\"";
 
     private readonly VirtualHub _hub = new();
     private int _joined;

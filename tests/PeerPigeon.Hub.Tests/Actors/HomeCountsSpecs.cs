@@ -23,6 +23,19 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
+    public void Peer_of_an_earlier_release_is_refused_with_the_remedy_and_not_counted()
+    {
+        using VirtualHub hub = new();
+        VirtualClient member = hub.Join(HubClient.Name(1), "gaming", Counts);
+
+        VirtualClient old = hub.Join(HubClient.Name(2), "gaming", ""","capabilities":["topology/1","level/6"],"agent":"peerpigeon-actors/0.6.0" """);
+
+        Assert.Matches("version 0.6.0.*upgrade it to 0.7.0", $"{Assert.Single(old.Of("error"))}");
+        Assert.Empty(member.Of("peer-discovered"));
+        Assert.Equal(["1+0"], ReceivedCounts(member));
+    }
+
+    [Fact]
     public void Counts_message_names_the_network_and_up_to_eight_present_and_away_peers()
     {
         using VirtualHub hub = new();

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Services.AddLogging();
 builder.Services.AddAkka("driver", akka => akka
-    .AddHocon("akka.loglevel = OFF\npeerpigeon { links = [direct], storage.compare-every = 2 s }", HoconAddMode.Prepend)
+    .AddHocon("akka.loglevel = OFF\npeerpigeon { links = [direct] }", HoconAddMode.Prepend)
     .WithPeerPigeon(mesh =>
     {
         (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.AutoConnect) = ("mixed", false, false);

@@ -10,7 +10,7 @@ import json
 import sys
 import tempfile
 
-from peers import JsonPeer, expect, expect_no_downgrade, start_hub, stop_all, until
+from peers import JsonPeer, expect, start_hub, stop_all, until
 
 PAID = "order.paid"
 
@@ -55,7 +55,6 @@ def play(old: str, new: str) -> None:
         subscriber.process.wait()
     waiting = publish(ordering, range(3, 6))
     ordering.kill()
-    expect_no_downgrade(new, f"{root}/ordering", "with subscribers")
     ordering = start(new, "ordering")
     waiting |= publish(ordering, range(6, 9))
     subscribers = {name: subscribe(binaries, name) for name, binaries in versions.items()}

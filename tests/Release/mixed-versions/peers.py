@@ -70,12 +70,15 @@ def build(binaries: str, into: str, driver: str, host: str = "pigeon") -> list[s
     return ["dotnet", "exec", "--runtimeconfig", f"{into}/{host}.runtimeconfig.json", "--depsfile", f"{into}/{host}.deps.json", f"{into}/driver.dll"]
 
 
+def fake_clock(clock: str) -> dict[str, str]:
+    library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+    return {"LD_PRELOAD": library, "FAKETIME": clock, "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
 class Peer:
     def __init__(self, name: str, command: list[str], clock: str | None = None) -> None:
-        faked = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": clock or "", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                 "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
         self.name = name
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=os.environ | (faked if clock else {}))
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=os.environ | (fake_clock(clock) if clock else {}))
         processes.append(self.process)
 
     def __call__(self, verb: str, name: str = "", value: Any = 0) -> Any:
@@ -137,13 +140,6 @@ class JsonPeer:
     def kill(self) -> None:
         self.process.kill()
         self.process.wait()
-
-
-def expect_no_downgrade(binaries: str, state: str, obstacle: str) -> None:
-    """`pigeon downgrade` must refuse a state that its target version would misread."""
-    refused = subprocess.run(["dotnet", f"{binaries}/pigeon.dll", "downgrade", "--state", state], capture_output=True, text=True, check=False)
-    expect(f"the downgrade names its obstacle in {refused.stderr!r}", obstacle in refused.stderr, True)
-    expect("its exit code", refused.returncode, 1)
 
 
 def expect(what: str, actual: Any, expected: Any) -> None:

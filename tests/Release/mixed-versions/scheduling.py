@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 
-from peers import JsonPeer, expect, expect_no_downgrade, start_hub, stop_all, until
+from peers import JsonPeer, expect, start_hub, stop_all, until
 
 
 def start(binaries: str, name: str) -> JsonPeer:
@@ -33,7 +33,6 @@ def play(old: str, new: str) -> None:
     keyed = [shop.enqueue("steps", number, orderingKey="order-1") for number in range(5)]
     distant = shop.enqueue("named", "distant", to="office", notBefore=int(due * 1000) + 1_800_000)
     shop.kill()
-    expect_no_downgrade(new, f"{root}/shop", "a due time or an ordering key")
 
     shop = start(new, "shop")
     keyed += [shop.enqueue("steps", number, orderingKey="order-1") for number in range(5, 10)]

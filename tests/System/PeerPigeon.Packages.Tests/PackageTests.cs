@@ -168,23 +168,6 @@ public sealed class PackageTests(Feed feed)
         Assert.All(own, package => Assert.Equal($"[{feed.VersionOf(package.Id)}]", package.Version));
     }
 
-    [Fact]
-    public async Task Former_package_names_depend_on_the_current_packages()
-    {
-        string assembly = await feed.BuildAsync(
-            "renamed",
-            Web,
-            [("Program.cs", Code("PeerPigeon.Dashboard"))],
-            ("PeerPigeon.ActorKernel", null),
-            ("PeerPigeon.Actors.Embedded", null),
-            ("PeerPigeon.AspNetCore.Embedded", null),
-            ("PeerPigeon.Dashboard.Embedded", null),
-            ("PeerPigeon.Hub.Embedded", null));
-
-        Assert.True(File.Exists(Path.Combine(Path.GetDirectoryName(assembly)!, "PeerPigeon.AspNetCore.dll")));
-        Assert.True(File.Exists(Path.Combine(Path.GetDirectoryName(assembly)!, "PeerPigeon.Hub.dll")));
-    }
-
     /// <summary>The C# sample in a package's README.</summary>
     internal static string Code(string package) =>
         string.Join('\n', DocPage.Blocks($"src/{package}/README.md").Single(block => block.Info == "csharp").Lines);

@@ -163,14 +163,13 @@ public sealed class Release050Tests : SampleTests
     }
 
     [Fact]
-    public async Task Outbox_of_a_managed_network_takes_no_row_in_an_open_one()
+    public async Task Outbox_of_a_managed_network_stops_the_start_in_an_open_one()
     {
         TestMachine till = Sample.AddMachine("till").InNetwork("chain");
-        await till.StartOfflineAsync(AddOutbox);
-        MeshOutbox<Books> outbox = till.Services.GetRequiredService<MeshOutbox<Books>>();
-        await using Books db = BooksOf("till");
 
-        await EventuallyAsync(() => Assert.Throws<InvalidOperationException>(() => outbox.Add(db, To.Name("office"), "sales", new Note("new"))));
+        InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(() => till.StartOfflineAsync(AddOutbox));
+
+        Assert.Contains("belongs to the managed network 'chain'", refused.Message, StringComparison.Ordinal);
     }
 
     private TestMachine Peer(string name) => Sample.AddMachine(name, state: $"{name}/state")

@@ -192,8 +192,9 @@ public sealed class Release060Tests() : SampleTests("0.6.0")
 
     private Books BooksOf(string name) => Books.Open(Sample.PathOf($"{name}/books.db"));
 
-    private MeshOptions OptionsOf(string room) =>
-        new() { AllowGlobalFallback = false, AutoConnect = false, NetworkKey = room == PrivateRoom ? Shop.RoomKey : null };
+    private MeshOptions OptionsOf(string room) => room == PrivateRoom
+        ? new() { AllowGlobalFallback = false, AutoConnect = false, NetworkKey = Shop.RoomKey }
+        : new() { AllowGlobalFallback = false, AutoConnect = false };
 
     private void AddOutbox(IServiceCollection services) => services
         .AddScoped(_ => BooksOf("till"))

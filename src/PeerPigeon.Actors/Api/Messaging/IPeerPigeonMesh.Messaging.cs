@@ -59,7 +59,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Waits until the members of the home network know the subscriptions and handlers that this peer has now.</summary>
     /// <remarks>
     /// It contacts each member, so select the publishers in a large network. A member that gets a request needs no such wait.
-    /// Members of version 0.3.0, and nameless ones in a large network, cannot confirm. They get two seconds, and warning 1707 reports that.
+    /// Nameless members of a large network cannot confirm. They get two seconds, and warning 1707 reports that.
     /// </remarks>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.PeerUnreachable"/>: no further member confirmed for 10 seconds; <see cref="MeshErrors.UnknownPeer"/>,

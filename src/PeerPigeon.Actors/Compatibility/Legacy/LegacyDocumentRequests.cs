@@ -44,7 +44,7 @@ internal sealed class LegacyDocumentRequests(
         legacyFeed.Add(record.Key.Name);
         DhtKey key = table.KeyOf(record.Key.Name, owner: null, isFrozen: false);
         ulong place = EntryHead.PlaceOf(key);
-        EntryHead? held = VersionRules.V020Winner([.. table.Entries.At(place), .. table.Arriving(place)]);
+        EntryHead? held = VersionRules.LatestByTime([.. table.Entries.At(place), .. table.Arriving(place)]);
         if (held?.Time >= record.Timestamp || legacyFeed.DeletedAt(record.Key.Name) >= record.Timestamp)
             return;
         try

@@ -57,6 +57,8 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The clocks of the other members.</summary>
     internal MemberClocks Clocks { get; } = new(capacity: 15);
 
+    internal OutdatedPeers Outdated { get; } = new();
+
     /// <summary>The <c>MonitorActor</c> of the mesh; null for actors that run without a mesh actor.</summary>
     internal IActorRef? Monitor { get; init; }
 
@@ -91,7 +93,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
             : ImmutableArray<string>.Empty,
         .. Ports.Managed is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Roster],
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
-    ]).RemoveRange(Ports.StandIn?.Lacks.Add(Protocol.Capabilities.Level) ?? []);
+    ]);
 
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
@@ -129,7 +131,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     internal MeshContext In(NetworkName network, NetworkName home) => this with
     {
         IsFallbackNetwork = network != home,
-        Capabilities = Ports.StandIn is null ? NetworkRules.CapabilitiesIn(network, isFallback: network != home, Capabilities) : Capabilities,
+        Capabilities = NetworkRules.CapabilitiesIn(network, isFallback: network != home, Capabilities),
     };
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
@@ -154,4 +156,13 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
 
     /// <summary>Returns only the id. The generated method would print every property, and leak the secret into logs.</summary>
     public override string ToString() => $"mesh {Self}";
+
+    /// <summary>Notes the version of a peer that asks for a link or is introduced, and reports an outdated one in the home network.</summary>
+    internal bool RefusesAsOutdated(PeerId peer, ImmutableArray<string> capabilities, string? agent)
+    {
+        bool isOutdated = Outdated.Observe(peer, capabilities, agent);
+        if (!IsFallbackNetwork && isOutdated)
+            Monitor?.Tell(new MonitorProtocol.PeerOutdated(peer, agent), ActorRefs.NoSender);
+        return isOutdated;
+    }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
@@ -69,9 +68,6 @@ public sealed record MeshPorts
 
     /// <summary>What a room draws from the budget of its process. Null for a declared mesh, and in simulations.</summary>
     internal RoomMemory? Memory { get; init; }
-
-    /// <summary>Set only in simulations of an upgrade.</summary>
-    internal StandIn? StandIn { get; init; }
 
     /// <summary>Null except in a simulation.</summary>
     internal IMessageTap? Tap { get; init; }

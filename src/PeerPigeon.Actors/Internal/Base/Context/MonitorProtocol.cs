@@ -1,4 +1,5 @@
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Base.Context;
 
@@ -10,6 +11,9 @@ internal static class MonitorProtocol
 
     /// <summary>A hub that is preferred to the present one cannot be reached.</summary>
     public sealed record ProbeFailed(Uri Hub, string Reason) : IDeadLetterSuppression;
+
+    /// <summary>A peer of an earlier release has been refused a link.</summary>
+    public sealed record PeerOutdated(PeerId Peer, string? Agent) : IDeadLetterSuppression;
 
     /// <summary>A call has addressed a role, and this peer has no roster.</summary>
     public sealed record RoleUnmanaged(string Role) : IDeadLetterSuppression;

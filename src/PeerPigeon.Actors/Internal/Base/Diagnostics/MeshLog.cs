@@ -180,6 +180,11 @@ public static class MeshLog
         new EventId(1204, nameof(KeyOutdated)), LogLevel.WarningLevel,
         "Data in the private network '{Network}' was encrypted with a key that this peer does not have; give every member the same key file");
 
+    /// <summary>A peer or hub runs a release before 0.7.0, with which this one shares no network.</summary>
+    /// <remarks>Upgrade it.</remarks>
+    public static readonly LogLine VersionOutdated = new(
+        new EventId(1205, nameof(VersionOutdated)), LogLevel.WarningLevel, "The {Refusal}; upgrade it to 0.7.0 or later");
+
     /// <summary>A neighbour misbehaved too often.</summary>
     /// <remarks>No action is needed: the ban expires.</remarks>
     public static readonly LogLine PeerRefused = new(
@@ -388,7 +393,7 @@ public static class MeshLog
         "Member {Peer} has left '{Network}'");
 
     /// <summary><c>WaitUntilKnownAsync</c> has returned, although some members cannot confirm; logged once for each cause.</summary>
-    /// <remarks>Give the publishers a name or a tag and select them, and upgrade members of version 0.3.0.</remarks>
+    /// <remarks>Give the publishers a name or a tag and select them.</remarks>
     public static readonly LogLine SubscriptionsUnconfirmed = new(
         new EventId(1707, nameof(SubscriptionsUnconfirmed)), LogLevel.WarningLevel,
         "Some members may not know this peer's subscriptions yet, and will replay only their last 1 MiB of publications: {Reason}");
@@ -422,12 +427,6 @@ public static class MeshLog
     public static readonly LogLine DurableHandlerSlow = new(
         new EventId(1715, nameof(DurableHandlerSlow)), LogLevel.WarningLevel,
         "The receiver of '{Topic}' has been running for five minutes with durable message {MessageId} from {Sender}");
-
-    /// <summary>A durable message with a time limit went to a member that cannot enforce it; logged once for each member.</summary>
-    /// <remarks>Upgrade that member.</remarks>
-    public static readonly LogLine TimeLimitIgnored = new(
-        new EventId(1716, nameof(TimeLimitIgnored)), LogLevel.WarningLevel,
-        "Member {Peer} runs version 0.4.0, which does not cancel a handler that exceeds its WorkTimeout");
 
     /// <summary>This peer keeps durable messages of a sender that was removed, or that may have lost them.</summary>
     /// <remarks>The message names the remedy. `pigeon queue` lists all such senders.</remarks>
@@ -556,7 +555,7 @@ public static class MeshLog
         StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, RoomClosed, RoomCloseTimedOut,
         StateDirectoryTaken, MessagesStranded, StateDirectoryDrained,
         RoomSourceFailed, RoomSourceRecovered, RoomNotOpened, RoomRecovered, RoomOptionsRefused, RoomKeyRotated, RoomsNotReady,
-        WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, NameMistakable, KeyOutdated,
+        WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, NameMistakable, KeyOutdated, VersionOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, ClockDiffers, DocumentsOutdated,
@@ -565,7 +564,7 @@ public static class MeshLog
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed, TooManyTopics,
-        DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
+        DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, MessagesHeld,
         AddresseesUncertain,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined, MemberForgotten,
         AttributeIgnored, SerializerNotJson, MemberOmitted,

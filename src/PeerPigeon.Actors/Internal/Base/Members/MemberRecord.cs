@@ -13,9 +13,6 @@ internal sealed record MemberRecord(PeerId Id)
 
     public NodeType NodeType { get; init; }
 
-    /// <summary>Whether it runs version 0.4.0 or an earlier one.</summary>
-    public bool IsV040 { get; init; }
-
     /// <summary>When it was last known to be running, in Unix milliseconds by this peer's clock; null while it is online.</summary>
     public long? OfflineSince { get; init; }
 

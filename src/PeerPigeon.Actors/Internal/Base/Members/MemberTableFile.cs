@@ -45,7 +45,6 @@ internal static class MemberTableFile
             ["id"] = record.Id.ToString(),
             ["agent"] = record.Agent,
             ["nodeType"] = record.NodeType.ToString(),
-            ["older"] = record.IsV040,
             ["offlineSince"] = record.OfflineSince,
             ["offlineReason"] = record.OfflineReason,
             ["address"] = record.Address?.ToString(),
@@ -57,7 +56,6 @@ internal static class MemberTableFile
     {
         Agent = (string?)member["agent"],
         NodeType = Enum.Parse<NodeType>((string?)member["nodeType"] ?? ""),
-        IsV040 = (bool?)member["older"] == true,
         OfflineSince = DateTimeOffset.FromUnixTimeMilliseconds((long?)member["offlineSince"] ?? savedAt).ToUnixTimeMilliseconds(),
         OfflineReason = (string?)member["offlineReason"] ?? NotRunning,
         Address = (string?)member["address"] is { } address ? IPEndPoint.Parse(address) : null,

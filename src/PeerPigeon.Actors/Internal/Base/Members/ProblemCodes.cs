@@ -9,7 +9,7 @@ internal static class ProblemCodes
     public static IReadOnlyList<string> All { get; } =
     [
         Problem.NoHub, Problem.NoServer, Problem.Disk, Problem.DamagedState, Problem.Messages, Problem.WrongClock, Problem.Cloned, Problem.Roster,
-        Problem.Memory, Problem.OutdatedKey,
+        Problem.Memory, Problem.OutdatedKey, Problem.OutdatedVersion,
     ];
 
     public static Problem Describe(string code) => code switch
@@ -29,6 +29,7 @@ internal static class ProblemCodes
         Problem.OutdatedKey => new(
             code, "members use a network key that this peer does not have, so it cannot address them or read their data",
             "give every member the current key file (--network-key-file, NetworkKey)"),
+        Problem.OutdatedVersion => new(code, "a peer or hub runs an earlier version, and is refused", OutdatedPeers.Remedy),
         _ => new(code, "a problem that this version does not know", "see `pigeon status --member NAME`"),
     };
 

@@ -16,7 +16,7 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     public const long MaxRetention = (365 * TimeSpan.MillisecondsPerDay) + Retention;
 
-    /// <summary>The expiry and the lifetime of a message that does not expire. It is the year 2500, which version 0.4.0 can still read.</summary>
+    /// <summary>The expiry and the lifetime of a message that does not expire. It is the year 2500.</summary>
     public const long Never = 16_725_225_600_000;
 
     private const ulong MaxNumber = 1UL << 47;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Base.Serialization;

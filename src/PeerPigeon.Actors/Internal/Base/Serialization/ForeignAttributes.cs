@@ -32,7 +32,7 @@ internal static class ForeignAttributes
         return null;
     }
 
-    /// <summary>Why a value of this type would lose data: only the other library includes a member that is not public. Null if it would not.</summary>
+    /// <summary>Why a value of this type would lose data: only the other library includes a member that is not public; or null.</summary>
     public static string? FindLoss(Type type, JsonLibrary used)
     {
         string include = used == JsonLibrary.Newtonsoft ? nameof(JsonIncludeAttribute) : nameof(Newtonsoft.Json.JsonPropertyAttribute);

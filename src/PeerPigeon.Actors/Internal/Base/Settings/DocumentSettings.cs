@@ -23,13 +23,7 @@ public sealed record DocumentSettings
     /// <summary>The storage limits per network.</summary>
     public required StoreBounds Store { get; init; }
 
-    /// <summary>How often documents are compared with another member while nothing happens.</summary>
-    public required TimeSpan CompareEvery { get; init; }
-
-    /// <summary>The delay between a change or a member's arrival and the next comparison.</summary>
-    public required TimeSpan CompareAfter { get; init; }
-
-    /// <summary>How long tombstones for members of version 0.2.0 are written and kept at least.</summary>
+    /// <summary>How long deletions and retired owners are remembered at least.</summary>
     public required TimeSpan DeletionsKept { get; init; }
 
     /// <summary>Bytes of entries that stay in memory when there is a state directory.</summary>
@@ -51,15 +45,12 @@ public sealed record DocumentSettings
             ValueBytes = read.Size("storage.value-bytes", 8192, 128 * 1024),      // a private network takes some of it for names
             DocumentBytes = read.Size("storage.document-bytes", 65_536, DocumentEntry.MaxDocumentBytes),
             Store = new(read.Count("storage.documents", 16, 100_000_000), read.Size("storage.bytes", 1 << 20, 1L << 40)),
-            CompareEvery = read.Time("storage.compare-every"),
-            CompareAfter = read.Time("storage.compare-after"),
             CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
             Buckets = BucketSettings.Read(read, buckets),
             Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),
             DeletionsKept = read.Days("storage.deletions-kept", 365, 36_500),      // longer than DocumentOrder.DeletionLead
         };
-        SettingsReader.AtLeast("storage.compare-every", settings.CompareEvery, "storage.compare-after", settings.CompareAfter);
         return settings;
     }
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
@@ -67,7 +66,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(ActorSystem system, MeshContext mesh, MeshView view, NetworkName home, IActorRef storage, StorageProblems problems)
     {
-        QueueMemory memory = new(home, ignoresV030: mesh.Ports.Managed is not null);
+        QueueMemory memory = new(home);
         Props props = ActorFactory<DurableActor>.Props(() => new DurableActor(mesh, view, storage, problems, memory));
         return mesh.Ports.Documents is SqliteDocumentStorage ? props.WithDispatcher(BlockingDispatcher.RegisterIn(system)) : props;
     }
@@ -125,12 +124,11 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case QueueSessions.Sending or QueueSessions.Closed when _phase != Phase.Running: break;
             case QueueSessions.Sending m: Array.ForEach(m.Peers, _queues.OnSending); break;
             case QueueSessions.Closed m: _queues.OnSessionLost(m.Peer); break;
-            case LinkTable m: _context.Memory.Set(m); _queues.OnMembers(); break;
-            case MembersProtocol.MembersChanged m: _context.Memory.Set(m); _queues.OnMembers(); break;
+            case LinkTable m: _context.Memory.Links = m; _queues.OnMembers(); break;
+            case MembersProtocol.MembersChanged m: _context.Memory.Directory = m; _queues.OnMembers(); break;
             case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Network == Network ? m.Links : []; break;
             case RosterProtocol.Changed: _queues.OnRosterChanged(); break;
             case DocumentFacts.Changed m: OnDocumentsChanged(m); break;
-            case QueueDocumentProtocol.IEvent m: _queues.V030Store.On(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             default: Unhandled(message); break;
         }

@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Compatibility.V030;
-using PeerPigeon.Actors.Compatibility.V040;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
@@ -13,6 +11,7 @@ using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Actors.Internal.Overlay.OnDemand;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Compatibility.Legacy.LegacyRecordProtocol;
@@ -33,8 +32,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private readonly StorageContext _context;
     private readonly MeshView _view;
     private readonly StorageProblems _problems;
-    private readonly RequestRateLimiter _rateLimiter;
-    private readonly V040Visitors _visitors;
     private readonly RosterWatch? _watch;
     private readonly KeyWatch _keyWatch;
     private readonly bool _startedAsNewcomer;
@@ -44,7 +41,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private string? _fault;      // why the last attempt to load has failed, until the next one begins
     private (HomeDocuments? Home, string? Fault) _lastFailure;
     private IActorRef? _awaitingCommits;
-    private QueueDocuments? _v030Queues;      // null until the documents are loaded
+    private long _queueChanges;
     private Roster? _roster;
 
     private StorageActor(MeshContext mesh, MeshView view, StorageProblems problems, StorageMemory memory)
@@ -54,13 +51,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _context = new(
             mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, mesh.ClockOf(Context)), mesh.Ports.NewRandom(), Self,
             mesh.LogOf(Context));
-        _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         _keyWatch = new KeyWatch(mesh.Ports.Networks, Self);
         _keysAtStart = mesh.Ports.Managed?.KeyCount;
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
         Documents = new(_context, memory.Home);
-        _visitors = new(_context, (member, probe) => Documents.Default.Sync.Send(member, probe), OnMembers);
     }
 
     private enum Phase
@@ -89,7 +84,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, NetworkName home, StorageProblems problems)
     {
-        StorageMemory memory = new() { Home = home, IgnoresV030 = mesh.Ports.Managed is not null };
+        StorageMemory memory = new() { Home = home };
         return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, problems, memory));
     }
 
@@ -98,7 +93,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         Load();
         PublishFacts();
-        RegisterWithRouter();
+        IfLoaded(Documents.OnJoining);
         _context.Clock.Every("maintenance", MaintenanceInterval, () => ForEachStore(store => store.RunMaintenance()));
     }
 
@@ -140,20 +135,18 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case not null when _phase == Phase.Switching: Stash.Stash(); break;
             case Loaded m: OnLoaded(m); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
-            case QueueDocumentProtocol.Request m: OnQueueRequest(m); break;
+            case DocumentRead m: OnRead(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
             case HandOverDocuments: OnHandOver(Sender); break;
             case ReportLastCopies: IfLoaded(Documents.ReportLastCopies); Sender.Tell(new Done()); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
             case KeyWatch.Rotated m: OnKeyRotated(m); break;
-            case Connecting: IfLoaded(Documents.OnJoining); break;
-            case RouterStarted: RegisterWithRouter(); break;
+            case Connecting or RouterStarted: IfLoaded(Documents.OnJoining); break;
             case HomeCounted m: OnHomeCounted(m); break;
             case OnDemandProtocol.LinksChanged m: OnDemandLinksChanged(m); break;
-            case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
-            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
-            case NetworkRouterProtocol.Heard m: IfLoaded(() => Documents.Default.Sync.OnReceived(m, _rateLimiter)); break;
+            case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
             case UnicastReceived m: OnUnicast(m); break;
             case LegacyStored m: OnLegacyStored(m.Record); break;
             case LegacyLinked m: OnLegacyLinked(m.Network); break;
@@ -251,8 +244,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _phase = Phase.Running;
         _context.Memory.AwaitsKeys = _startedAsNewcomer && _keysAtStart is not null && HasUnreadable();
         Documents.Start();
-        _v030Queues = new(Documents.Default, TellDurable);
-        _v030Queues.Start();
+        QueueDocuments.Watch(Documents.Default, () => _queueChanges++);
         _lastFailure = default;
         Stash.UnstashAll();
         if (_watch is not null)
@@ -315,7 +307,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         MeshException changed = NetworkRules.Changed(Documents.Network);
         RefuseStashed(new MeshProtocol.Refused(changed.Code, changed.Message));
         Documents.ResetFeeds();
-        _visitors.Clear();
         _context.Clock.Cancel(nameof(LegacyGracePeriod));
         _context.Memory.Clear();
         _context.Memory.Home = home;
@@ -386,7 +377,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         End(reason, error);
         _phase = Phase.Loading;
         _isListed = false;
-        _v030Queues = null;
         _roster = null;
         Documents = new(_context, home);
         Load();
@@ -395,14 +385,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     // Fails all pending calls. Those that only wait get the error, or an internal one if that is null.
     private void End(string reason, MeshException? error) =>
         Documents.End(reason, new MeshProtocol.Refused(error?.Code ?? MeshErrors.Internal, error?.Message ?? $"{reason}; try again"));
-
-    // The registration is lost if the network's actors have not started; they request it again when they start.
-    private void RegisterWithRouter()
-    {
-        _context.Networks.Tell(
-            new NetworkProtocol.ToRouter(Documents.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
-        IfLoaded(Documents.OnJoining);
-    }
 
     private void OnHomeCounted(HomeCounted counted)
     {
@@ -416,7 +398,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             TimeSpan grace = LegacyGracePeriod(counted.OnlyLegacyPeers);
 
             // A native member that has lost its hub is not counted, but may still be linked.
-            _context.Clock.Once(nameof(LegacyGracePeriod), grace, () => SetAlone(_context.Memory.Holders.IsEmpty));
+            _context.Clock.Once(nameof(LegacyGracePeriod), grace, () => SetAlone(_context.Memory.Keepers.Count == 0));
         }
     }
 
@@ -433,23 +415,30 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnMembers(bool isAnyNew) => IfLoaded(() => Documents.OnMembers(isAnyNew));
 
-    private void OnQueueRequest(QueueDocumentProtocol.Request request)
+    private void OnRead(DocumentRead read)
     {
-        if (request.Network != Documents.Network)
-            request.Fail(NetworkRules.Changed(request.Network));
-        else if (_v030Queues is not null)
-            _v030Queues.Execute(request);
-        else if (_fault is not null)
-            request.Fail(new MeshException(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
-        else
-            Stash.Stash();
+        try
+        {
+            if (read.Network != Documents.Network)
+                throw NetworkRules.Changed(read.Network);
+            if (IsLoaded)
+                read.Read(Documents.Default);
+            else if (_fault is null)
+                Stash.Stash();
+            else
+                throw new MeshException(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}");
+        }
+        catch (MeshException refused)
+        {
+            read.Fail(refused);
+        }
     }
 
     private void TellDurable(object message) => _view.Queue.Durable?.Tell(message, ActorRefs.NoSender);
 
     private void PublishFacts()
     {
-        DocumentFacts facts = new(Documents.Network, IsLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _visitors.Silent);
+        DocumentFacts facts = new(Documents.Network, IsLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _queueChanges);
         if (facts == _view.Documents.Facts)
             return;
         Interlocked.Exchange(ref _view.Documents.Facts, facts);
@@ -517,7 +506,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         if (received.Network != Documents.Network)
             return;      // from a former home network
-        _visitors.OnReceived(received.From);
         if (IsLoaded)
             Documents.OnMessage(received);
     }

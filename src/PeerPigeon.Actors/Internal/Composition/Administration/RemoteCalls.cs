@@ -15,13 +15,6 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
 
     public async Task<MeshMembers.Pong> PingAsync(To member, CancellationToken cancellationToken)
     {
-        if (FindOlder(member) is { } older)
-        {
-            return LinkTo(older.Id) is { RttMs: { } milliseconds } link
-                ? new(older.Id, older.Profile?.Name, link.Path, TimeSpan.FromMilliseconds(milliseconds))
-                : throw TooOld(member, "answer pings");
-        }
-
         try
         {
             // The first request may have to open the session.
@@ -41,10 +34,6 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
     /// <exception cref="MeshException">This peer is no admin, the member cannot be reached, or the operation has failed there.</exception>
     public async Task<RemoteReply> RunAsync(To member, RemoteRequest request, CancellationToken cancellationToken)
     {
-        if (FindOlder(member) is not null)
-            throw TooOld(member, "be administered remotely");
-        if (request.SelectsSubscribers && FindPresent(member).Any(fact => !fact.Features.KeepsSubscribers))
-            throw new MeshException(MeshErrors.NoHandler, $"the {member} runs version 0.6.0 or an earlier one, which has no subscribers; upgrade it");
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, RemoteJson.Default.RemoteRequest);
         Answer answer = await messaging.AskBuiltInAsync(member, ServiceNames.Administration, body, Administration, cancellationToken);
         RemoteReply reply;
@@ -60,15 +49,6 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
         return reply.ErrorCode is not { } code ? reply : throw new MeshException(
             Labels.Escape(code, 64), $"at the {member}: {Labels.Escape(reply.Error ?? "", ProtocolLimits.MaxTextLength)}");
     }
-
-    private static MeshException TooOld(To member, string what) =>
-        new(MeshErrors.NoHandler, $"the {member} is online, but runs version 0.4.0 or an earlier one, which cannot {what}; upgrade it");
-
-    // A wildcard handler of such a member would take the request for one of its application.
-    private MemberFact? FindOlder(To member) => FindPresent(member).FirstOrDefault(fact => !fact.Features.AnswersBuiltInRequests);
-
-    private IEnumerable<MemberFact> FindPresent(To member) => view.Overlay.MembersOf(view.Status.OriginalNetworkName)?.Members
-        .Where(fact => !fact.IsSuspected && member.Matches(fact.Id, fact.Profile)) ?? [];
 
     private MeshPeer? LinkTo(PeerId member) => view.Peers.Concat(view.OnDemandLinks).FirstOrDefault(link => link.PeerId.SameBytes(member));
 

@@ -17,9 +17,6 @@ internal sealed record RemoteRequest(string Operation)
     public FailedQuery? Failed { get; init; }
 
     public TimeSpan? ExpiresIn { get; init; }
-
-    [JsonIgnore]
-    public bool SelectsSubscribers => (Query?.To ?? Failed?.To) is { IsForSubscribers: true };
 }
 
 /// <summary>The answer to a <see cref="RemoteRequest"/>: an error, or the field of its operation.</summary>
@@ -58,7 +55,7 @@ internal sealed partial class RemoteJson : JsonSerializerContext
         public override void Write(Utf8JsonWriter writer, PeerId value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
     }
 
-    // A name may look like a tag, so the first character says which it is. Version 0.6.0 would read a subscriber's label as To.Any.
+    // A name may look like a tag, so the first character says which it is.
     private sealed class ToConverter : JsonConverter<To>
     {
         public override To Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString() switch

@@ -20,7 +20,7 @@ internal sealed partial class StorageCalls
         List<StaleEntry> left = [];
         foreach (ulong id in (await AskAsync<BucketIds>(new ListBuckets(), cancellationToken)).All)
         {
-            for (var branch = 0; branch < HashTree.Width; branch++)
+            for (var branch = 0; branch < DocumentSlots.Width; branch++)
             {
                 Stale stale = await AskAsync<Stale>(new FindStale(branch), id, cancellationToken);
                 rewritten += await WriteAllAsync(stale.All.Select(one => one.Call).OfType<IWrite>(), id, cancellationToken);

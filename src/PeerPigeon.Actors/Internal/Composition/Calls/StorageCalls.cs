@@ -75,9 +75,6 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
         return (await FindAsync(new StorageProtocol.Store(name, json, options ?? StoreOptions.Default) { IsDefault = true }, cancellationToken))!;
     }
 
-    public async Task<bool> EndCompatibilityAsync(CancellationToken cancellationToken = default) =>
-        (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.EndCompatibility(), cancellationToken)).Existed;
-
     public async Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);

@@ -71,7 +71,9 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
     {
         if (call is UseStorage)
             return null;
-        return SendRefusals.OfPolicy(call, context.Mesh.ManagedIn(network)) ?? SendRefusals.Of(call, context.Status, connection.IsConnected);
+        return SendRefusals.OfPolicy(call, context.Mesh.ManagedIn(network))
+            ?? SendRefusals.OfVersion(call, context.Mesh.Outdated)
+            ?? SendRefusals.Of(call, context.Status, connection.IsConnected);
     }
 
     // Messages always enter at the home router, whichever network they were validated for. During a fallback, that router escalates them.

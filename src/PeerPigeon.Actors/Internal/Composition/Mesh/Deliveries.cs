@@ -32,6 +32,8 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (status == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
+        else if (mesh.Outdated.Contains(frame.From))
+            mesh.Counters.Drop(DropReason.Forbidden);
         else if (!verified && mesh.Ports.PeerKeys.IsProven(frame.From))
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
         else if (mesh.ManagedIn(frame.Network) is not null && !verified)

@@ -63,7 +63,7 @@ internal sealed class HubEvents(MeshActorContext context)
 
     private void OnJoined(SignalingProtocol.HubJoined joined)
     {
-        _children.Networks.Tell(new NetworkProtocol.HubAvailability(IsGone: false) { IsMember = joined.IsMember, IsV030 = joined.IsV030 });
+        _children.Networks.Tell(new NetworkProtocol.HubAvailability(IsGone: false) { IsMember = joined.IsMember });
         _children.Fallback.Tell(joined);
         context.Report.On(joined);
         _children.Monitor.Tell(joined);

@@ -16,12 +16,11 @@ internal sealed class MeshChildren
         Signaling = parent.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
 
         StorageProblems problems = new(view, Monitor);
-        Props? standIn = mesh.Ports.StandIn?.Storage(mesh, home);
-        Storage = parent.ActorOf(standIn ?? StorageActor.Props(mesh, view, home, problems), "storage");
+        Storage = parent.ActorOf(StorageActor.Props(mesh, view, home, problems), "storage");
         view.Documents.Actor = Storage;
         Messaging = parent.ActorOf(MessagingActor.Props(mesh, view), "messaging");
         view.Queue.Messaging = Messaging;
-        Durable = standIn is null ? parent.ActorOf(DurableActor.Props(parent.System, mesh, view, home, Storage, problems), "durable") : Storage;
+        Durable = parent.ActorOf(DurableActor.Props(parent.System, mesh, view, home, Storage, problems), "durable");
         view.Queue.Durable = Durable;
         IActorRef? roster = mesh.Ports.Managed is { } managed ? parent.ActorOf(RosterActor.Props(mesh, managed, view.Overlay), "roster") : null;
 

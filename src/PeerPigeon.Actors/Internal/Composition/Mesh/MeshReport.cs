@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -67,21 +68,21 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(SignalingProtocol.HubLost lost)
     {
         view.Overlay.IsHubLost |= lost.Next is null || lost.Pause > TimeSpan.Zero;
-        HubStatus hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress, HasRefusedToken = lost.HasRefusedToken };
+        HubStatus hub = Status.Hub with { IsOwnAddress = lost.Cause == HubLoss.OwnAddress, HasRefusedToken = lost.Cause == HubLoss.TokenRefused };
         MeshStatus next = Status with { Connected = false, Hub = hub };
-        if (lost.IsOwnAddress)
+        if (hub.IsOwnAddress)
         {
             Change(MeshStatusChange.Reconnecting, $"waiting for others at {Redact(lost.Hub)}", next);
             return;
         }
 
-        string state = lost.IsRivalled ? "is connected to another process with this peer's id" : "is unreachable";
+        string state = lost.Cause == HubLoss.IdInUse ? "is connected to another process with this peer's id" : "is unreachable";
         string retry = lost.Next is { } other ? Redact(other) : "again";
         Change(
             MeshStatusChange.Reconnecting,
             $"hub {Redact(lost.Hub)} {state}: {lost.Reason}; trying {retry} in {lost.Pause.TotalSeconds:0.0} s",
             next);
-        if (lost.IsRivalled)
+        if (lost.Cause == HubLoss.IdInUse)
         {
             Change(
                 MeshStatusChange.Error,

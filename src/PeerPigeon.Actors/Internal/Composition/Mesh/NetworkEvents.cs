@@ -1,5 +1,4 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Compatibility.Api;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
@@ -19,9 +18,9 @@ internal sealed class NetworkEvents(MeshActorContext context, MeshConnection con
     {
         switch (message)
         {
-            case NetworkProtocol.PeerJoined m: OnLinks(_overlay.LinksOf(m.Network).Apply(m, context.Clock.UtcNow)); break;
-            case NetworkProtocol.PeerGone m: OnLinks(_overlay.LinksOf(m.Network).Apply(m)); break;
-            case NetworkProtocol.PeerAgent m: _report.On(_overlay.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(m.Links); break;
+            case NetworkProtocol.PeerGone m: OnLinks(m.Links); break;
+            case NetworkProtocol.PeerAgent m: _report.On(m.Links); break;
             case NetworkProtocol.PeersCounted m: OnCounted(m); break;
             case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
             case NetworkProtocol.KeyMissed: _report.ReportMissingKey(); break;

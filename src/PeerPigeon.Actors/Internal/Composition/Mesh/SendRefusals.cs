@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MeshProtocol;
 
@@ -26,6 +27,13 @@ internal static class SendRefusals
         _ when !isConnected => new(MeshErrors.NotConnected, "the mesh is disconnected; connect first"),
         _ => null,
     };
+
+    /// <summary>Returns the refusal of a command whose recipient runs an earlier release, or null.</summary>
+    public static Refused? OfVersion(ICommand command, OutdatedPeers outdated)
+    {
+        PeerId? to = command switch { SendJson m => m.To, SendBytes m => m.To, SendStream m => m.To, _ => default(PeerId?) };
+        return to is { } recipient && outdated.Explain(recipient) is { } reason ? new(MeshErrors.PeerUnreachable, reason) : null;
+    }
 
     /// <summary>Returns the reason why the policy of a managed network forbids a command, or null.</summary>
     public static Refused? OfPolicy(ICommand command, ManagedNetwork? network)

@@ -59,7 +59,6 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshCloc
                 OfflineReason = record is null ? NeverSeen : record.OfflineReason,
                 Path = record?.IsOnline == true ? paths.GetValueOrDefault(id, MeshMembers.Entry.ForwardedPath) : null,
                 Problems = [.. codes.Select(ProblemCodes.Describe)],
-                IsV040 = record?.IsV040,
                 IsTemporary = record?.Profile?.IsTemporary == true,
             };
         }

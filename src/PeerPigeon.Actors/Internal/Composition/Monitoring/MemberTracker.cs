@@ -70,7 +70,6 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
         MemberRecord record = (before ?? new(fact.Id.ToLowerCase())) with
         {
             Agent = fact.Agent,
-            IsV040 = fact.Features.IsV040OrOlder,
             NodeType = capabilities.Contains(Capabilities.Server) ? NodeType.Server
                 : capabilities.Contains(Capabilities.Leaf) ? NodeType.Leaf : NodeType.Member,
             Profile = ProfileOf(fact, before?.Profile),

@@ -5,6 +5,7 @@ using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Monitoring;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -29,6 +30,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private readonly MeshView _view;
     private readonly ActorClock _clock;
     private readonly ProblemList _problems;
+    private readonly OutdatedReports _outdated;
     private readonly MemberTracker _members;
     private readonly RosterWatch? _watch;
     private readonly ILoggingAdapter _log;
@@ -41,7 +43,8 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
         _view = view;
         _hubs = mesh.Hubs;
         _clock = new(this, mesh.ClockOf(Context));
-        _problems = new(mesh, view, _clock);
+        _outdated = new(mesh, _log, _clock, Review);
+        _problems = new(mesh, view, _outdated, _clock);
         view.Problems = _problems;
         _members = new(mesh, view.Overlay, _clock);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
@@ -60,12 +63,13 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     {
         switch (message)
         {
-            case MembersProtocol.MembersChanged m: _members.OnMembers(m); ReviewKey(m); Review(); break;
+            case MembersProtocol.MembersChanged m: _members.OnMembers(m); ReviewKey(m); ReviewVersions(m); Review(); break;
             case NetworkProtocol.NetworkReset m: OnLeft(m.Network); break;
             case SignalingProtocol.HubJoined m: OnHubJoined(m.Hub); Review(); break;
             case SignalingProtocol.HubLost m: OnHubLost(m); Review(); break;
             case RosterProtocol.Changed: _members.Review(); PublishHubs(); Review(); break;
             case MonitorProtocol.ProbeFailed m: OnProbeFailed(m); break;
+            case MonitorProtocol.PeerOutdated m: _outdated.OnAttempt(m.Peer, m.Agent); Review(); break;
             case MonitorProtocol.RoleUnmanaged m: OnRoleUnmanaged(m.Role); Review(); break;
             case MonitorProtocol.Review: Review(); break;
             case ActorClock.Due m: m.Call(); break;
@@ -84,8 +88,15 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
         _problems.LacksKey = lacksKey;
     }
 
+    private void ReviewVersions(MembersProtocol.MembersChanged changed)
+    {
+        if (changed.Network == _view.Status.OriginalNetworkName)
+            _outdated.OnListed(changed.Outdated);
+    }
+
     private void OnLeft(NetworkName network)
     {
+        _outdated.OnListed([]);
         _members.OnLeft(network);
         if (network.IsPrivate)
             _problems.LacksKey = false;
@@ -94,6 +105,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private void OnHubJoined(Uri hub)
     {
         _problems.HubFailures.Forget(hub);
+        _problems.OutdatedHub = null;
         try
         {
             _mesh.Ports.Managed?.Hubs.OnJoined(_view.HubTokens.Restore(hub));
@@ -109,7 +121,9 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private void OnHubLost(SignalingProtocol.HubLost lost)
     {
         _problems.HubFailures.Record(lost.Hub, lost.Reason);
-        if (!lost.IsRivalled)
+        if (lost.Cause == HubLoss.Outdated)
+            _problems.OutdatedHub = lost.Reason;
+        if (lost.Cause != HubLoss.IdInUse)
             return;
         _problems.IsRivalled = true;
         _clock.Once(nameof(RivalLifetime), RivalLifetime, () => _problems.IsRivalled = false);

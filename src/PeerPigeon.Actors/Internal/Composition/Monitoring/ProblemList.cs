@@ -16,7 +16,7 @@ namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 /// <summary>
 /// Computes the problems of a peer. The <see cref="MonitorActor"/> supplies those that depend on time, and any thread may read them.
 /// </summary>
-internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock clock)
+internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedReports outdated, IMeshClock clock)
 {
     /// <summary>Whether the hub or the servers have been gone for longer than a restart takes.</summary>
     public volatile bool LacksHub, LacksServer;
@@ -30,6 +30,9 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
     /// <summary>A role that a call has lately addressed, although this peer has no roster.</summary>
     public volatile string? UnmanagedRole;
 
+    /// <summary>Why the last hub was refused, until one has been joined.</summary>
+    public volatile string? OutdatedHub;
+
     public HubFailures HubFailures { get; } = new();
 
     /// <summary>Whether the network has signed hubs, and this peer is connected to another.</summary>
@@ -41,7 +44,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
     private IEnumerable<Problem> OfConnection()
     {
         Uri? signed = view.Managed?.Roster.Hubs.FirstOrDefault();
-        if (LacksHub && view.Status is { Connected: false, SignalingUrl: { } hub })
+        if (LacksHub && OutdatedHub is null && view.Status is { Connected: false, SignalingUrl: { } hub })
             yield return NoHub("no hub can be reached, such as", signed ?? hub);
         else if (LacksHub && IsAtReserve && signed is not null)
             yield return NoHub("a former hub is in use, because none of the signed ones can be reached, such as", signed);
@@ -53,6 +56,10 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IMeshClock cl
             yield return ProblemCodes.Describe(Problem.Cloned) with { Detail = "another process is connected to the hub with this peer's id" };
         if (LacksKey)
             yield return ProblemCodes.Describe(Problem.OutdatedKey);
+        if (outdated.Detail is { } peers)
+            yield return ProblemCodes.Describe(Problem.OutdatedVersion) with { Detail = peers };
+        if (OutdatedHub is { } refusal)
+            yield return ProblemCodes.Describe(Problem.OutdatedVersion) with { Detail = refusal };
     }
 
     private Problem NoHub(string detail, Uri hub)

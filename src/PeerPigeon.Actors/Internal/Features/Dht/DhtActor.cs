@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Compatibility.Api;
 using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
@@ -69,7 +68,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         _members = new(mesh.Self, () => _links);
         _lost = new(clock);
         _shards = new(settings.Shards, StartShard);
-        var batcher = new DhtBatcher(_members, mesh.Counters.Dht, router, clock);
+        var batcher = new DhtBatcher(mesh.Counters.Dht, router, clock);
         var requests = new DhtRequests(mesh, batcher, members, random, clock, ticks);
         _requests = requests;
         var checks = new RecordValidator(mesh, network, clock, scoring: Context.Parent);
@@ -82,7 +81,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var own = new OwnRecords(mesh, _shards);
         _renewals = new(mesh, own, _background, spreading, new RecordRekeying(mesh, network, members, clock), clock);
         _replication = new(mesh, _members, _shards, batcher, random, clock);
-        _transfers = new(mesh, _shards, requests, received, _renewals, clock, ticks);
+        _transfers = new(mesh, _shards, requests, received, clock, ticks);
 
         var adopted = new AdoptedRecords(mesh.Counters.Dht, _shards, spreading);
         _legacyQueries = new(mesh, () => _links, checks, random, clock, ticks);
@@ -112,7 +111,6 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case Unsubscribe m: _watched.Unsubscribe(m.Watch); break;
             case MembersProtocol.MembersChanged m: OnMembersChanged(m); break;
             case LinkTable m: OnLinks(m); break;
-            case NeighbourLinked or TabLinked or NeighbourGone: OnLinks(_links.Apply(message)); break;
             case SendToLegacyPeers m: _legacyRequests.SendRecord(m.Record, _links.Legacy.Select(link => link.Actor)); break;
             case NeighbourSaid { Message: DhtMessage.Store store } m: _legacyRequests.OnStore(store.Record, m.Peer); break;
             case NeighbourSaid { Message: DhtMessage.Query query } m: _legacyRequests.OnQuery(query, m.Peer, Sender); break;

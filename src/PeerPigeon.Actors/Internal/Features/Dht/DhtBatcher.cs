@@ -15,10 +15,9 @@ namespace PeerPigeon.Actors.Internal.Features.Dht;
 /// 896). A single message is sent immediately. Requests to a member whose last batch had several requests also wait for the responses of other
 /// members, because a record has several holders and the next requests depend on all of them.
 /// </remarks>
-/// <param name="members">Provides the capabilities of each member.</param>
 /// <param name="counters">Count bytes.</param>
 /// <param name="clock">Limits the delay, and runs a callback after the messages already in the mailbox.</param>
-internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActorRef router, IActorClock clock)
+internal sealed class DhtBatcher(DhtCounters counters, IActorRef router, IActorClock clock)
 {
     private const int MaxBytes = 64 * 1024;
     private const int RememberedMembers = 256;
@@ -57,12 +56,6 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
 
     private void Send(PeerId to, RawJson message, bool isResponse)
     {
-        if (!members.Supports(to, Capabilities.DhtBatches))
-        {
-            SendUnbatched(to, message);
-            return;
-        }
-
         PeerBatch batch = GetOrAdd(to);
         if (batch.Messages.Count == RecordMessage.MaxEntries || (batch.Messages.Count > 0 && batch.Bytes + message.Utf8.Length > MaxBytes))
             Flush(to, batch);

@@ -104,11 +104,10 @@ internal sealed class IncomingDhtFrames(
     // A Busy reply makes the requester retry later instead of suspecting us. Unverified frames get no reply, as their sender may be forged.
     private void Refuse(ImmutableArray<RecordMessage> messages, PeerId from, bool isVerified, TimeSpan wait)
     {
-        bool sendsBusy = isVerified && members.Supports(from, Capabilities.DhtBatches);
         foreach (RecordMessage request in messages.Where(message => !message.IsAnswer))
         {
             mesh.Counters.Drop(DropReason.DhtBusy);
-            if (sendsBusy && request.Request > 0)
+            if (isVerified && request.Request > 0)
                 batcher.Tell(from, new RecordMessage.Busy(request.Request, (long)Math.Ceiling(wait.TotalMilliseconds)));
         }
     }

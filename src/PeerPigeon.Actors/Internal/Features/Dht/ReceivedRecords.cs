@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Dht;
@@ -27,16 +26,9 @@ internal sealed class ReceivedRecords(RecordValidator checks, DhtShards shards)
 
     /// <summary>Stores the records that a member returned as newer than the ones we sent or offered.</summary>
     /// <param name="originator">The peer to penalize if one is forged.</param>
-    /// <param name="beaten">Called for each record that turns out to lose, together with our record.</param>
-    public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? originator, Action<DhtRecord, ProvenRecord?>? beaten = null)
+    public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? originator)
     {
         foreach (RawJson json in records)
-        {
-            TryTake(json, from, originator, (record, written) =>
-            {
-                if (written.Verdict.IsBeaten())
-                    beaten?.Invoke(record, written.Held);
-            });
-        }
+            TryTake(json, from, originator, static (_, _) => { });
     }
 }

@@ -12,7 +12,6 @@ internal sealed class RecordTransfers(
     DhtShards shards,
     DhtRequests requests,
     ReceivedRecords received,
-    Renewals renewals,
     IActorClock clock,
     DhtTicks ticks) : IDhtWork
 {
@@ -59,7 +58,7 @@ internal sealed class RecordTransfers(
             }
 
             shards.OnHeldBy(peer, [.. At(batch, lacking.Kept)]);
-            received.TakeBetter(lacking.Records, peer, answer.Originator, renewals.RenewToSupersede);
+            received.TakeBetter(lacking.Records, peer, answer.Originator);
             shards.ReadAll([.. At(batch, lacking.Wanted)], records => Send(peer, records));
         },
         failed: End);

@@ -32,14 +32,6 @@ internal sealed class Renewals(
         });
     }
 
-    /// <summary>Handles a member that prefers an older write to the local one: renews our record so that it wins there too.</summary>
-    /// <remarks>Members of version 0.1.0 compare only timestamps, so they mistake the renewal of an older write for a later write.</remarks>
-    public void RenewToSupersede(DhtRecord older, ProvenRecord? held)
-    {
-        if (held is { Record: { Key.IsFrozen: false } local } && older.Timestamp > local.Timestamp && OwnRecords.IsKeptAlive(mesh, held))
-            Renew(local, older.Timestamp, static _ => { });      // the next scan replicates it to its holders
-    }
-
     // The margin covers two scans and one lookup.
     private bool IsAboutToExpire(DhtRecord record) =>
         record.Expires - clock.UnixTime <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;

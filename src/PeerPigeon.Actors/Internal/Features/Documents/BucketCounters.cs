@@ -12,14 +12,13 @@ internal sealed class BucketCounters
         CatchUp catchUp, Func<long?> agreedNow, Action<IWrite, Action<object>> enqueue)
     {
         MeshContext mesh = context.Mesh;
-        Func<bool> hasV020Members = () => writers.Removals.HasV020Members;
-        Writes = new(mesh, table, names, writers, hasV020Members, pending.Contains);
+        Writes = new(mesh, table, names, writers, pending.Contains);
         ExclusiveSums exclusive = new(mesh, table, writers, Writes);
         Backups = new(mesh, table, names, writers, Writes, exclusive);
         Retired = new(mesh, table, writers, Writes, exclusive, Backups, pending.Contains);
         GraceTimers timers = new(table, writers, context.Clock);
         TimeSpan deletionsKept = mesh.Settings.Documents.DeletionsKept;
-        Upkeep = new(table, commits, Writes, Retired, timers, agreedNow, deletionsKept, catchUp, hasV020Members, enqueue, context.Clock);
+        Upkeep = new(table, commits, Writes, Retired, timers, agreedNow, deletionsKept, catchUp, enqueue, context.Clock);
     }
 
     public CounterWrites Writes { get; }

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Compatibility.Legacy;
-using PeerPigeon.Actors.Compatibility.V020;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
@@ -134,7 +134,7 @@ internal sealed class BucketStore
     public LegacyDocumentRequests Legacy { get; }
 
     // A peer that has been cut off since its comparison may have missed changes.
-    private bool IsCurrent => Sync.CatchUp.HasCompared && !Memory.Holders.IsEmpty;
+    private bool IsCurrent => Sync.CatchUp.HasCompared && Memory.Keepers.Count > 0;
 
     private bool MayWrite => Access?.MayWrite(_context.Mesh.Self) != false;
 
@@ -229,7 +229,7 @@ internal sealed class BucketStore
     private Writers CreateWriters()
     {
         OwnEntries entries = new(_context.Mesh, _table, _commits, Publish, makeRoom: () => _horizon.Purge());
-        OwnRemovals removals = new(_context.Mesh, _table, entries, _run, _agreed, hasV020Members: () => Sync.HasV020Members);
+        OwnRemovals removals = new(_context.Mesh, _table, entries, _run, _agreed);
         OwnVersions versions = new(_table, entries, removals, _run);
         return new(_run, entries, removals, versions);
     }
@@ -315,7 +315,6 @@ internal sealed class BucketStore
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Writes.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: Blocked.Set(m, End); break;
-                case EndCompatibility: Sync.EndCompatibility(End); break;
                 case DeferredWrite m: m.Run(End); break;
                 case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
                 default: throw new InvalidOperationException($"{call.GetType().Name} is not a document write");
@@ -402,8 +401,8 @@ internal sealed class BucketStore
 
     private bool AcceptsNote(EntryHead note)
     {
-        if (V020Members.IsNote(note))
-            return Bucket.IsDefault && !Sync.V020.IsOutdated(note);
+        if (CompatibilityNotes.IsNote(note))
+            return Bucket.IsDefault && !CompatibilityNotes.IsOutdated(note, _context.Mesh, _context.Clock);
         return Custody.IsNote(note) || _retired.Accepts(note) || _nameNote.Accepts(note);
     }
 

@@ -10,9 +10,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="IsLoaded">Whether the documents have been loaded. Until then, <paramref name="Blocked"/> is incomplete.</param>
 /// <param name="AwaitsKeys">See <see cref="StorageMemory.AwaitsKeys"/>.</param>
 /// <param name="Blocked">The owners that the application has blocked.</param>
-/// <param name="Visitors">The older members that declare a queue in "global", but do not serve it.</param>
-internal sealed record DocumentFacts(
-    NetworkName Network, bool IsLoaded, bool AwaitsKeys, ImmutableArray<PeerId> Blocked, ImmutableHashSet<PeerIdentity> Visitors)
+/// <param name="QueueChanges">Counts the changes of the documents with a <see cref="QueueKey"/> from or to this peer.</param>
+internal sealed record DocumentFacts(NetworkName Network, bool IsLoaded, bool AwaitsKeys, ImmutableArray<PeerId> Blocked, long QueueChanges)
 {
     /// <summary>To the durable actor: <see cref="DocumentsView.Facts"/> has changed.</summary>
     /// <param name="Answer">The reply to the call that has caused the change, if any. The sender gets it once the change applies.</param>

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -101,7 +101,6 @@ internal sealed class HomeDocuments
             case GetUsage: replyTo.Tell(_operations.GetUsage(call.Bucket)); break;
             case ListBuckets: replyTo.Tell(new BucketIds([.. Active.Select(store => store.Bucket.Id)])); break;
             case Prune m: replyTo.Tell(_operations.Plan(StoreOf(call), m.Options)); break;
-            case EndCompatibility: Default.Execute(call.Command, replyTo); break;
 
             // Durable messages live in the default bucket, whether or not it is kept.
             case AwaitCatchUp or AwaitCopies when call is { Bucket.IsDefault: true, BucketId: null }: Default.Execute(call.Command, replyTo); break;
@@ -250,7 +249,7 @@ internal sealed class HomeDocuments
         bool namesMatch = claimed is null || claimed == bucket.Name;
         bool hasNothingToReveal = bucket.Name is null && store.Table.Entries.Count == 0;
         if (store.Access!.BothRead(from) ? namesMatch : hasNothingToReveal)
-            return message.Step > DocumentStep.Entries;      // the earlier steps are those of older members
+            return true;
 
         // With the name, the member sees for itself that the two may not share the bucket.
         if (claimed is null && bucket.Name is { } name && message.Step == DocumentStep.Compare)

@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 internal sealed class PendingEntries
 {
     // By branch of the hash tree, each with the number of its write.
-    private readonly Dictionary<EntryHead, long>[] _pending = [.. Enumerable.Range(0, HashTree.Width).Select(_ => new Dictionary<EntryHead, long>())];
+    private readonly Dictionary<EntryHead, long>[] _pending =
+        [.. Enumerable.Range(0, DocumentSlots.Width).Select(_ => new Dictionary<EntryHead, long>())];
     private readonly Dictionary<ulong, long> _written = [];
 
     /// <summary>Raised when another member is found to have a version.</summary>
@@ -70,7 +71,7 @@ internal sealed class PendingEntries
             _written.Remove(before[0].Place);
     }
 
-    private Dictionary<EntryHead, long> BranchOf(EntryHead head) => _pending[DocumentSlots.LeafOf(head.Place) / HashTree.Width];
+    private Dictionary<EntryHead, long> BranchOf(EntryHead head) => _pending[DocumentSlots.LeafOf(head.Place) / DocumentSlots.Width];
 
     private bool Remove(EntryHead head)
     {

@@ -12,13 +12,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// </summary>
 internal sealed class StorageMemory
 {
-    private Dictionary<PeerIdentity, Keeper>? _keepers;
-
     /// <summary>The network of the documents.</summary>
     public NetworkName Home { get; set; }
-
-    /// <summary>Set in a managed network, where only a malicious member would announce an older version.</summary>
-    public bool IgnoresV030 { get; init; }
 
     /// <summary>The known members of the home network.</summary>
     public ImmutableArray<MemberFact> Members { get; private set; } = [];
@@ -32,18 +27,12 @@ internal sealed class StorageMemory
     /// <summary>The links to members of the home network that are not neighbours.</summary>
     public ImmutableDictionary<PeerIdentity, LinkEntry> OnDemandLinks { get; set; } = [];
 
-    /// <summary>The known members of the home network that store documents, and whether each supports causality.</summary>
+    /// <summary>The known members of the home network that store documents.</summary>
     /// <remarks>Neighbours are included, because a peer whose clock is far ahead discards every member announcement as stale.</remarks>
-    public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
+    public IReadOnlyDictionary<PeerIdentity, Keeper> Keepers { get; private set; } = ImmutableDictionary<PeerIdentity, Keeper>.Empty;
 
-    /// <summary>The holders that have <c>storage/3</c>.</summary>
-    public IReadOnlyDictionary<PeerIdentity, Keeper> Keepers => _keepers ??= FindKeepers();
-
-    /// <summary>Whether a holder has version 0.2.0 or 0.3.0.</summary>
-    public bool HasV030Holder { get; private set; }
-
-    /// <summary>Whether a keeper does not keep the default bucket.</summary>
-    public bool HasQueuesOnlyKeeper => Keepers.Values.Any(keeper => !keeper.KeepsDefault);
+    /// <summary>The ids of the keepers, in a fixed order.</summary>
+    public IEnumerable<PeerId> KeeperIds => Keepers.Values.Select(keeper => keeper.Id).Order();
 
     /// <summary>Whether the member list has been complete since the peer was last alone or cut off.</summary>
     public bool WasComplete { get; private set; }
@@ -51,16 +40,13 @@ internal sealed class StorageMemory
     /// <summary>Whether the member list has been complete, and this peer is not a leaf that follows only some members.</summary>
     public bool KnowsAll => WasComplete && Directory?.Coverage is null;
 
-    /// <summary>Whether a holder has version 0.2.0.</summary>
-    public bool HasV020Holder { get; private set; }
-
     /// <summary>Whether the hub reports no other member. Legacy peers are not members.</summary>
     public bool IsAlone { get; set; }
 
     /// <summary>Whether a managed member has no keys for its stored documents yet. They are loaded again when the keys have arrived.</summary>
     public bool AwaitsKeys { get; set; }
 
-    /// <returns>Whether a link has opened, or a holder is new.</returns>
+    /// <returns>Whether a link has opened, or a keeper is new.</returns>
     public bool Set(LinkTable links)
     {
         bool hasOpened = links.ChangesSince(Links).Any(change => change is LinkChange.Opened);
@@ -68,7 +54,7 @@ internal sealed class StorageMemory
         return Update() || hasOpened;
     }
 
-    /// <returns>Whether a holder is new.</returns>
+    /// <returns>Whether a keeper is new.</returns>
     public bool Set(MembersProtocol.MembersChanged changed)
     {
         Members = changed.Members;
@@ -91,20 +77,11 @@ internal sealed class StorageMemory
 
     private bool Update()
     {
-        ImmutableSortedDictionary<PeerId, bool> before = Holders;
-        (PeerId Id, bool IsCurrent, ImmutableArray<string> Capabilities)[] holders = [.. Members.Select(member => (member.Id, member.Capabilities))
-            .Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
-            .Select(peer => (peer.Id, IsCurrent: peer.Capabilities.Contains(Capabilities.DocumentFeeds), peer.Capabilities))
-            .Where(peer => peer.IsCurrent || (!IgnoresV030 && peer.Capabilities.Contains(Capabilities.Documents)))];
-        Holders = before.Clear().SetItems(
-            holders.Select(peer => KeyValuePair.Create(peer.Id, peer.IsCurrent || peer.Capabilities.Contains(Capabilities.CausalDocuments))));
-        HasV020Holder = Holders.ContainsValue(false);
-        HasV030Holder = Array.Exists(holders, peer => !peer.IsCurrent);
-        _keepers = null;
-        return Holders.Keys.Any(holder => !before.ContainsKey(holder));
+        IReadOnlyDictionary<PeerIdentity, Keeper> before = Keepers;
+        Keepers = FindKeepers();
+        return Keepers.Keys.Any(keeper => !before.ContainsKey(keeper));
     }
 
-    // A link's hello is more recent than an announcement from before a change of version.
     private Dictionary<PeerIdentity, Keeper> FindKeepers()
     {
         Dictionary<PeerIdentity, Keeper> keepers = [];
@@ -118,8 +95,6 @@ internal sealed class StorageMemory
         {
             if (link.Capabilities is { } capabilities && capabilities.Contains(Capabilities.DocumentFeeds))
                 keepers.TryAdd(link.Peer, Keeper.Of(link.Peer, capabilities));
-            else if (link.Capabilities?.Contains(Capabilities.Documents) == true)
-                keepers.Remove(link.Peer);
         }
 
         return keepers;

@@ -82,12 +82,6 @@ internal static class StorageProtocol
         public string Name => Owner.ToLowerCase().ToString();
     }
 
-    /// <summary>Declare that no member of version 0.2.0 is left; answered with <see cref="Changed"/>.</summary>
-    public sealed record EndCompatibility : IWrite
-    {
-        public string Name => nameof(EndCompatibility);
-    }
-
     /// <summary>Answered with <see cref="CaughtUp"/>.</summary>
     public sealed record AwaitCatchUp(TimeSpan Within) : ICommand;
 

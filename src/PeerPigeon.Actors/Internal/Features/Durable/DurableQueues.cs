@@ -1,6 +1,6 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -38,32 +38,29 @@ internal sealed class DurableQueues
     public DurableQueues(QueueContext context)
     {
         _context = context;
-        V030Store = new(context);
         _notes = new(context);
         _addresses = new(context, _notes, new TemporaryAddressees(context));
         _former = new(context, _addresses);
         _receivers = new(context);
-        _forwarder = new(context, _addresses.IsV030, IsInboxUnconfirmed);
+        _forwarder = new(context, IsInboxUnconfirmed);
         _held = new(context, _forwarder, Describe);
         _inbox = new(context, _held, _receivers, Describe);
         _outbox = new(context, _addresses, _forwarder, _held, Describe);
-        V030Outbox v030Outbox = new(context, V030Store, _outbox, _forwarder);
-        _ = new V030Inbox(context, V030Store, _inbox);
-        _reports = new(context, _outbox, _forwarder, v030Outbox.WasHandled);
+        Migration = new(context, _outbox, _inbox);
+        _reports = new(context, _outbox, _forwarder, Migration.WasHandled);
         _loader = new(context, _outbox);
         _dispatcher = new(context, _outbox, _receivers, _held, Describe);
         _runner = new(context, _inbox, _receivers);
         _events = new(context, _outbox);
         PredecessorMessages predecessor = new(context, _inbox);
         _intake = new(context, _held, _inbox, predecessor, _outbox, _dispatcher, context.IsBlocked);
-        _copies = new(context, _forwarder, _dispatcher, v030Outbox.IsWriting);
+        _copies = new(context, _forwarder, _dispatcher);
         InboxCommands incoming = new(context, _inbox, _held);
         BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
         _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher, _former, _events.Reports);
         _events.Changed += _monitor.PublishSoon;
         _addresses.Temporary.Changed += _monitor.PublishSoon;
         _receivers.BlocksChanged += _monitor.PublishSoon;
-        v030Outbox.Written += _copies.Review;
         context.Looped += OnLooped;
         context.Journal.Failed += OnCommitFailed;
         _notes.Failed += _monitor.OnCommitFailed;
@@ -72,7 +69,7 @@ internal sealed class DurableQueues
             Addresses = _addresses, Notes = _notes, Former = _former, Enqueuer = new(context, _outbox, _events.Planner), Events = _events,
             FanOuts = new(context, _addresses, _outbox),
             Reports = _reports, Outgoing = new(context, _outbox, _reports), Incoming = incoming, Predecessor = predecessor, Monitor = _monitor,
-            Receipts = _inbox.Receipts, V030Store = V030Store, V030Outbox = v030Outbox, Forwarder = _forwarder,
+            Receipts = _inbox.Receipts, Migration = Migration, Forwarder = _forwarder,
         };
     }
 
@@ -80,7 +77,7 @@ internal sealed class DurableQueues
 
     public QueueCommandHandler Commands { get; }
 
-    public QueueStore V030Store { get; }
+    public QueueDocumentMigration Migration { get; }
 
     public bool IsCommitting => _context.Journal.IsCommitting || _notes.IsCommitting;
 
@@ -89,7 +86,7 @@ internal sealed class DurableQueues
 
     /// <summary>Starts delivery with the results of the <see cref="QueueLoader"/>. Without a key, the rows are not touched.</summary>
     /// <exception cref="IOException">A later page of the rows cannot be read.</exception>
-    public void Start(StoredNotes notes, IReadOnlyList<QueueRow> rows, QueueDocumentProtocol.Snapshot[]? v030Messages)
+    public void Start(StoredNotes notes, IReadOnlyList<QueueRow> rows)
     {
         _addresses.Restore(notes.Addresses);
         _context.Blocked = [.. notes.Blocked];
@@ -106,12 +103,13 @@ internal sealed class DurableQueues
         new ArchivedOutcomes(_context, _outbox.Table, _monitor.PublishSoon).Start();
         _loader.Start();
         _inbox.Start();
-        V030Store.Start(v030Messages);
         _former.Start();
         _events.Start();
         DropBlocked();
         OnMembers();
         _monitor.Publish();
+        if (_context.Documents is { QueueChanges: > 0 })
+            Migration.OnDocumentsChanged();
     }
 
     public void OnMembers()
@@ -136,8 +134,8 @@ internal sealed class DurableQueues
         DocumentFacts? now = _context.Documents;
         if (now?.Blocked != before?.Blocked || now?.IsLoaded != before?.IsLoaded)
             DropBlocked();
-        if (now?.Visitors != before?.Visitors)
-            OnMembers();
+        if (now?.QueueChanges != before?.QueueChanges)
+            Migration.OnDocumentsChanged();
         if (before is { AwaitsKeys: true } && now is { AwaitsKeys: false })
             ApplyRoster();
     }
@@ -201,7 +199,6 @@ internal sealed class DurableQueues
         if (_context.Actor.Documents.Facts is not { } facts || facts.Network != _context.Network)
             return;
         _context.Documents = facts;
-        _context.Memory.SetVisitors(facts.Visitors);
         if (facts.IsLoaded)
             _context.Blocked = [.. facts.Blocked];
     }

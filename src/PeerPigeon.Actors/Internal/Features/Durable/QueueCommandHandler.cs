@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Migrations;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -36,9 +36,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     public required QueueMonitor Monitor { get; init; }
 
-    public required QueueStore V030Store { get; init; }
-
-    public required V030Outbox V030Outbox { get; init; }
+    public required QueueDocumentMigration Migration { get; init; }
 
     private bool CanSend => context.Mesh.Ports.Key is not null && context.Mesh.HasState;
 
@@ -124,20 +122,22 @@ internal sealed class QueueCommandHandler(QueueContext context)
         int index = refused.BatchIndex ?? 0;
         if (refused.Code == MeshErrors.NotFound && MessageIdOf(command) is { } text && DurableId.Parse(text) is { } id)
         {
-            V030Outbox.LookUp(id, Repeat);
+            Migration.LookUp(id, Repeat);
             return true;
         }
 
         Enqueue? request = command is EnqueueBatch batch ? batch.Messages[index] : command as Enqueue;
         if (refused.Code != MeshErrors.UnknownPeer || context.Managed is not null || request?.To.MemberId is not { } member)
             return false;
-        V030Store.Ask(new QueueDocumentProtocol.FindWriter(member), answer =>
+        context.ReadDocuments(bucket => bucket.Writes.FindPublicKey(member), OnKey, _ => Repeat());
+        return true;
+
+        void OnKey(string? key)
         {
-            if (answer is string key)
+            if (key is not null)
                 Addresses.AddWriter(member, key);
             Repeat();
-        });
-        return true;
+        }
 
         void Repeat()
         {

@@ -23,7 +23,6 @@ internal sealed class QueueContext
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
 
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
-    private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private readonly long _createdOn;      // milliseconds since 1970
     private readonly MonotonicTime _createdAt;
     private int _suppressed;
@@ -144,6 +143,16 @@ internal sealed class QueueContext
     /// <param name="inQueue">How many of them are in its queue.</param>
     public bool HasWindowRoom(int total, int inQueue) => total < Settings.QueueWindow || inQueue < Math.Min(MinQueueWindow, Settings.QueueWindow);
 
+    /// <summary>Reads the default bucket on the storage actor, and calls back on this one, with the result or with the error.</summary>
+    public void ReadDocuments<T>(Func<BucketStore, T> read, Action<T> then, Action<string> failed)
+    {
+        DocumentRead request = new(Network, bucket => Reply(then, read(bucket)), error => Reply(failed, error.Message));
+        Actor.Storage.Tell(request, ActorRefs.NoSender);
+
+        void Reply<TResult>(Action<TResult> callback, TResult result) =>
+            Actor.Self.Tell(new ActorClock.Due(Clock.UnlessStopped(() => callback(result))), ActorRefs.NoSender);
+    }
+
     /// <summary>Calls back once the members that are present have had the time to send their cancellations and receipts.</summary>
     public void WhenSettled(Action then) => Clock.Once(then, IsCatchingUp ? CatchUpPoll : SettleTime, IsCatchingUp ? () => WhenSettled(then) : then);
 
@@ -231,13 +240,6 @@ internal sealed class QueueContext
     public IEnumerable<PeerId> PredecessorsOf(PeerId member) => Managed?.Roster is { HasRevocations: true } roster && roster.Find(member) is { } entry
         ? roster.Former.Named(entry.Name).Select(former => former.Id).Where(id => SuccessorOf(id) == member)
         : [];
-
-    /// <summary>Warns once if a member that has been given a message with a time limit is too old to enforce it.</summary>
-    public void CheckTimeLimits(PeerId member)
-    {
-        if (Members.IsV040(member) && _warnedOfTimeLimit.Add(member))
-            MeshLog.TimeLimitIgnored.To(Log, View.LabelOf(member));
-    }
 
     /// <summary>Logs a message of a blocked or discarded sender. If that sender is gone, nothing else reports the loss.</summary>
     public void WarnOfErasure(ItemKey key) => Warn(

@@ -1,5 +1,5 @@
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
-using static PeerPigeon.Actors.Compatibility.V030.QueueDocumentProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
@@ -41,18 +41,18 @@ internal sealed class QueueLoader(DurableQueues queues, Action<string?> then)
         void OnCounted(OtherNetworkQueues others)
         {
             _context.Queue.OtherNetworks = others;
-            if (notes.HasV030Messages)
-                AskDocuments(new ListAll(), answer => Start(notes, rows, (Snapshot[])answer!));
+            if (notes.HasQueueDocuments)
+                _context.ReadDocuments(QueueDocuments.List, documents => Start(notes, rows, documents), OnUnreadable);
             else
-                Start(notes, rows, v030Messages: null);
+                Start(notes, rows, documents: []);
         }
     }
 
-    private void Start(StoredNotes notes, IReadOnlyList<QueueRow> rows, Snapshot[]? v030Messages)
+    private void Start(StoredNotes notes, IReadOnlyList<QueueRow> rows, QueueDocument[] documents)
     {
         try
         {
-            queues.Start(notes, rows, v030Messages);
+            queues.Start(notes, rows);
         }
         catch (IOException error)
         {
@@ -60,18 +60,9 @@ internal sealed class QueueLoader(DurableQueues queues, Action<string?> then)
             return;
         }
 
-        // The outbox has requested the content of the messages that it adopts.
-        if (v030Messages is not null)
-            AskDocuments(new AwaitReads(), _ => then(null));
-        else
-            then(null);
+        // A message that cannot be read at the moment must not stop the others, so the migration retries it by itself.
+        queues.Migration.Convert(_context.Mesh.Ports.Key is null ? [] : documents, _ => then(null));
     }
 
-    private void AskDocuments(IOperation operation, Action<object?> onAnswer) => queues.V030Store.Ask(operation, answer =>
-    {
-        if (answer is MeshProtocol.Refused refused)
-            then($"some are stored as documents, for version 0.3.0, and {refused.Message}");
-        else
-            onAnswer(answer);
-    });
+    private void OnUnreadable(string error) => then($"some are stored as documents, and {error}");
 }

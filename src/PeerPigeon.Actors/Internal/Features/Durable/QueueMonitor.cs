@@ -41,7 +41,7 @@ internal sealed class QueueMonitor
         context.Journal.Committed += PublishSoon;
         context.Members.Changed += () =>
         {
-            if (held.FindSuccessors().Any() || _stalls.HasWaiting)
+            if (_stalls.HasWaiting)
                 PublishSoon();
         };
     }

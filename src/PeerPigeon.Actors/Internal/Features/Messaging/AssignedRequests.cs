@@ -83,7 +83,7 @@ internal sealed class AssignedRequests(NetworkContext network, MemberQueue membe
             _sent.Add(request.Id, request);
             request.IsSent = true;
             request.SentTo = request.SentTo.Push(process);
-            return new(request.Id, request.Deadline - network.Now, member.Readable(request.Call.Payload));
+            return new(request.Id, request.Deadline - network.Now, request.Call.Payload);
         }
 
         return null;

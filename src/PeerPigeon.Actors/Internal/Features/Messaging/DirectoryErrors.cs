@@ -27,8 +27,6 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
             return new(MeshErrors.AmbiguousName, $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; {remedy}");
         }
 
-        if (ServiceNames.IsBuiltIn(topic) && matching.Length > 0)
-            return new(MeshErrors.NoHandler, $"the {to} runs version 0.4.0 or an earlier one, which does not answer this request; upgrade it");
         topic = ServiceNames.IsBuiltIn(topic) ? null : topic;
         if (topic is not null && directory.AnnouncedHandlersOf(topic).Where(member => member.IsPresent && member.Matches(to))
             .Select(member => network.Access?.Deny(member.Id, Permission.Serve, ServiceNames.SubjectOf(topic))).FirstOrDefault() is { } denied)

@@ -225,14 +225,12 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
     {
-        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member) && CanRead(member));
+        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member));
 
         // A member that does not respond would probably lose the message, so it is used only if all others are the same.
         bool hasHealthy = Array.Exists(willing, member => member.IsHealthy);
         return willing.Where(member => member.IsHealthy == hasHealthy && HasRoom(member))
             .MinBy(member => (WindowOf(member).Count, member.Offers.LastIdOf(group), network.TieBreaker(member.Id)));
-
-        bool CanRead(MemberQueue member) => !passesOn || member.ReadsProofs;
 
         bool HasRoom(MemberQueue member) => network.IsLeaving || passesOn || WindowOf(member).HasRoom;
     }

@@ -36,7 +36,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     // The greeting comes first, and the client's name is set after this object has been created.
     private bool AwaitsConfirmation => _awaitedVersion is not null && (!session.IsConfirmed || _journal is not null);
 
-    private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
+    private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal ?? 0);
 
     /// <summary>Queues the result that a handler or subscription reported from its own thread.</summary>
     public void OnHandled(Handled handled)

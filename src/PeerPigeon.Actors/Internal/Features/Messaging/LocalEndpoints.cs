@@ -28,7 +28,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     public bool IsDraining => _snapshot?.IsDraining == true;
 
-    public LocalSubscriptions Subscriptions => field ??= new(network, directory, this);
+    public LocalSubscriptions Subscriptions => field ??= new(network, this);
 
     /// <summary>The endpoints of all networks, as of the latest profile.</summary>
     public EndpointRegistry.Snapshot Snapshot => _snapshot ?? view.Endpoints.Current;
@@ -43,7 +43,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
-    public Tunnel Accept(ServerSession session, long id, string service, bool isV030) => _tunnels.Accept(session, id, service, isV030);
+    public Tunnel Accept(ServerSession session, long id, string service) => _tunnels.Accept(session, id, service);
 
     public void Refresh(bool mustAnnounce)
     {
@@ -109,7 +109,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
         directory.LearnSubscribers(unread.Payload.Topic);
         return Array.Exists(
             directory.MembersOfGroup(unread.Group, unread.Payload.Topic),
-            member => member is { IsHealthy: true, ReadsProofs: true } && member.Id != network.Self);
+            member => member.IsHealthy && member.Id != network.Self);
     }
 
     // In a large network, only members with a profile are known to all others.

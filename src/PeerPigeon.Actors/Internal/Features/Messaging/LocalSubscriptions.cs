@@ -6,8 +6,8 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A member whose publications arrive here.</summary>
 /// <param name="Name">The name that it claims.</param>
-/// <param name="Journal">The id of its sequence numbers. Version 0.3.0 has none, and knows no groups.</param>
-internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal)
+/// <param name="Journal">The id of its sequence numbers.</param>
+internal sealed record RemotePublisher(PeerId Id, string? Name, long Journal)
 {
     public string Label => MemberLabel.Of(Id, Name);
 }
@@ -16,15 +16,13 @@ internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal)
 internal sealed class LocalSubscriptions
 {
     private readonly NetworkContext _network;
-    private readonly ServiceDirectory _directory;
     private readonly LocalEndpoints _endpoints;
     private readonly TopicCache<Subscription[][]> _twins;     // subscriptions that share their version and their positions
     private readonly TopicCache<Subscription[]> _grouped;
 
-    public LocalSubscriptions(NetworkContext network, ServiceDirectory directory, LocalEndpoints endpoints)
+    public LocalSubscriptions(NetworkContext network, LocalEndpoints endpoints)
     {
         _network = network;
-        _directory = directory;
         _endpoints = endpoints;
         _twins = new(topic => [.. Match(topic).Where(one => !one.SharesWork).GroupBy(one => one.Positions, (_, twins) => twins.ToArray())]);
         _grouped = new(topic => [.. Match(topic).Where(one => one.SharesWork)]);
@@ -67,14 +65,6 @@ internal sealed class LocalSubscriptions
                     subscription.Add(delivery);
             }
         }
-
-        if (from.Journal is not null)
-            return;
-        foreach (Subscription subscription in Elected(message.Payload.Topic, from))
-        {
-            if (subscription.Version > message.After && subscription.Version <= message.Version && subscription.StartedAt <= publishedAt)
-                subscription.Add(delivery);
-        }
     }
 
     /// <param name="sentAt">When it was sent.</param>
@@ -107,8 +97,7 @@ internal sealed class LocalSubscriptions
         TimedCount lost = new(sentAt - oldest, sentAt - newest, skipped.Count);
         IEnumerable<Subscription> affected = skipped.Topic.Length == 0 ? All : _twins[skipped.Topic]
             .Where(twins => TryAdvance(twins[0], from, (after, version), lost))
-            .SelectMany(twins => twins)
-            .Concat(from.Journal is null ? Elected(skipped.Topic, from) : []);
+            .SelectMany(twins => twins);
         foreach (Subscription subscription in affected)
             ReportMissed(subscription, lost.Since(subscription.StartedAt ?? sentAt), from);
     }
@@ -125,7 +114,7 @@ internal sealed class LocalSubscriptions
     {
         foreach (var twins in listed.Zip(positions.Entries).GroupBy(entry => entry.First.Positions))
         {
-            PublisherPositions.Position own = twins.Key.Of(from.Id, from.Journal ?? 0);
+            PublisherPositions.Position own = twins.Key.Of(from.Id, from.Journal);
             long sequence = twins.First().Second.Sequence;
             long gap = sequence - own.Sequence;
 
@@ -143,21 +132,11 @@ internal sealed class LocalSubscriptions
     {
         if (subscription.Version <= scope.After || subscription.Version > scope.Version)
             return false;
-        if (from.Journal is { } journal)
-        {
-            PublisherPositions.Position own = subscription.Positions.Of(from.Id, journal);
-            own.Sequence += publications.Count;
-            own.Until = own.Until > publications.Last ? own.Until : publications.Last;
-        }
-
+        PublisherPositions.Position own = subscription.Positions.Of(from.Id, from.Journal);
+        own.Sequence += publications.Count;
+        own.Until = own.Until > publications.Last ? own.Until : publications.Last;
         return true;
     }
-
-    // Version 0.3.0 sends a copy to every member of a group, so the members agree on one that takes that publisher's messages.
-    private IEnumerable<Subscription> Elected(string topic, RemotePublisher from) => _grouped[topic]
-        .GroupBy(one => one.Options.Group!, Topics.Comparer)
-        .Where(group => _directory.Elect(group.Key!, topic, from.Id) == _network.Self)
-        .Select(group => group.MinBy(one => one.Load)!);
 
     private IEnumerable<Subscription> Match(string topic) => _endpoints.Match(topic).OfType<Subscription>();
 

@@ -21,7 +21,7 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
     // A leaf, or a member with a partial view, may not list this peer, and would hand its messages back to nobody.
     private bool OwesGoodbye => network.IsLeaving && !_hasSaidGoodbye && MayHandBack;
 
-    private bool MayHandBack => AwaitsReceipts && member.ReadsProofs && member.Id != network.Self;
+    private bool MayHandBack => AwaitsReceipts && member.Id != network.Self;
 
     /// <summary>The last message of a group that the member was given, so that idle members take turns.</summary>
     public long LastIdOf(string group) => _lastIds.GetValueOrDefault(group);
@@ -87,7 +87,7 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
     {
         for (; _unsigned.TryPeek(out long id); _unsigned.Dequeue())
         {
-            if (member.ReadsProofs && _sent.TryGetValue(id, out GroupOffer? offer))
+            if (_sent.TryGetValue(id, out GroupOffer? offer))
                 return network.IsLeaving || network.IsDue(offer.SentAt + ProofDelay) ? offer : null;
         }
 

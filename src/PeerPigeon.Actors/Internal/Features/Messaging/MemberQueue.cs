@@ -26,12 +26,6 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public string Label => MemberLabel.Of(id, Profile.Name);
 
-    /// <summary>Whether it has <see cref="Capabilities.Messaging2"/>.</summary>
-    public bool HasMessaging2 { get; set; }
-
-    /// <summary>Whether it reads <see cref="GroupProofs"/>.</summary>
-    public bool ReadsProofs { get; set; }
-
     public AssignedRequests Requests => field ??= new(network, this);
 
     public MemberOffers Offers => field ??= new(network, this);
@@ -128,9 +122,6 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             Withdrawn = [.. Withdrawn.Concat(gone.Select(pattern => (pattern, network.Now))).TakeLast(MaxWithdrawn)];
     }
 
-    /// <summary>The payload without the fields that the member's version cannot read.</summary>
-    public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);
-
     public void Publish(Publication publication, long after, bool isReplay)
     {
         Backlog.Add(publication, after, isReplay, IsOnlyMonitoring(publication.Payload.Topic), PacesPublishers);
@@ -189,7 +180,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     {
         Backlog.OnPreviousWritten(segment);
         _ownProfile.OnPreviousWritten(segment);
-        if (HasMessaging2 && TakePreamble() is { } preamble)
+        if (TakePreamble() is { } preamble)
             return preamble;
         if (Requests.TakeCancellation() is { } cancellation)
             return cancellation;

@@ -10,12 +10,12 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <summary>Implements <c>WaitUntilKnownAsync</c>: sends this peer's profile to the selected members, and waits for their acknowledgements.</summary>
 internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirectory directory)
 {
-    // How long the announcement gets to reach the members that cannot confirm: those of version 0.3.0, and those outside a partial view.
+    // How long the announcement gets to reach the members outside a partial view, which cannot confirm.
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromSeconds(2);
 
     private readonly List<Wait> _waiting = [];
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _unlisted = [];        // members that only publish have no profile
-    private bool _hasWarnedOfV030, _hasWarnedOfView;
+    private bool _hasWarnedOfView;
 
     public void Start(ConfirmProfile call)
     {
@@ -58,7 +58,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
             .. directory.Facts.Where(member => member.Id != network.Self && member.Capabilities.Contains(Capabilities.Messaging)
                 && call.Members.Matches(member.Id, member.Profile)),
         ];
-        MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version, startedAt))];
+        MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version))];
         // Many members on slow lines take long, so the timeout starts again with each confirmation.
         if (selected.Length - unconfirmed.Length > waiting.Confirmed)
         {
@@ -70,7 +70,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         bool knowsAll = isComplete && (!directory.IsPartial || network.IsDue(startedAt + AnnouncementTime));
         bool isMemberUnknown = call.Members.IsSingle && selected.Length == 0 && isComplete;
         if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : knowsAll))
-            Complete(call, selected);
+            Complete(call);
         else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
             call.Result.TrySetResult(true);
         else if (network.IsStranded)
@@ -84,16 +84,8 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         return call.Result.Task.IsCompleted;
     }
 
-    private void Complete(ConfirmProfile call, MemberFact[] selected)
+    private void Complete(ConfirmProfile call)
     {
-        if (!call.IsInternal && !_hasWarnedOfV030
-            && Array.FindAll(selected, one => !one.Capabilities.Contains(Capabilities.Messaging2)) is [var old, ..])
-        {
-            _hasWarnedOfV030 = true;
-            MeshLog.SubscriptionsUnconfirmed.To(
-                network.Context.Log, $"{MemberLabel.Of(old.Id, old.Profile?.Name)} runs version 0.3.0, which cannot confirm; upgrade it");
-        }
-
         bool mayWarnOfView = !call.IsInternal && !_hasWarnedOfView;
         if (mayWarnOfView && directory.IsPartial && call.Members.ToSelector(topic: null) == MemberSelector.All)
         {
@@ -111,13 +103,11 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         $"{members.Length} of the members did not confirm within {timeout.TotalSeconds:0.#} s: "
         + $"{string.Join(", ", members.Take(16).Select(member => MemberLabel.Of(member.Id, member.Profile?.Name)))}; try again, or select fewer");
 
-    private bool IsConfirmed(MemberFact member, long version, MonotonicTime startedAt)
+    private bool IsConfirmed(MemberFact member, long version)
     {
-        if (!member.Capabilities.Contains(Capabilities.Messaging2))
-            return network.IsDue(startedAt + AnnouncementTime);
         if (directory.Find(member.Id) is not { IsPresent: true } queue && !_unlisted.TryGetValue(member.Id, out queue))
         {
-            queue = new(network, member.Id.ToLowerCase(), new MemberProfile(Run: 0, Version: 0)) { HasMessaging2 = true };
+            queue = new(network, member.Id.ToLowerCase(), new MemberProfile(Run: 0, Version: 0));
             _unlisted[member.Id] = queue;
         }
 

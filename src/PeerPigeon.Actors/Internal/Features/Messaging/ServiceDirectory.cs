@@ -128,14 +128,6 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     public bool HasGroup(string group) => Members.Any(member => member.IsInGroup(group));
 
-    /// <summary>The present member of a group that is closest to a publisher. All members with the same view choose the same one.</summary>
-    public PeerId Elect(string group, string topic, PeerId publisher)
-    {
-        LearnSubscribers(topic);
-        return MembersOfGroup(group, topic).Where(member => member.IsPresent)
-            .MinBy(member => (member.Id.GetHashCode() ^ publisher.GetHashCode(), (PeerIdentity)member.Id))?.Id ?? network.Self;
-    }
-
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
     /// <param name="topic">The topic, or null.</param>
     /// <param name="lacking">The members that have answered that they have no such handler.</param>
@@ -172,7 +164,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     public void UpdateSelf(MemberProfile profile)
     {
-        Set(network.Self, profile, incarnation: 0, hasMessaging2: true).ReadsProofs = true;
+        Set(network.Self, profile, incarnation: 0);
         Changed?.Invoke();
     }
 
@@ -191,7 +183,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         {
             _introduced[id] = (profile, network.Now + IntroductionTime);
             network.WakeAt(network.Now + IntroductionTime);
-            Set(id, profile, member?.Incarnation ?? 0, hasMessaging2: true);
+            Set(id, profile, member?.Incarnation ?? 0);
             Changed?.Invoke();
         }
     }
@@ -221,9 +213,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         {
             if (fact.Profile is not { } profile || network.Sessions.Transport.Managed?.Roster.IsMember(fact.Id) == false || !present.Add(fact.Id))
                 continue;
-            MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2));
+            MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation);
             member.IsSuspected = fact.IsSuspected;
-            member.ReadsProofs = fact.Features.ReadsGroupProofs;
         }
 
         foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
@@ -284,7 +275,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         _ => "this peer left the network before they were acknowledged",
     };
 
-    private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation, bool hasMessaging2)
+    private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation)
     {
         MemberQueue? member = Find(id);
         MemberQueue? displaced = member?.Displaced;
@@ -315,7 +306,6 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         }
 
         member.Displaced = displaced;
-        member.HasMessaging2 = hasMessaging2;
         member.Incarnation = incarnation;
         if (before is null || !member.IsPresent)
             SetPresent(member, isPresent: true);
@@ -384,13 +374,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
         member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
         (member, interest) => (interest.Pattern, (interest, member))))).Match(topic);
 
-    private MemberQueue[] HandlersOf(string topic) => ServiceNames.IsBuiltIn(topic) ? FindCurrentMembers() :
+    private MemberQueue[] HandlersOf(string topic) => ServiceNames.IsBuiltIn(topic) ? [.. Members] :
         Permitted(AnnouncedHandlersOf(topic), static member => member, Permission.Serve, ServiceNames.SubjectOf(topic));
-
-    // A wildcard handler of an older member would take a built-in request for one of its application.
-    private MemberQueue[] FindCurrentMembers() => [.. Members.ExceptBy(
-        _facts.Where(fact => !fact.Features.AnswersBuiltInRequests).Select(fact => (PeerIdentity)fact.Id),
-        member => (PeerIdentity)member.Id)];
 
     private T[] Permitted<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>
         network.Access is null ? all : ApplyPolicy(all, memberOf, permission, topic);

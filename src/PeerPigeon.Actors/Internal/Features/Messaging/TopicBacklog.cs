@@ -87,11 +87,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     }
 
     /// <summary>The subscriptions above this profile version may have missed publications that this backlog never had.</summary>
-    public void ReportSequences(long after)
-    {
-        if (member.HasMessaging2)
-            _reportAfter = Math.Min(after, _reportAfter ?? after);
-    }
+    public void ReportSequences(long after) => _reportAfter = Math.Min(after, _reportAfter ?? after);
 
     public SessionMessage? Take()
     {
@@ -180,7 +176,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     /// <summary>
     /// Gives up the unacknowledged messages, because sending them in a new session could deliver them twice. The sequence numbers show the member
-    /// which of them it has missed. Version 0.3.0 has to count them all.
+    /// which of them it has missed.
     /// </summary>
     public void OnSessionLost()
     {
@@ -188,12 +184,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         Context.ReportDropped(member.Label, CountUnacknowledged(), "the session ended before they were acknowledged");
         if (!IsAcknowledged || _report is not null)
             ReportSequences(after: 0);
-        while (_unacknowledged.TryDequeue(out (Sent Message, long) lost))
-        {
-            if (!member.HasMessaging2)
-                AddSkipped(lost.Message.Scope, lost.Message.Publications);
-        }
-
+        _unacknowledged.Clear();
         _query = null;
         _report = null;
     }
@@ -231,7 +222,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         (TopicScope scope, TimedCount lost) = _skipped.GetAt(0);
         _skipped.RemoveAt(0);
         _writing = new(scope, lost, lost.First);
-        return new(scope.Topic, lost.Count) { Scope = member.HasMessaging2 ? (scope.After, scope.Version, now - lost.First, now - lost.Last) : null };
+        return new(scope.Topic, lost.Count) { Scope = (scope.After, scope.Version, now - lost.First, now - lost.Last) };
     }
 
     private SessionMessage.Publish? TakePublication(MonotonicTime now)
@@ -250,7 +241,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             publication.Release();
         Forget(entry);
         _writing = new(entry.Scope, new(publication.PublishedAt), entry.QueuedAt);
-        return new(entry.Scope.After, entry.Scope.Version, now - publication.PublishedAt, member.Readable(publication.Payload));
+        return new(entry.Scope.After, entry.Scope.Version, now - publication.PublishedAt, publication.Payload);
     }
 
     private void SkipOverdue(MonotonicTime now)
@@ -289,13 +280,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     {
         if (_skipped.Count >= MaxSkippedTopics && !_skipped.ContainsKey(scope))
         {
-            if (member.HasMessaging2)
-            {
-                _takenSinceUncounted ??= 0;
-                return;
-            }
-
-            scope = TopicScope.None;
+            _takenSinceUncounted ??= 0;
+            return;
         }
 
         _skipped[scope] = _skipped.TryGetValue(scope, out TimedCount earlier) ? earlier.Merge(lost) : lost;

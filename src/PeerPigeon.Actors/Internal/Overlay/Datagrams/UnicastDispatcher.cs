@@ -31,6 +31,13 @@ internal sealed class UnicastDispatcher(
     {
         GossipFrame frame = route.Frame;
         UnicastKind kind = Unicast.KindOf(frame.Content);
+        if (mesh.Outdated.Contains(frame.From))
+        {
+            mesh.Counters.Drop(DropReason.Forbidden);
+            route.Inbound.Release();
+            return;
+        }
+
         if (kind == UnicastKind.Session && mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
         {
             GossipFrame? unverified = signature.Status == FrameStanding.Verified ? null : frame;

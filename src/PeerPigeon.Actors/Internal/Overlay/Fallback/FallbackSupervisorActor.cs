@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Compatibility.Api;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Overlay.Fallback;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
@@ -75,8 +74,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             case NetworkProtocol.PeersCounted m: _facts.On(m, _clock.Now); Evaluate(); break;
             case LinkTable m: OnLinks(m); break;
             case NetworkProtocol.NetworkReset m: OnLinks(LinkTable.Empty with { Network = m.Network }); break;
-            case NetworkProtocol.PeerJoined m: OnLinks(_facts.LinksOf(m.Network).Apply(m)); break;
-            case NetworkProtocol.PeerGone m: OnLinks(_facts.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(m.Links); break;
+            case NetworkProtocol.PeerGone m: OnLinks(m.Links); break;
             case Check: OnCheck(); break;
             default: Unhandled(message); break;
         }

@@ -112,7 +112,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (LinkFor(utf8) is not { } link)
             return;
-        if (remote.Features.ReadsBinaryFrames && link.IsSealed)
+        if (remote.Features.IsNative && link.IsSealed)
             utf8 = PackedFrames.Pack(utf8, mesh.CompressesOn(link));
         if (!_datagrams.IsEmpty && _datagrams.Bytes + utf8.Length > mesh.Settings.Link.QueueBytes)
         {
@@ -257,7 +257,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         ReadOnlyMemory<byte> whole = flow.First.Bytes;
         ReadOnlyMemory<byte> frame = whole;
         int length = whole.Length - flow.Offset;
-        bool canFragment = flow == _datagrams && remote.Features.ReadsBinaryFrames && link.IsSealed;
+        bool canFragment = flow == _datagrams && remote.Features.IsNative && link.IsSealed;
         bool needsFragments = flow.Offset > 0 || length > ChunkBytes;
         if (canFragment && needsFragments)
         {

@@ -239,7 +239,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             MeshErrors.BadCommand, "this admin has no fixed hub token that an invitation could include; issue it without one");
     }
 
-    // A list is encoded as a withdrawal of the first statement. That statement is not an invitation, so version 0.4.0 ignores it.
+    // A list is encoded as a withdrawal of the first statement. That statement is not an invitation, so nothing is withdrawn.
     private void SetList(string list, IEnumerable<string> entries) => SignTogether([new(StatementKind.Withdraw)
     {
         Reference = network.Read(journal => journal.Graph.Nodes[0].Statement.Id), Text = string.Join('\n', entries.Distinct().Prepend(list)),

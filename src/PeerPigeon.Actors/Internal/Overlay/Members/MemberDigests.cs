@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// <summary>Sends digests of the member list to neighbours in the overlay, and answers theirs with the announcements that they lack.</summary>
 internal sealed class MemberDigests(
     MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Contradictions contradictions, LeaveNotices leaveNotices,
-    Random random, IActorClock clock)
+    IActorClock clock)
 {
     private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
@@ -18,7 +18,7 @@ internal sealed class MemberDigests(
     public void Send(MemberLink link)
     {
         MemberView view = members.View;
-        IEnumerable<KnownMember> known = link.IsQuiet ? view.Confirmed() : view.Digest(random);
+        IEnumerable<KnownMember> known = view.Confirmed();
         KnownMember[][] parts = [.. (own.Known is { } self ? known.Append(self) : known).Chunk(KnownMember.MaxCount).DefaultIfEmpty([])];
         foreach (KnownMember[] part in parts[..^1])
             link.Transfer.Send(new LinkControl.KnownMembers([.. part], []) { HasMore = true });
@@ -36,10 +36,8 @@ internal sealed class MemberDigests(
         TimeSpan wait = link.AnsweredAt + MinAnswerInterval - clock.Now;
         if (wait <= TimeSpan.Zero)
             Answer(link, digest);
-        else if (link.IsQuiet)
-            clock.Once(link, wait, () => Answer(link, digest));      // it waits for the answer, and does not ask again
         else
-            mesh.Counters.Drop(DropReason.MemberOverBudget);
+            clock.Once(link, wait, () => Answer(link, digest));      // it waits for the answer, and does not ask again
     }
 
     public void Forget(MemberLink closed) => clock.Cancel(closed);
@@ -53,7 +51,7 @@ internal sealed class MemberDigests(
         if (!isEarlyAnswer)
             link.AnsweredAt = now;
         ImmutableArray<KnownMember> listed = leaveNotices.Correct(link, digest.Known);
-        if (link.IsQuiet && view.HasManyDeparted(listed))
+        if (view.HasManyDeparted(listed))
             rollCalls.Schedule();
         else
             contradictions.Send(listed);
@@ -61,9 +59,9 @@ internal sealed class MemberDigests(
         ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now.ToCore());
         link.Transfer.Stop();
         link.Transfer.Send(own.LackedBy(digest) is { } announcement ? missing.Insert(0, announcement) : missing);
-        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, link.IsQuiet, now.ToCore()) : [];
+        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, now.ToCore()) : [];
         link.Transfer.Enqueue(
             directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now.ToCore()))).Select(member => member.Announcement.Id),
-            link.IsQuiet ? new LinkControl.MembersEnd(members.Directory == DirectoryState.Complete, members.Estimate) : null);
+            new LinkControl.MembersEnd(members.Directory == DirectoryState.Complete, members.Estimate));
     }
 }

@@ -50,9 +50,6 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
 
     public MonotonicTime OpenedAt { get; init; }
 
-    /// <summary>Whether the neighbour compares hashes instead of sending digests periodically.</summary>
-    public bool IsQuiet { get; } = entry.Capabilities?.Contains(Capabilities.Quiet) == true;
-
     public bool KeepsDirectory { get; } = entry.Capabilities?.Contains(Capabilities.Messaging) == true;
 
     public bool IsServer { get; } = entry.Capabilities?.Contains(Capabilities.Server) == true;

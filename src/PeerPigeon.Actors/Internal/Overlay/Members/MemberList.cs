@@ -190,9 +190,15 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
                 : member)]
             : members;
 
-    private MembersChanged Describe() => new(ProveServers(View.Members()), Estimate)
+    // Outdated members stay in the view, so that its hash equals that of a neighbour of version 0.7.0.
+    private MembersChanged Describe()
     {
-        Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Clock = clock,
-        HasUnlisted = HasUnlisted, Stopped = [.. _stopped.Where(_gone.Contains)],
-    };
+        ImmutableArray<MemberFact> all = View.Members();
+        ImmutableArray<MemberFact> outdated = all.RemoveAll(member => !member.IsOutdated);
+        return new(ProveServers(outdated.IsEmpty ? all : all.RemoveAll(member => member.IsOutdated)), Math.Max(Estimate - outdated.Length, 1))
+        {
+            Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Clock = clock,
+            HasUnlisted = HasUnlisted, Stopped = [.. _stopped.Where(_gone.Contains)], Outdated = outdated,
+        };
+    }
 }

@@ -185,8 +185,8 @@ internal sealed class MemberNotices(
             });
         }
 
-        if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
-            router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
+        if (verdict is not (MemberVerdict.Unproven or MemberVerdict.Older))
+            mesh.Outdated.Observe(announcement.Id, announcement.Notice.Capabilities, announcement.Notice.Agent);
 
         // Leaves join and leave independently, and congestion makes members late, so neither indicates a merge.
         bool hasArrived = isNew || verdict == MemberVerdict.Returned;

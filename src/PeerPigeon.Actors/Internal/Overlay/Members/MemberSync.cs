@@ -12,11 +12,11 @@ namespace PeerPigeon.Actors.Internal.Overlay.Members;
 /// </summary>
 /// <remarks>
 /// The first comparison waits for further links, and for the announcements of both ends. A newcomer's calls wait for the members, so it asks its
-/// first neighbour at once. A neighbour without <see cref="Capabilities.Quiet"/> gets a whole digest wherever another would get the hash.
+/// first neighbour at once.
 /// </remarks>
 internal sealed class MemberSync(
     MembersSettings settings, MemberList members, MemberLinks links, OwnPresence own, MemberDigests digests, DirectoryProgress progress,
-    LinkQueues queues, Random random, IActorClock clock)
+    LinkQueues queues, IActorClock clock)
 {
     private const int MaxFetchAttempts = 3;
 
@@ -24,7 +24,7 @@ internal sealed class MemberSync(
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(15), MaxInterval = TimeSpan.FromHours(1);
 
-    // What a newcomer sends to ask for its neighbour's hash. Earlier versions take it for the hash of an empty list, which it is.
+    // What a newcomer sends to ask for its neighbour's hash.
     private static readonly LinkControl.MembersHash EmptyHash = new(Directory: 0, All: 0, IsComplete: false, IsReply: false);
 
     private readonly List<MemberLink> _new = [];
@@ -41,7 +41,7 @@ internal sealed class MemberSync(
         clock.Once("gathered", settings.Gather, CompareWithNew);
         OnChanged();
         bool isNewcomer = links.Count == 1 && members.View.Count == 0 && own.IsProven;
-        if (!isNewcomer || !link.IsQuiet)
+        if (!isNewcomer)
             return;
         link.IsAskedEarly = true;
         link.Transfer.Send(EmptyHash);
@@ -107,7 +107,7 @@ internal sealed class MemberSync(
 
         // Fetched announcements were never flooded here, so the other neighbours may lack them too.
         if (members.View.Version != _versionBeforeFetch && !queues.IsCongested)
-            SendHash(links.With(LinkRole.Peer).Where(other => other != link && other.IsQuiet));
+            SendHash(links.With(LinkRole.Peer).Where(other => other != link));
         FetchNext();
     }
 
@@ -176,8 +176,7 @@ internal sealed class MemberSync(
 
     private void CompareWithNew()
     {
-        SendHash(_new.Where(link => link.IsQuiet));
-        _new.FindAll(link => !link.IsQuiet).ForEach(digests.Send);
+        SendHash(_new);
         _new.Clear();
     }
 
@@ -204,9 +203,7 @@ internal sealed class MemberSync(
             return;
         }
 
-        SendHash(peers.Where(link => link.IsQuiet));
-        if (Array.FindAll(peers, link => !link.IsQuiet) is { Length: > 0 } others)
-            digests.Send(others[random.Next(others.Length)]);
+        SendHash(peers);
         Schedule(_comparedAt + _interval);
         _interval = Handshakes.Backoff(_interval, doublings: 2, MaxInterval);
     }

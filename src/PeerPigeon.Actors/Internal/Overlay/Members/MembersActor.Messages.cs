@@ -68,6 +68,9 @@ public static partial class MembersProtocol
     /// density.</param>
     public sealed record MembersChanged(ImmutableArray<MemberFact> Members, int Estimate) : IDeadLetterSuppression
     {
+        /// <summary>The members of an earlier release, which are refused and not among the others.</summary>
+        internal ImmutableArray<MemberFact> Outdated { get; init; } = [];
+
         /// <summary>The network.</summary>
         public NetworkName Network { get; init; }
 

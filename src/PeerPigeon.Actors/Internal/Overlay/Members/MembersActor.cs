@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using PeerPigeon.Actors.Compatibility.Api;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
@@ -87,8 +86,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _progress = new(_members, _neighbours, _clock);
         Contradictions contradictions = new(_members, _queues, random, router, _clock);
         _leaveNotices = new(mesh.Settings, _members, _neighbours, _queues, _clock);
-        _digests = new(mesh, _members, _own, _rollCalls, contradictions, _leaveNotices, random, _clock);
-        _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, random, _clock);
+        _digests = new(mesh, _members, _own, _rollCalls, contradictions, _leaveNotices, _clock);
+        _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, _clock);
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
@@ -111,7 +110,6 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case NetworkRouterProtocol.Heard m: _notices.Receive(m); break;
             case Told m: OnControl(m); break;
             case LinkTable m: OnLinks(m, _links); break;
-            case LinkUp or LinkDown: OnLinks(_links.Apply(message), _links); break;
             case Resume: OnLinks(_links, LinkTable.Empty); break;
             case Doubt m: OnUnresponsive(m.Peer); break;
             case LeftHub m: OnLeftHub(m.Peer); break;

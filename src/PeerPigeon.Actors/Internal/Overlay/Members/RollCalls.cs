@@ -49,7 +49,7 @@ internal sealed class RollCalls(
             return;
         foreach (MemberEntry member in members.View.Entries)
         {
-            if (member.AnnouncedAt < now.ToCore() - Overtaking && member.Announcement.Notice.Capabilities.Contains(Capabilities.Quiet))
+            if (member.AnnouncedAt < now.ToCore() - Overtaking)
                 member.LimitLease((now + (within > period ? within : period) + Delay).ToCore());
         }
 

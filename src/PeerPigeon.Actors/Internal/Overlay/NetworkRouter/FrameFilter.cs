@@ -61,7 +61,7 @@ internal sealed class FrameFilter(RouterContext context, Broadcasts broadcasts, 
     /// <summary>Releases the signature budget of a peer that has no link any more.</summary>
     public void Forget(PeerId peer) => _checks.Forget(peer);
 
-    // Floods of documents exist for older members, and would reach members that may not read them.
+    // A flood of documents, which version 0.7.0 can send, would reach members that may not read them.
     private static bool IsAmongMembers(GossipFrame frame, Roster roster)
     {
         if (!frame.IsSigned || frame.Subtype == Subtypes.Document)
@@ -83,7 +83,7 @@ internal sealed class FrameFilter(RouterContext context, Broadcasts broadcasts, 
         GossipFrame frame = route.Frame;
         SignatureCheck signature = new(frame, context.Mesh.Ports.Verifier);
 
-        // Only in the neighbour's own spelling: version 0.2.0 forwards frames that name it in another one.
+        // Only in the neighbour's own spelling, because another one is not the id that the link has proven.
         if (link is { IsSealed: true } && frame.From == route.Via && EndsHere(frame))
             signature.Trust();
         return signature;

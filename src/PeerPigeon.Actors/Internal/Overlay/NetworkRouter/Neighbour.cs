@@ -55,9 +55,6 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     /// <summary>Whether the neighbour signs its frames.</summary>
     public bool Signs { get; private set; }
 
-    /// <summary>Whether the neighbour supports one signature for several frames.</summary>
-    public bool SharesSignatures { get; private set; }
-
     /// <summary>Whether the neighbour can decrypt messages encrypted for it.</summary>
     public bool OpensMessages { get; private set; }
 
@@ -114,7 +111,6 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
         Features = PeerFeatures.Of(capabilities);
         AcksHops = capabilities.Contains(Capabilities.Routing);
         Signs = capabilities.Contains(Capabilities.Signatures);
-        SharesSignatures = capabilities.Contains(Capabilities.SharedSignatures);
         OpensMessages = capabilities.Contains(Capabilities.Hpke);
     }
 
@@ -144,7 +140,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
         if (capability is null || ReferenceEquals(capability, _cachedCapability))
             return capability is null || _cachedSupport;
         _cachedCapability = capability;
-        _cachedSupport = _capabilities.Contains(capability) || Features.Includes(capability);
+        _cachedSupport = _capabilities.Contains(capability);
         return _cachedSupport;
     }
 

@@ -26,10 +26,6 @@ internal sealed class Neighbours
     /// <summary>The slots of the neighbours that support lazy gossip.</summary>
     public LinkSet Slots { get; private set; }
 
-    /// <summary>Whether every native neighbour supports shared signatures. Legacy neighbours do not verify signatures.</summary>
-    public bool AllShareSignatures(MonotonicTime now) =>
-        !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < HelloTimeout));
-
     public Neighbour? Find(PeerId peer) => _byPeer.GetValueOrDefault(peer);
 
     /// <summary>The neighbour in a slot, or null if the slot is free or <see cref="LinkSet.None"/>.</summary>

@@ -37,9 +37,6 @@ public sealed class NetworkMemory
     /// <summary>The sequence number of the last broadcast sent here; null before the first.</summary>
     internal long? Sequence { get; set; }
 
-    /// <summary>Until this time, the network may have a member that does not support shared signatures.</summary>
-    internal MonotonicTime SignsSeparatelyUntil { get; set; }
-
     /// <summary>The encryption keys of legacy neighbours.</summary>
     internal RecipientKeys LegacyKeys { get; } = new();
 

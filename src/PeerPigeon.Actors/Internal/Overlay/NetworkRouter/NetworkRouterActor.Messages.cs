@@ -122,9 +122,6 @@ public static partial class NetworkRouterProtocol
     /// <param name="GlobalRouter">The actor that receives the publications.</param>
     public sealed record Escalate(IActorRef GlobalRouter) : ICommand;
 
-    /// <summary>A member does not support shared signatures, so each broadcast is signed separately until the given time.</summary>
-    internal sealed record SignSeparately(MonotonicTime Until) : ICommand;
-
     /// <summary>Home is the active network again. Only the fallback supervisor decides this.</summary>
     public sealed record ReturnHome : ICommand;
 

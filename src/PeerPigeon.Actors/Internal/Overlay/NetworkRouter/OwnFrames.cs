@@ -8,13 +8,11 @@ namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 /// <summary>
 /// Creates this peer's frames in one network: stamps them, signs them if the peer has a key, and records them as seen in case they come back.
 /// </summary>
-internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMemory memory, Neighbours neighbours, Random random, IActorClock clock)
+internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMemory memory, Random random, IActorClock clock)
 {
     public NetworkName Network => network;
 
-    /// <summary>Whether this peer has a key, and every peer known to verify signatures supports shared ones.</summary>
-    public bool MayShareSignature =>
-        mesh.Ports.Key is not null && clock.Now >= memory.SignsSeparatelyUntil && neighbours.AllShareSignatures(clock.Now);
+    public bool MayShareSignature => mesh.Ports.Key is not null;
 
     /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />

@@ -31,7 +31,7 @@ internal sealed class RouterContext
         Random = mesh.Ports.NewRandom();
         Memory = memory ?? new(mesh.Settings.Router, clock.Now);
         Members = new(() => _handlers.GetValueOrDefault(Subtypes.Member));
-        Frames = new(mesh, network, Memory, Neighbours, Random, clock);
+        Frames = new(mesh, network, Memory, Random, clock);
         Zone = new(mesh.Self, mesh.Sending.Queues, clock);
         Routes = new(mesh, Neighbours, Zone, clock);
         Backpressure = new(mesh.Settings, Neighbours, clock, LogThrottled);

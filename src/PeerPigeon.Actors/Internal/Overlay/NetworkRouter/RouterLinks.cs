@@ -1,5 +1,4 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Compatibility.Api;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
@@ -23,7 +22,6 @@ internal sealed class RouterLinks(RouterContext context, FrameFilter filter, Bro
         {
             case TakeNotice m: OnNotice(m); break;
             case LinkTable m: OnTable(m); break;
-            case AttachLink or DetachLink or MarkOurs: OnTable(_table.Apply(message)); break;
             case LinkCongested m: context.Backpressure.OnCongested(m.Peer); break;
             case LinkClear m: context.Backpressure.OnClear(m.Peer); break;
             case ScoringProtocol.Silence m: _neighbours.Find(m.Peer)?.IsGraylisted = m.IsSilenced; break;

@@ -80,7 +80,7 @@ internal sealed class HubSignals(
         {
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
                 _paths.Learn(found.PeerId, path);
-                if (!found.IsHub)
+                if (!found.IsHub && !mesh.RefusesAsOutdated(found.PeerId, found.Capabilities, found.Agent))
                     Introduce(found.PeerId, found.Capabilities);
                 break;
             case SignalKind.Announce when message.From is { } announced:
@@ -171,13 +171,14 @@ internal sealed class HubSignals(
         peers.Introduce(peer, capabilities, topology.IsKnown);
         if (topology.IsOfferUndeliverable(peer))
             peers.Find(peer)?.Actor.Tell(new RemotePeerProtocol.AbandonHandshake(LinkReasons.OfferedTooEarly));
-        bool canLink = mesh.LinkFor(capabilities) is not null && Roster?.MayLink(peer, capabilities) != false;
+        bool canLink = !PeerFeatures.IsOutdated(capabilities) && mesh.LinkFor(capabilities) is not null
+            && Roster?.MayLink(peer, capabilities) != false;
         topology.Discovered(peer, Prove(peer, capabilities), canLink);
         Roster?.OnDiscovered(peer);
         decisions.DecideSoon();
     }
 
-    /// <summary>Records the servers of the member list, which a hub of an older version may never introduce to a leaf.</summary>
+    /// <summary>Records the servers of the member list, which a legacy hub may never introduce to a leaf.</summary>
     public void DiscoverServers(ImmutableArray<MemberFact> members)
     {
         foreach (MemberFact server in members.Where(member => !member.IsSuspected && member.Capabilities.Contains(Capabilities.Server)))

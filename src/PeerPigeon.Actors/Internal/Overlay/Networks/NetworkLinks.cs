@@ -18,7 +18,9 @@ internal sealed class NetworkLinks
         NetworkName network = context.Network;
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
         ImmutableArray<string> nativeBaseline =
-            [Capabilities.Topology, Capabilities.Probe, .. mesh.Ports.Links.Select(link => MeshContext.LinkCapability(link.Kind))];
+        [
+            Capabilities.Topology, Capabilities.Level, Capabilities.Probe, .. mesh.Ports.Links.Select(link => MeshContext.LinkCapability(link.Kind)),
+        ];
         _context = context;
         Topology = new(mesh.Self, rules, mesh.Settings.NodeType, context.Random, context.Clock)
         {

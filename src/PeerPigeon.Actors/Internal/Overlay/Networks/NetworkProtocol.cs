@@ -49,9 +49,6 @@ public static partial class NetworkProtocol
         /// <summary>Whether it is a member's hub, which knows only newcomers. Members then carry the signaling for all other peers.</summary>
         public bool IsMember { get; init; }
 
-        /// <inheritdoc cref="Core.Uplinks.HasV030Hub" />
-        public bool IsV030 { get; init; }
-
         /// <summary>Whether the mesh has no hub at all, and relies on LAN discovery.</summary>
         public bool IsNone { get; init; }
     }
@@ -94,19 +91,19 @@ public static partial class NetworkProtocol
     /// <summary>A link opened.</summary>
     public sealed record PeerJoined(NetworkName Network, PeerId Peer, ILink Link, bool IsOutgoing) : IEvent
     {
-        internal LinkTable? Links { get; init; }
+        internal LinkTable Links { get; init; } = LinkTable.Empty;
     }
 
     /// <summary>A link ended.</summary>
     public sealed record PeerGone(NetworkName Network, PeerId Peer, string LinkKind, string Reason) : IEvent
     {
-        internal LinkTable? Links { get; init; }
+        internal LinkTable Links { get; init; } = LinkTable.Empty;
     }
 
     /// <summary>A neighbour sent its agent string.</summary>
     public sealed record PeerAgent(NetworkName Network, PeerId Peer, string Agent) : IEvent
     {
-        internal LinkTable? Links { get; init; }
+        internal LinkTable Links { get; init; } = LinkTable.Empty;
     }
 
     /// <summary>A neighbour knows this peer's key and rejects its unsigned messages.</summary>

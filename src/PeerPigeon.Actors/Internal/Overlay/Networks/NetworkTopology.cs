@@ -157,7 +157,7 @@ internal sealed class NetworkTopology
     public void Reset()
     {
         State = TopologyState.Start(_self, CoreNow);
-        _uplinks = _uplinks is null ? null : new(_rules, CoreNow) { HasV030Hub = _uplinks.HasV030Hub };
+        _uplinks = _uplinks is null ? null : new(_rules, CoreNow);
     }
 
     /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
@@ -206,9 +206,8 @@ internal sealed class NetworkTopology
     public void OnLan(PeerId peer, bool isPresent) => _wanted.OnLan(peer, isPresent, CoreNow);
 
     /// <summary>A new session at the regular hub has begun.</summary>
-    public void OnHubJoined(bool isV030)
+    public void OnHubJoined()
     {
-        _uplinks?.HasV030Hub = isV030;
         _uplinks?.OnHubJoined(_wanted.IsInLan);
     }
 
@@ -256,13 +255,11 @@ internal sealed class NetworkTopology
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
     {
         bool isNative = capabilities.Contains(Capabilities.Topology);
-        bool isQuiet = capabilities.Contains(Capabilities.Quiet);
-        if (canLink && isQuiet && !capabilities.Contains(Capabilities.Leaf))
+        if (canLink && isNative && !capabilities.Contains(Capabilities.Leaf))
             _uplinks?.Add(peer, capabilities.Contains(Capabilities.Server));
         _uplinks?.OnPresent(peer, CoreNow);
         _wanted.OnPresent(peer, CoreNow);
-        var traits = new PeerTraits(isNative, canLink) { IsPartial = isNative && RemotePeer.IsPartial(capabilities), IsQuiet = isQuiet };
-        State = Topology.Discovered(State, peer, traits, Rules, CoreNow);
+        State = Topology.Discovered(State, peer, new PeerTraits(isNative, canLink), Rules, CoreNow);
         ForgetIfLeaf(peer);
     }
 
@@ -397,7 +394,7 @@ internal sealed class NetworkTopology
             _uplinks!.Add(hello.Peer, isServer);
         if (State.Links.GetValueOrDefault(hello.Peer) is { IsOurs: false })
             OnNativeLink();
-        State = Topology.HeardLinks(State, hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
+        State = Topology.HeardLinks(State, hello.Peer, hello.Links);
     }
 
     public void HandedOver(PeerId peer, ImmutableArray<PeerId> peers)

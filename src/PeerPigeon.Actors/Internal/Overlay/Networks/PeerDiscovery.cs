@@ -151,7 +151,7 @@ internal sealed class PeerDiscovery
     {
         _servers?.OnHubChanged();
         if (!hub.IsGone)
-            _topology.OnHubJoined(hub.IsV030);
+            _topology.OnHubJoined();
         _meshSignals.OnHub(hub);
         HubReports.OnHub(hub);
         Lan?.OnHub(hub);

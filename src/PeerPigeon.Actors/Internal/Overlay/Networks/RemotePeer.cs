@@ -24,10 +24,6 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
     /// <summary>Whether it is a native peer.</summary>
     public bool IsNative => Capabilities.Contains(Protocol.Capabilities.Topology);
 
-    /// <summary>Whether a peer with these capabilities lacks support for membership or for routed frames.</summary>
-    public static bool IsPartial(ImmutableArray<string> capabilities) =>
-        !(capabilities.Contains(Protocol.Capabilities.Members) && capabilities.Contains(Protocol.Capabilities.Routing));
-
     public void Begin(RemotePeerProtocol.MakeOffer offer) => actor.Tell(offer with { Number = ++Handshakes });
 
     public void Begin(RemotePeerProtocol.TakeOffer offer) => actor.Tell(offer with { Number = ++Handshakes });

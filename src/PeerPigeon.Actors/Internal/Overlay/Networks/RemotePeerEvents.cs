@@ -12,6 +12,9 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 /// <param name="onClosedWhileLeaving">Called when a link or handshake has ended in the phase <see cref="NetworkPhase.Leaving"/>.</param>
 internal sealed class RemotePeerEvents(NetworkActorContext context, NetworkLinks links, PeerDiscovery discovery, Action onClosedWhileLeaving)
 {
+    // Short, because an upgraded peer returns with the same id, and a legacy hub does not report its version.
+    private static readonly TimeSpan OutdatedPause = TimeSpan.FromSeconds(30);
+
     private readonly NetworkTopology _topology = links.Topology;
     private readonly RemotePeers _peers = links.Peers;
     private readonly LinkDecisions _decisions = links.Decisions;
@@ -116,6 +119,13 @@ internal sealed class RemotePeerEvents(NetworkActorContext context, NetworkLinks
     private void OnHello(HelloHeard hello)
     {
         RemotePeer remote = _peers.GetOrAdd(hello.Peer);
+        if (context.Mesh.RefusesAsOutdated(hello.Peer, hello.Capabilities, hello.Agent))
+        {
+            _topology.Ban(hello.Peer, (context.Clock.Now + OutdatedPause).ToCore());
+            remote.Actor.Tell(new LeaveLink());
+            return;
+        }
+
         bool isKnown = remote.IsNative && remote.Agent == hello.Agent && remote.Capabilities.SequenceEqual(hello.Capabilities);
         if (!isKnown)
             Identify(remote, hello);

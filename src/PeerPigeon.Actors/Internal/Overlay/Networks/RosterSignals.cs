@@ -66,8 +66,7 @@ internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, Ne
         _adopted ??= new(NetworkKey.Of(managed.Profile.Meeting, keys.Reverse()), network, mesh.Ports.NewRandom(), TimeProvider.System);
         if (!_adopted.TryOpen(encrypted, SealedSignals.AssociatedData(SignalKind.Offer, from, mesh.Self), out RawJson offer))
             return null;
-        WarnOnce(
-            from, "it uses the former key file, or a version before 0.4.0, and cannot enforce the roster; upgrade it, and give it an invitation");
+        WarnOnce(from, "it uses the former key file, and cannot enforce the roster; give it an invitation");
         return _adopted.Seal(new LinkRefusal(NotAdmitted, []).ToAnswer(offer), SealedSignals.AssociatedData(SignalKind.Answer, mesh.Self, from));
     }
 

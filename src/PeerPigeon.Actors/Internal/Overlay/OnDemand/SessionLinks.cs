@@ -45,7 +45,7 @@ internal sealed class SessionLinks
         if (Limit == 0 || _mesh.IsFallbackNetwork || _links.FindMember(request.Member) is not { } member)
             return;
 
-        // Version 0.3.0 accepts few links and evicts one for each further offer, so only tunnels get one.
+        // A member in fallback accepts no links for sessions, so only tunnels get one.
         LinkUse use = UseFor(member);
         bool isWorthALink = use == LinkUse.Sessions || request.HasTunnel;
         bool isBackingOff = _backoff.TryGetValue(member.Id, out (int, MonotonicTime Until, long Incarnation) backoff)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -50,9 +51,6 @@ public static partial class SignalingProtocol
     {
         /// <summary>Whether it is a member's hub for newcomers, which knows no other members.</summary>
         internal bool IsMember => Description?.Capabilities.Contains(Capabilities.Newcomers) ?? false;
-
-        /// <summary>Whether it is a native hub of version 0.3.0 or earlier.</summary>
-        internal bool IsV030 => Version.TryParse(Description?.Version.Split('-', '+')[0], out Version? version) && version < new Version(0, 4);
     }
 
     /// <summary>The session has moved to the requested network without losing the hub.</summary>
@@ -61,14 +59,7 @@ public static partial class SignalingProtocol
     /// <summary>The hub connection is gone, or could not be opened; another attempt follows after the pause.</summary>
     public sealed record HubLost(Uri Hub, string Reason, TimeSpan Pause) : IEvent
     {
-        /// <summary>Whether another process uses this peer's id.</summary>
-        public bool IsRivalled { get; init; }
-
-        /// <summary>Whether the address is this peer's own hub for newcomers.</summary>
-        internal bool IsOwnAddress { get; init; }
-
-        /// <inheritdoc cref="HubStatus.HasRefusedToken" />
-        internal bool HasRefusedToken { get; init; }
+        internal HubLoss Cause { get; init; }
 
         /// <summary>The hub that is tried next; null: the same one.</summary>
         public Uri? Next { get; init; }

@@ -56,7 +56,7 @@ public sealed partial class SignalingActor
     {
         session.CloseWithoutGoodbye();
         EndSession();
-        Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, isIdConflict: false);
+        Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, HubLoss.Unreachable);
     }
 
     /// <inheritdoc cref="NatTraversal.HubSuspected" />

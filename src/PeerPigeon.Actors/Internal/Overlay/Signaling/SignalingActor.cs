@@ -26,6 +26,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
+    private readonly HashSet<Uri> _loggedAsOutdated = [];
     private readonly MeshContext _mesh;
     private readonly MeshClock _clock;
     private readonly ILoggingAdapter _log;
@@ -110,7 +111,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case Opened m when m.Attempt == _attempt: OnOpened(m); break;
-            case OpenFailed m when m.Attempt == _attempt: OnConnectionLost(m.Reason, m.HasRefusedToken); break;
+            case OpenFailed m when m.Attempt == _attempt: OnConnectionLost(m.Reason, m.Loss); break;
             case HubSuspected { HasNetworkChanged: true }: OnConnect(_wanted.Value!); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
@@ -256,6 +257,12 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void OnAccepted(SignalMessage message, HubSession session)
     {
         session.Hub = ConnectedData.TryRead(message.Data, out ConnectedData? data, out _) ? data.Hub : null;
+        if (session.Hub is { IsOutdated: true } outdated)
+        {
+            Refuse(outdated, session);
+            return;
+        }
+
         if (!session.IsAnnounced || session.Hub is null)
         {
             Announce(session);
@@ -267,6 +274,15 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         session.Announce(wanted);
         UseHub(wanted.Hub, session);
         Context.Parent.Tell(new HubJoined(wanted.Hub, session.Hub, wanted.Network));
+    }
+
+    private void Refuse(HubDescription outdated, HubSession session)
+    {
+        session.Leave(_clock.UtcNow);
+        EndSession();
+        _attempt = 0;
+        string hub = WebSocketSignalingConnector.Describe(_wanted.Value!.Hub);
+        OnConnectionLost($"hub {hub} runs version {Labels.Escape(outdated.Version, Labels.MaxNameLength)}, and is refused", HubLoss.Outdated);
     }
 
     private void Announce(HubSession session)
@@ -347,16 +363,16 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         TimeSpan pause = _backoff.AfterIdConflict(_clock.Now);
         if (_backoff.IdConflicts == 2)
             MeshLog.IdInUse.To(_log, _mesh.Self, WebSocketSignalingConnector.Describe(_wanted.Value!.Hub));
-        Retry(reason, pause, isIdConflict: _backoff.IdConflicts > 1);
+        Retry(reason, pause, _backoff.IdConflicts > 1 ? HubLoss.IdInUse : HubLoss.Unreachable);
     }
 
-    private void OnConnectionLost(string reason, bool hasRefusedToken = false)
+    private void OnConnectionLost(string reason, HubLoss cause = HubLoss.Unreachable)
     {
         Uri lost = _wanted.Value!.Hub;
         TimeSpan pause = _backoff.AfterLoss(_clock.Now);
         bool isNextTried = _hubs!.TryNext(_backoff.WasSteady);
         _wanted.Value = _wanted.Value with { Hub = _hubs.Current };
-        Retry(reason, isNextTried ? TimeSpan.Zero : pause, isIdConflict: false, lost, hasRefusedToken);
+        Retry(reason, isNextTried ? TimeSpan.Zero : pause, cause, lost);
     }
 
     // A peer that reconnects before a legacy hub has processed the close is unreachable there.
@@ -367,7 +383,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _session = null;
     }
 
-    private void Retry(string reason, TimeSpan pause, bool isIdConflict, Uri? lost = null, bool hasRefusedToken = false)
+    private void Retry(string reason, TimeSpan pause, HubLoss cause, Uri? lost = null)
     {
         Uri hub = lost ?? _wanted.Value!.Hub;
         _isMoving = false;
@@ -377,17 +393,17 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         pause = pause < settling ? settling : pause;
         Become(Backoff);
         Timers.StartSingleTimer("again", TryAgain.Instance, pause);
-        bool isOwnAddress = reason.EndsWith(CloseReasons.OwnAddress, StringComparison.Ordinal);
-        if (!_isLossLogged && isOwnAddress)
+        if (reason.EndsWith(CloseReasons.OwnAddress, StringComparison.Ordinal))
+            cause = HubLoss.OwnAddress;
+        if (cause == HubLoss.Outdated && _loggedAsOutdated.Add(hub))
+            MeshLog.VersionOutdated.To(_log, reason);
+        else if (!_isLossLogged && cause == HubLoss.OwnAddress)
             MeshLog.WaitingForOthers.To(_log, WebSocketSignalingConnector.Describe(hub));
-        else if (!_isLossLogged)
+        else if (!_isLossLogged && cause != HubLoss.Outdated)
             MeshLog.HubLost.To(_log, WebSocketSignalingConnector.Describe(hub), reason);
         _isLossLogged = true;
         Uri next = _wanted.Value!.Hub;
-        Context.Parent.Tell(new HubLost(hub, reason, pause)
-        {
-            IsRivalled = isIdConflict, IsOwnAddress = isOwnAddress, HasRefusedToken = hasRefusedToken, Next = next == hub ? null : next,
-        });
+        Context.Parent.Tell(new HubLost(hub, reason, pause) { Cause = cause, Next = next == hub ? null : next });
     }
 
     // The disconnect completes even if sending the goodbye throws.
@@ -431,7 +447,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     {
         public string Reason => Cause.Message;
 
-        public bool HasRefusedToken => Cause is HttpRequestException { StatusCode: HttpStatusCode.Unauthorized };
+        public HubLoss Loss => Cause is HttpRequestException { StatusCode: HttpStatusCode.Unauthorized } ? HubLoss.TokenRefused : HubLoss.Unreachable;
     }
 
     private sealed class AnnounceNow : IDeadLetterSuppression

@@ -62,11 +62,11 @@ internal sealed class SessionTunnels(Session session)
 
         try
         {
-            Add(acceptor.Accept((ServerSession)session, opening.Id, service, isV030: opening is TunnelOpen));
+            Add(acceptor.Accept((ServerSession)session, opening.Id, service));
         }
         catch (MeshException refusal)
         {
-            SendReset(opening.Id, opening is TunnelOpen, refusal);
+            SendReset(opening.Id, refusal);
         }
     }
 
@@ -80,8 +80,8 @@ internal sealed class SessionTunnels(Session session)
             case TunnelData m when !tunnel.OnData(m.Bytes.Span):
                 Reset(tunnel, new MeshException(MeshErrors.StreamAborted, "more was sent than the receiver had room for"));
                 break;
-            case TunnelCredit or TunnelOpen:
-                if (message is TunnelCredit credit && tunnel.OnCredit(credit.Bytes))
+            case TunnelCredit credit:
+                if (tunnel.OnCredit(credit.Bytes))
                     OnWritten(tunnel);
                 OnAccepted(tunnel);
                 break;
@@ -231,7 +231,7 @@ internal sealed class SessionTunnels(Session session)
         }
 
         _open.Add(tunnel.Id, tunnel);
-        AllowsBinaryFrames |= !tunnel.IsV030;
+        AllowsBinaryFrames = true;
         OnWritten(tunnel);
     }
 
@@ -247,12 +247,12 @@ internal sealed class SessionTunnels(Session session)
     private void Reset(Tunnel tunnel, MeshException error)
     {
         End(tunnel, error);
-        SendReset(tunnel.Id, tunnel.IsV030, error);
+        SendReset(tunnel.Id, error);
     }
 
-    private void SendReset(long id, bool isV030, MeshException error)
+    private void SendReset(long id, MeshException error)
     {
-        _refusals.Enqueue(isV030 ? new TunnelClose(id) : new TunnelReset(id, error.Code, error.Message));
+        _refusals.Enqueue(new TunnelReset(id, error.Code, error.Message));
         if (_refusals.Count > MaxRefusals)
             session.Close();
         else

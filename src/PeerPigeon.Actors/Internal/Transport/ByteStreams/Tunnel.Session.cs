@@ -41,7 +41,7 @@ internal sealed partial class Tunnel
         lock (_gate)
         {
             SessionMessage? next = _isDetached || _hasSentClose ? null
-                : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch, maxBytes);
+                : !_hasSentFirst ? TakeFirst() : TakeStreamMessage(scratch, maxBytes);
             _isSignalled = next is not null;
             return next;
         }
@@ -63,8 +63,6 @@ internal sealed partial class Tunnel
                 return false;
             if (_isDisposed)
                 Signal();
-            else if (IsV030)
-                AddFrame(_incoming, bytes);
             else
                 _incoming.Add(bytes);
             if (!_isDisposed)
@@ -140,13 +138,11 @@ internal sealed partial class Tunnel
         if (IsIncoming && !_isAccepted)
             return _reset;
         _hasSentFirst = true;
-        return IsV030 ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
+        return IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
     }
 
     private bool TryAdmit(int bytes)
     {
-        if (IsV030)
-            return _incoming.Count <= 2 * MaxFramedBytes;
         if (_hasPeerFinished)
             return false;
 

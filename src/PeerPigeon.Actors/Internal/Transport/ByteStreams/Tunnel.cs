@@ -291,7 +291,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         _consumed += bytes;
         ChargeBuffer();
-        if (_consumed < Math.Min(_window / 4, MaxGrantBytes) || IsV030 || Ended.IsCompleted)
+        if (_consumed < Math.Min(_window / 4, MaxGrantBytes) || Ended.IsCompleted)
             return bytes;
         MonotonicTime now = session.Now;
         int growth = _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval ? Math.Min(_window, MaxWindow - _window) : 0;
@@ -306,7 +306,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
 
     private void ChargeBuffer()
     {
-        int bytes = IsV030 ? 0 : Math.Max(0, _incoming.Count - InitialWindow);
+        int bytes = Math.Max(0, _incoming.Count - InitialWindow);
         if (bytes != _charged)
             budget.OnBuffered(Peer, bytes - _charged);
         _charged = bytes;

@@ -62,7 +62,7 @@ internal interface ISessionAcceptor
 
     /// <summary>Passes a tunnel that a client has opened to its listener.</summary>
     /// <exception cref="MeshException">It is refused.</exception>
-    Tunnel Accept(ServerSession session, long id, string service, bool isV030);
+    Tunnel Accept(ServerSession session, long id, string service);
 
     ISessionServer Serve(ServerSession session);
 }

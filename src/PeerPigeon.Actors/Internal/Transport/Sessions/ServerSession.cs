@@ -90,7 +90,6 @@ internal sealed class ServerSession : Session
         switch (message)
         {
             case SessionMessage.TunnelConnect m: Tunnels.Accept(m, m.Service, _acceptor); break;
-            case SessionMessage.TunnelOpen m: Tunnels.Accept(m, m.Protocol, _acceptor); break;
             case SessionMessage.TunnelMessage m: Tunnels.Handle(m); break;
             case var _ when Table.ProtocolOf(message) is { } accept: (_protocol ??= accept(this)).OnMessage(message, sentAt); break;
             default: _server.OnMessage(message, sentAt); break;

@@ -49,7 +49,7 @@ internal static class StateLocation
             MeshLog.StateInRepository.To(log, directory, string.Join(' ', missing));
     }
 
-    /// <summary>Versions before 0.4.0 resolved the path against the current directory. A key that they left there keeps the peer's id.</summary>
+    /// <summary>Versions before 0.4.0 resolved the path against the current directory. State that they left there is used in place.</summary>
     internal static (string Used, string Intended) Find(string written, string? contentRoot, string? currentDirectory)
     {
         string intended = FullPath(UserPath.ExpandHome(written), contentRoot ?? currentDirectory);

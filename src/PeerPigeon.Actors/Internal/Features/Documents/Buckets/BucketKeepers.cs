@@ -63,7 +63,7 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         }
         else if (!isOnlyKeeper || _indexed.IsEmpty)
             context.Clock.Cancel(this);
-        else if (context.Memory.Holders.IsEmpty)
+        else if (context.Memory.Keepers.Count == 0)
             store.Sync.CatchUp.OnAlone();
         else if (store.Bucket.State.CatchUp == CatchUpState.Pending && !context.Clock.IsRunning(this))
             context.Clock.Once(this, QueueExchange, store.Sync.CatchUp.OnAlone);

@@ -122,7 +122,7 @@ internal sealed class BucketTable
             Bucket = bucket,
             Access = access,
             Clock = new ScopedClock(_context.Clock),
-            Memory = isDefault && access is null ? _context.Memory : new() { IgnoresV030 = access is not null },
+            Memory = isDefault && access is null ? _context.Memory : new(),
         };
         Capacity whole = _shared.Capacity;
         long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));

@@ -13,10 +13,9 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="agreedNow">The time that other members agree has passed; null while this peer may not remove the shares of others.</param>
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="catchUp">Knows whether this peer has compared, and so has the latest version of its own sums.</param>
-/// <param name="hasV020Members">Whether clearing a counter deletes the sums, including concurrent additions.</param>
 internal sealed class CounterUpkeep(
     DocumentTable table, DocumentCommits commits, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow,
-    TimeSpan deletionsKept, CatchUp catchUp, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
+    TimeSpan deletionsKept, CatchUp catchUp, Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(30);
@@ -118,7 +117,7 @@ internal sealed class CounterUpkeep(
         // By a slow clock, the current run looks like one of the earlier runs that the other branch no longer lists.
         if (after.Count > 0)
             return current.Where(one => after.All(head => CounterRuns.AreListed(head) && CounterRuns.Of(head).Find(one.Id) is null));
-        if (!table.Replica.Origins.IsDead(sum) || hasV020Members())
+        if (!table.Replica.Origins.IsDead(sum))
             return [];
         // The runs that the deletion saw have ended with the sum. If none of this peer's runs is among them, earlier runs cannot be told from later
         // ones.

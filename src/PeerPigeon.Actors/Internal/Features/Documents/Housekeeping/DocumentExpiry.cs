@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
@@ -182,9 +181,8 @@ internal sealed class DocumentExpiry
 
     private bool MustBeDeleted(EntryHead head) => head.Causality!.IsOutlived || (!head.IsOwned && MayReturnWithoutExpiry(head));
 
-    // Version 0.2.0 returns a document without its expiry, and so does a copy that was made for it.
-    private bool MayReturnWithoutExpiry(EntryHead head) =>
-        _writers.Removals.HasV020Members || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false });
+    // A version without causality has no expiry.
+    private bool MayReturnWithoutExpiry(EntryHead head) => _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false });
 
     private void Expire(EntryHead head)
     {

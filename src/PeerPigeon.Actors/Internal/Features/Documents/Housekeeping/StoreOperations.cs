@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Compatibility.V020;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;
@@ -28,14 +27,11 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
         else
             all.Add(
                 new BucketUsage(scope.Value, Bucket.TextOf(id), isKept, KeepersOf(id, isKept)) { CatchUp = buckets.Default.Bucket.State.CatchUp });
-        V020Members legacy = buckets.Default.Sync.V020;
         return new(
             capacity.Entries, capacity.Bounds.MaxRecords, capacity.Bytes, capacity.Bounds.MaxBytes, index < 0 ? [] : all[index].Shares,
             buckets.Default.Blocked.Owners)
         {
             Buckets = [.. all.OrderByDescending(bucket => bucket.Bytes)],
-            IsCompatibilityMode = legacy.AreAny,
-            OldMembers = [.. legacy.Members.OfType<PeerId>()],
         };
     }
 

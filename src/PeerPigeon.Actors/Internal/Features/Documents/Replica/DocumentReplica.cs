@@ -26,7 +26,7 @@ internal sealed class DocumentReplica(Capacity capacity)
 
     public Capacity Capacity => capacity;
 
-    /// <inheritdoc cref="Compatibility.V030.QueueKey.LimitFor" />
+    /// <inheritdoc cref="QueueKey.LimitFor" />
     public Func<EntryHead, long> QueueLimit { get; init; } = static _ => 0;
 
     public bool IsHalfFull => capacity.IsHalfFull;

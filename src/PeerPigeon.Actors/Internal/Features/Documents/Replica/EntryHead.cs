@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -16,7 +15,7 @@ internal sealed class EntryHead
     // The owner's id, between two separators.
     private const int OwnerPrefixLength = PeerId.TextLength + 2;
 
-    private const ulong BelowLeaf = ulong.MaxValue / HashTree.Leaves;
+    private const ulong BelowLeaf = ulong.MaxValue / DocumentSlots.Leaves;
 
     /// <summary>The name as other members see it, with its owner.</summary>
     public required string Name { get; init; }
@@ -99,9 +98,6 @@ internal sealed class EntryHead
 
     /// <summary>Whether it is a document, field or element that can have conflicting versions.</summary>
     public bool IsRegister => Kind is DocumentKind.Document or DocumentKind.Map or DocumentKind.Set && !IsFrozen;
-
-    /// <summary>Whether version 0.2.0 knows its kind.</summary>
-    public bool IsV020Kind => Kind <= DocumentKind.Part;
 
     /// <summary>Whether it is an owned document whose causality was stripped by a peer of version 0.2.0 or a malicious peer.</summary>
     public bool IsStripped => Causality is null && Life >= CausalLife && this is { Kind: DocumentKind.Document, IsDeleted: false, IsOwned: true };

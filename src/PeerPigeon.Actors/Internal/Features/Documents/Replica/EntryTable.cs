@@ -10,7 +10,7 @@ internal sealed class EntryTable
     private static readonly Comparer<EntryHead> Order =
         Comparer<EntryHead>.Create(static (left, right) => (left.Place, left.Id).CompareTo((right.Place, right.Id)));
 
-    private readonly List<EntryHead>?[] _leaves = new List<EntryHead>?[HashTree.Leaves];
+    private readonly List<EntryHead>?[] _leaves = new List<EntryHead>?[DocumentSlots.Leaves];
     private readonly Dictionary<(string Name, DocumentKind Kind), SortedSet<ulong>> _items = [];
 
     /// <summary>All entries but those of durable messages.</summary>

@@ -18,7 +18,7 @@ internal static class VersionRules
     /// <summary>The same for edits of a document. Each may be a confirmed update, and every member of a fleet can make one while offline.</summary>
     public const int MaxEdits = 1024;
 
-    private static readonly Comparer<EntryHead> ByV020Order = Comparer<EntryHead>.Create(CompareAsV020);
+    private static readonly Comparer<EntryHead> ByTime = Comparer<EntryHead>.Create(CompareByTime);
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
 
     /// <summary>The versions of one place that are kept. The result does not depend on the order in which they came.</summary>
@@ -33,11 +33,11 @@ internal static class VersionRules
             return alive;
         if (!alive[0].IsRegister)
         {
-            EntryHead last = V020Winner(alive)!;
+            EntryHead last = LatestByTime(alive)!;
             return CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
         }
 
-        EntryHead? old = V020Winner(alive.Where(version => version.Causality is null));
+        EntryHead? old = LatestByTime(alive.Where(version => version.Causality is null));
         List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !IsSuperseded(version, alive, old))];
         if (kept.Count > MaxVersions && kept.Count > LimitOf(kept))
             kept = Limit(kept);
@@ -66,8 +66,8 @@ internal static class VersionRules
             ? OwnFloorOf(versions)
             : FloorOver(versions);
 
-    /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
-    public static EntryHead? V020Winner(IEnumerable<EntryHead> versions) => versions.Max(ByV020Order);
+    /// <summary>The one version that wins if only time and life count, as on a legacy peer.</summary>
+    public static EntryHead? LatestByTime(IEnumerable<EntryHead> versions) => versions.Max(ByTime);
 
     /// <summary>Whether both are the same write, possibly in different generations.</summary>
     public static bool IsSameWrite(EntryHead one, EntryHead other) =>
@@ -80,7 +80,7 @@ internal static class VersionRules
         // Of two writes that required the entry to be absent, the earlier one wins.
         if (order == 0)
             order = left!.Causality?.IsProvisional == true ? right!.Clock.CompareTo(left.Clock) : left.Clock.CompareTo(right!.Clock);
-        return order != 0 ? order : CompareAsV020(left, right);
+        return order != 0 ? order : CompareByTime(left, right);
     }
 
     private static bool IsSuperseded(EntryHead version, List<EntryHead> alive, EntryHead? old)
@@ -123,7 +123,7 @@ internal static class VersionRules
     private static List<EntryHead> KeepForks(List<EntryHead> versions)
     {
         (EntryHead Head, CounterRuns Runs)[] all =
-            [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByV020Order).Select(version => (version, CounterRuns.Of(version)))];
+            [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByTime).Select(version => (version, CounterRuns.Of(version)))];
         return [.. all.Where((_, index) => !IsIncluded(index)).Take(MaxVersions).Select(one => one.Head)];
 
         bool IsIncluded(int index) => Enumerable.Range(0, all.Length).Any(other => other != index && Supersedes(other, index));
@@ -132,7 +132,7 @@ internal static class VersionRules
         bool Supersedes(int one, int other) => all[one].Runs.Includes(all[other].Runs) && (one < other || !all[other].Runs.Includes(all[one].Runs));
     }
 
-    private static int CompareAsV020(EntryHead? left, EntryHead? right)
+    private static int CompareByTime(EntryHead? left, EntryHead? right)
     {
         // A re-encrypted cleared marker keeps the time of the sum it refers to.
         int order = left!.Kind == DocumentKind.Cleared
@@ -149,7 +149,7 @@ internal static class VersionRules
 
         // Members that re-encrypt the same version make the same dot, and one of their results is enough.
         if (later.Clock == earlier.Clock)
-            return causality.Dot == earlier.Causality!.Dot && CompareAsV020(later, earlier) > 0;
+            return causality.Dot == earlier.Causality!.Dot && CompareByTime(later, earlier) > 0;
 
         if (causality.HasSeen(earlier.Causality!.Dot))
             return true;
@@ -175,7 +175,7 @@ internal static class VersionRules
             return false;
 
         // A copy has a higher life than the descendants of its original, so their times count too.
-        bool isLater = CompareAsV020(causal, old) > 0 || causal.Time > old.Time;
+        bool isLater = CompareByTime(causal, old) > 0 || causal.Time > old.Time;
         return isLater || IsSameWrite(causal, old) || causal.Parent == EntryHead.IdOf(new PastVersion(old.Writer, old.Time));
     }
 
@@ -192,8 +192,8 @@ internal static class VersionRules
         if (old is { IsDeleted: false, IsOwned: false } && causal.Exists(other => FollowsDeletionOf(other, old)))
             return false;
 
-        // Peers of version 0.2.0 hold the highest-ranking version, so keep it: the next write must outrank it.
-        return old.IsDeleted || !causal.Exists(other => Covers(other, old)) || causal.TrueForAll(other => CompareAsV020(old, other) > 0);
+        // The highest-ranking version stays, because the next write must outrank it.
+        return old.IsDeleted || !causal.Exists(other => Covers(other, old)) || causal.TrueForAll(other => CompareByTime(old, other) > 0);
     }
 
     // A removal is dropped when later removals together cover all of its origins.

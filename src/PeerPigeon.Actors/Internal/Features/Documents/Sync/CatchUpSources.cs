@@ -40,7 +40,7 @@ internal sealed class CatchUpSources(
     /// <remarks>Entries that have just arrived prove nothing, because they may be the first of a returning member's many.</remarks>
     public bool IsSettled()
     {
-        bool isAlone = catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1;
+        bool isAlone = catchUp.State == CatchUpState.Alone && Memory.Keepers.Count <= 1;
         if (!catchUp.HasCompared && !isAlone)
             return false;
         bool isQuiet = context.Clock.Now - catchUp.ProgressAt >= context.Mesh.Settings.Documents.CatchUpTimeout;
@@ -183,12 +183,11 @@ internal sealed class CatchUpSources(
         Dictionary<PeerIdentity, long> starts = Memory.Members.DistinctBy(member => (PeerIdentity)member.Id)
             .ToDictionary(member => (PeerIdentity)member.Id, member => member.Incarnation);
         int useless = _sources.Values.Count(source => source is Source.Unreachable or Source.Partial);
-        bool areAllLeaves = Memory.Holders.Keys.All(member => Memory.Keepers.GetValueOrDefault(member) is { IsLeaf: true });
-        return [.. Memory.Holders.Keys.Select(member => (Id: member, Keeper: Memory.Keepers.GetValueOrDefault(member)))
-            .Where(one => one.Keeper?.IsLeaf != true || areAllLeaves || Memory.Links.Contains(one.Id))
-            .Where(one => one.Keeper?.KeepsDefault != false || !context.Bucket.IsDefault || context.Bucket.KeepsOnlyQueues)
-            .Where(one => one.Keeper is not null || !context.Bucket.KeepsOnlyQueues || !Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault))
-            .OrderBy(one => (one.Keeper?.IsServer != true, one.Keeper?.IsLeaf == true, starts.GetValueOrDefault(one.Id, long.MaxValue)))
-            .Take(Math.Min(MinCandidates + useless, MaxCandidates)).Select(one => one.Id)];
+        bool areAllLeaves = Memory.Keepers.Values.All(keeper => keeper.IsLeaf);
+        return [.. Memory.Keepers.Values
+            .Where(keeper => !keeper.IsLeaf || areAllLeaves || Memory.Links.Contains(keeper.Id))
+            .Where(keeper => keeper.KeepsDefault || !context.Bucket.IsDefault || context.Bucket.KeepsOnlyQueues)
+            .OrderBy(keeper => (!keeper.IsServer, keeper.IsLeaf, starts.GetValueOrDefault(keeper.Id, long.MaxValue), keeper.Id))
+            .Take(Math.Min(MinCandidates + useless, MaxCandidates)).Select(keeper => keeper.Id)];
     }
 }

@@ -62,7 +62,7 @@ internal sealed class CopyQueries
         _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));
         IEnumerable<ulong> numbers = asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers);
         _host.Send(
-            member, new DocumentMessage(DocumentStep.Confirm, [], [.. numbers], []) { IsCausal = true, Request = id, HasPending = !isDiskNeeded });
+            member, new DocumentMessage(DocumentStep.Confirm, [], [.. numbers], []) { Request = id, HasPending = !isDiskNeeded });
         _context.Clock.Once((this, id), Timeout, () => End(id, answer: null));
     }
 
@@ -91,7 +91,7 @@ internal sealed class CopyQueries
             End(id, message);
     }
 
-    // Unlike the number in a comparison with an older member, it tells two versions without causality apart.
+    // It also tells two versions without causality apart.
     private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
 
     private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
@@ -122,12 +122,12 @@ internal sealed class CopyQueries
     private DocumentMessage Answer(DocumentMessage request)
     {
         if (IsLeaving)
-            return new(DocumentStep.Confirmed, [], [], []) { IsCausal = true, Request = request.Request, Epoch = _epoch, HasPending = true };
+            return new(DocumentStep.Confirmed, [], [], []) { Request = request.Request, Epoch = _epoch, HasPending = true };
         bool hasDisk = _context.Mesh.HasState;
         IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentSlots.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
             .Where(head => _context.Bucket.IsKept || OfferedEntries.IsForQueues(head))      // the rest is about to be erased
             .Where(head => request.HasPending || (hasDisk && head.IsOnDisk)).Select(NumberOf).Intersect(leaf));
-        return new(DocumentStep.Confirmed, [], [.. stored], []) { IsCausal = true, Request = request.Request, IsSettled = hasDisk, Epoch = _epoch };
+        return new(DocumentStep.Confirmed, [], [.. stored], []) { Request = request.Request, IsSettled = hasDisk, Epoch = _epoch };
     }
 
     private CopyReport Report((ulong Place, EntryHead[] Heads)[] asked, DocumentMessage answer)

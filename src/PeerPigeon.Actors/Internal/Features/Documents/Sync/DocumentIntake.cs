@@ -12,10 +12,9 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="custody">Knows which private documents belong here.</param>
 /// <param name="isUnwanted">Whether this peer would drop an entry anyway.</param>
 /// <param name="isDiskBehind">Whether only deletions are accepted until the disk has caught up.</param>
-/// <param name="clocks">Is notified of entries with future timestamps.</param>
 internal sealed class DocumentIntake(
     StorageContext context, DocumentTable table, PendingEntries pending, RefusedEntries refused, Custody custody, Func<EntryHead, bool> isUnwanted,
-    Func<bool> isDiskBehind, ClockWarnings clocks)
+    Func<bool> isDiskBehind)
 {
     // A disk that is behind for longer has probably failed, and deletions must not wait for it.
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10), FullWarningInterval = TimeSpan.FromHours(1);
@@ -35,6 +34,9 @@ internal sealed class DocumentIntake(
 
     /// <summary>The free bytes of a full store; null if it has refused nothing.</summary>
     public long? Room => !refused.IsFull ? null : Capacity.FreeEntries > 0 ? Math.Max(0, Capacity.FreeBytes) : 0;
+
+    // Causality orders the entries of a partner, so a date in the future does no harm.
+    private DocumentRules AnyTime => field ??= Rules with { MaxAhead = TimeSpan.MaxValue };
 
     private Capacity Capacity => table.Replica.Capacity;
 
@@ -90,16 +92,14 @@ internal sealed class DocumentIntake(
     }
 
     /// <summary>Stores the new entries of a message.</summary>
-    public IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source)
+    public IntakeResult Take(PeerId from, DocumentMessage message)
     {
         IntakeResult result = new();
-        // Version 0.2.0 orders only by time, so apply its limit on future timestamps to its messages.
-        DocumentRules rules = message.IsCausal || source == EntrySource.Partner ? Rules with { MaxAhead = TimeSpan.MaxValue } : Rules;
-        foreach (RawJson json in message.Entries.Concat(message.More))
+        foreach (RawJson json in message.Entries)
         {
             if (ReadWellFormed(json) is { } head)
             {
-                result.Add(head, Take(from, head, rules, source));
+                result.Add(head, Take(from, head));
                 continue;
             }
 
@@ -143,7 +143,7 @@ internal sealed class DocumentIntake(
     }
 
     // The signature is verified last, because most entries that are refused need no check.
-    private RecordVerdict Take(PeerId from, EntryHead head, DocumentRules rules, EntrySource source)
+    private RecordVerdict Take(PeerId from, EntryHead head)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
         if (VersionsAt(head.Place).Any(held => held.Id == head.Id))
@@ -152,11 +152,11 @@ internal sealed class DocumentIntake(
             return RecordVerdict.Full;
         if (isUnwanted(head) || !IsKeptHere(head) || table.Replica.Replaces(head) is null)
             return OnOlder(head);
-        if (!table.Wants(head) || IsDeclinedPrivate(head, source))
+        if (!table.Wants(head))
             return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
         DocumentEntry entry = head.Entry!.Entry;
         head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
-        RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.UtcNow);
+        RecordVerdict verdict = AnyTime.Judge(head.Entry, held: null, Clock.UtcNow);
         if (verdict == RecordVerdict.Accept && !IsPermitted(from, head))
             verdict = RecordVerdict.NotOwner;
         if (verdict == RecordVerdict.Accept && !refused.FitsInMemory(head))
@@ -165,8 +165,6 @@ internal sealed class DocumentIntake(
             verdict = table.Take(head, Clock.Now);
         if (verdict == RecordVerdict.Accept && head.Parts > 0)
             _incomplete.Add(head.Place);
-        if (verdict == RecordVerdict.TooFarAhead)
-            clocks.Compare(head.Writer, head.Time);
         if (verdict == RecordVerdict.Full)
             OnFull(head);
         if (verdict != RecordVerdict.Accept)
@@ -176,20 +174,11 @@ internal sealed class DocumentIntake(
 
     private bool IsKeptHere(EntryHead head) => !context.Bucket.KeepsOnlyQueues || OfferedEntries.IsForQueues(head);
 
-    // A managed network has no older members, and so no durable messages among its documents.
+    // A managed network has never had durable messages among its documents.
     private bool IsPermitted(PeerId from, EntryHead head) =>
         context.Access is not { } access || (!head.IsQueued && access.Accepts(from, head.Entry!, HasKeyFor(head)));
 
     private bool HasKeyFor(EntryHead head) => !head.HasContent || table.Encryption.OpenForMembers(head.Entry!.Entry) is not null;
-
-    // A partner sends only the private documents that belong here. Older members send all.
-    private bool IsDeclinedPrivate(EntryHead head, EntrySource source)
-    {
-        if (source == EntrySource.Partner || !Custody.Covers(head))
-            return false;
-        table.Describe(head);
-        return !custody.Accepts(head, isPlaceHeld: table.Entries.At(head.Place).Count > 0);
-    }
 
     private RecordVerdict OnOlder(EntryHead head)
     {
@@ -235,17 +224,6 @@ internal sealed class DocumentIntake(
         _lastFullWarning = Clock.Now;
         MeshLog.DocumentsFull.To(context.Log);
     }
-}
-
-/// <summary>The way by which entries arrive.</summary>
-internal enum EntrySource
-{
-    Partner,
-
-    /// <summary>A comparison with an older member.</summary>
-    Released,
-
-    Flood,
 }
 
 /// <summary>The result of storing the entries of a message.</summary>

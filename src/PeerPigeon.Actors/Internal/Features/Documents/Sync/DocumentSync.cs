@@ -1,17 +1,15 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using PeerPigeon.Actors.Compatibility.V020;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Documents;
 
-/// <summary>Replicates the documents of one bucket: connects the table to the partners, the older members and the confirmations.</summary>
+/// <summary>Replicates the documents of one bucket: connects the table to the partners and the confirmations.</summary>
 internal sealed class DocumentSync : ISyncHost
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromHours(4), ReviewDelay = TimeSpan.FromMilliseconds(200);
@@ -34,8 +32,7 @@ internal sealed class DocumentSync : ISyncHost
     private readonly SurplusCopies _surplus;
     private readonly CatchUpSources _sources;
     private readonly ReaderRepair _readers;
-    private readonly V030Sync _v030;
-    private (PeerId From, EntrySource Source)? _receiving;
+    private PeerId? _receivingFrom;
     private LinkTable _links = LinkTable.Empty;
     private bool _isReviewDue, _isLoaded;
 
@@ -61,7 +58,7 @@ internal sealed class DocumentSync : ISyncHost
         _custody = new(context, table, _unreliable);
         _refused = new(table, isDiskBehind, clock);
         _queries = new(context, table, pending, agreed, this);
-        _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
+        _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind);
 
         // The exchanges with other members.
         OfferedEntries offered = new(table, withheld, _custody);
@@ -70,25 +67,20 @@ internal sealed class DocumentSync : ISyncHost
         _selection = new(context, _unreliable, _custody);
         _pendingChecks = new(pending, offered, _queries, clock);
         _surplus = new(context, table, _custody, _queries, _partners, release);
-        _sources = new(context, table, catchUp, _custody, _partners, CompareWith);
-        Confirmations = new(context, table, pending, _queries, _custody, CompareWith);
+        _sources = new(context, table, catchUp, _custody, _partners, _partners.CompareOnce);
+        Confirmations = new(context, table, pending, _queries, _custody);
         LastCopies = new(context, table, pending, _partners, offered, _queries);
         _partners.Removing += LastCopies.OnPartnerGone;
-        Lookups = new(context, table, _custody, this, CompareWith);
+        Lookups = new(context, table, _custody, this, _partners.CompareOnce);
         _readers = new(table, withheld, writes, enqueue, OnReleased);
 
-        // Members of older versions.
-        _v030 = new(context, table, withheld, pending, _custody, this);
-        V020Copies copies = new(mesh, table, writers, withheld.IsOffered, _v030.Flood, clock);
-        V020 = new(mesh, table, context.Memory, copies, clock);
-
         table.Replica.Changed += OnChanged;
-        table.Replica.Changed += copies.OnChanged;
+        table.Replica.Changed += new CompatibilityCopies(mesh, table, writers, clock).OnChanged;
         _refused.MemoryRefused += () => context.Bucket.State.LacksMemory = true;
         table.Replica.Changed += _refused.OnChanged;
         _custody.Changed += ReviewSoon;
         _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
-        _intake.PublicVersionLost += head => _partners.Announce(head, source: null, isFlooded: false);
+        _intake.PublicVersionLost += head => _partners.Announce(head, source: null);
         table.Replica.Dropped += _ => _refused.CheckSoon();
         _refused.BecamePartial += OnStatusChanged;
         _refused.RoomAppeared += Resync;
@@ -108,13 +100,8 @@ internal sealed class DocumentSync : ISyncHost
 
     public PrivateLookups Lookups { get; }
 
-    public V020Members V020 { get; }
-
     /// <inheritdoc cref="DocumentIntake.Rules" />
     public DocumentRules Rules => _intake.Rules;
-
-    /// <inheritdoc cref="V020Members.AreAny" />
-    public bool HasV020Members => V020.AreAny;
 
     /// <summary>Whether this peer knows that it lacks entries, because it had no room for them or has lost them since it compared.</summary>
     public bool LacksEntries => _refused.IsFull || _refused.IsWaitingForDisk || CatchUp is { State: CatchUpState.Compared, HasCompared: false };
@@ -129,6 +116,7 @@ internal sealed class DocumentSync : ISyncHost
         _isLoaded = true;
         _intake.FindIncomplete();
         _sources.OnLoaded();
+        _context.Clock.Next(() => CompatibilityNotes.Cancel(_context, _table, _writers));
         CatchUp.Reached += OnCaughtUp;
         _context.Clock.Every(nameof(Probe), ProbeInterval * (1 + (_context.Random.NextDouble() / 8)), Probe);
     }
@@ -138,7 +126,6 @@ internal sealed class DocumentSync : ISyncHost
     {
         foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Note))
             OnPending(head);
-        _v030.OnWritten(heads);
     }
 
     /// <summary>Marks a version as not yet replicated to any other member.</summary>
@@ -152,7 +139,6 @@ internal sealed class DocumentSync : ISyncHost
     /// <summary>The members or links have changed, or time has passed.</summary>
     public void OnMembers(bool isAnyNew)
     {
-        V020.Review(_writers);
         bool hasNewLinks = !ReferenceEquals(_links, _context.Memory.Links);
         _links = _context.Memory.Links;
         _unreliable.Forget((_, isSilent) => isSilent && hasNewLinks && isAnyNew);
@@ -165,9 +151,6 @@ internal sealed class DocumentSync : ISyncHost
         if (hasNewLinks && isAnyNew)
             _sources.OnNewPath();
     }
-
-    /// <inheritdoc cref="V020Members.EndCompatibility" />
-    public void EndCompatibility(Action<object> end) => V020.EndCompatibility(_writers, end);
 
     /// <summary>Waits for copies of this peer's writes. If its private documents need more custodians for that, they keep them.</summary>
     public void AwaitCopies(int members, TimeSpan within, Action<object> reply)
@@ -194,19 +177,11 @@ internal sealed class DocumentSync : ISyncHost
         then(missing.Length == 0);
     });
 
-    /// <summary>Fetches the missing entries from a member, after a delay that limits the rate of repeated calls.</summary>
-    public void CompareLater(PeerId member)
-    {
-        if (!_context.Clock.IsRunning((nameof(CompareLater), member)))
-            _context.Clock.Once((nameof(CompareLater), member), _context.Mesh.Settings.Documents.CompareAfter, () => CompareWith(member));
-    }
-
     /// <summary>Compares with all partners again, because this peer now accepts other versions than before.</summary>
     public void Resync()
     {
         _refused.Clear();
         _partners.CompareAll();
-        _v030.Resync();
         OnStatusChanged();
     }
 
@@ -221,17 +196,6 @@ internal sealed class DocumentSync : ISyncHost
             _intake.FindIncomplete();
             Resync();
         });
-    }
-
-    /// <summary>Handles flooded entries. Each is signed by its writer, so the frame's signature is not checked.</summary>
-    public void OnReceived(NetworkRouterProtocol.Heard received, RequestRateLimiter rateLimiter)
-    {
-        if (!DocumentMessage.TryRead(received.Frame.Content, out DocumentMessage? message, out _))
-            _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
-        else if (rateLimiter.TryTake(received.Via, message.Entries.Length + message.More.Length, out _))
-            Take(received.Via, message, EntrySource.Flood);
-        else
-            _context.Mesh.Counters.Drop(DropReason.DhtBusy);
     }
 
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
@@ -264,7 +228,6 @@ internal sealed class DocumentSync : ISyncHost
             Confirmations.OnFetched();
         switch (message.Step)
         {
-            case <= DocumentStep.Entries: _v030.OnMessage(from, message); break;
             case DocumentStep.Confirm or DocumentStep.Confirmed: _queries.On(from, message); break;
             case DocumentStep.Find or DocumentStep.Found: Lookups.On(from, message); break;
             default: _partners.On(from, message); break;
@@ -286,8 +249,7 @@ internal sealed class DocumentSync : ISyncHost
         // Entries whose bucket has no name here may be of any bucket.
         if (_context.Access?.BothRead(to) == false && (_context.Bucket.Name is not null || _table.Entries.Count > 0))
             return;
-        bool isStart = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves }
-            or { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null };
+        bool isStart = message is { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null };
         _context.Transport.Send(to, message with
         {
             Bucket = _context.Bucket.Id,
@@ -307,14 +269,13 @@ internal sealed class DocumentSync : ISyncHost
         Peers = !request.IsSettled && _context.Transport.Network.KnowsAll ? [.. _custody.CustodiansOf(requester)] : [],
     };
 
-    public IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source)
+    public IntakeResult Take(PeerId from, DocumentMessage message)
     {
-        _receiving = (from, source);
-        IntakeResult result = _intake.Take(from, message, source);
-        _receiving = null;
+        _receivingFrom = from;
+        IntakeResult result = _intake.Take(from, message);
+        _receivingFrom = null;
         if (result.Taken > 0)
             CatchUp.OnProgress();
-        _v030.OnTaken(from, result, source);
         return result;
     }
 
@@ -348,14 +309,6 @@ internal sealed class DocumentSync : ISyncHost
         OnLost();
     }
 
-    private void CompareWith(PeerId member)
-    {
-        if (_context.Memory.Holders.ContainsKey(member) && !_context.Memory.Keepers.ContainsKey(member))
-            _v030.CompareWith(member);
-        else
-            _partners.CompareOnce(member);
-    }
-
     // The last step may have been the completion of the member list, and not a comparison.
     private void OnCaughtUp() => _context.Clock.Next(() =>
     {
@@ -382,11 +335,8 @@ internal sealed class DocumentSync : ISyncHost
     private void Review()
     {
         _isReviewDue = false;
-        bool wantsDeclinedDocuments = _custody.Review();
-        if (wantsDeclinedDocuments)
-            _v030.Resync();
+        _custody.Review();
         _partners.SetInterests(_selection.Choose(IsPartial));
-        _v030.Review();
         _sources.Review();
         _surplus.Review();
     }
@@ -406,25 +356,18 @@ internal sealed class DocumentSync : ISyncHost
     private void OnReleased(EntryHead head)
     {
         _pending.Add(head);
-        _partners.Announce(head, source: null, isFlooded: false);
-        _v030.CompareAll();
+        _partners.Announce(head, source: null);
     }
 
-    // The reviews are deferred, because they write and the table is in the middle of a change.
+    // The repair is deferred, because it writes and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> versions)
     {
-        bool isFlooded = _receiving is { } receiving ? receiving.Source == EntrySource.Flood : _v030.IsFlooding;
-        PeerId? partner = _receiving?.Source == EntrySource.Partner ? _receiving?.From : null;
         if (_isLoaded)
         {
             foreach (EntryHead added in versions.Where(head => !before.Contains(head)))
-                _partners.Announce(added, partner, isFlooded && added.Parts == 0);
+                _partners.Announce(added, _receivingFrom);
         }
 
-        _v030.OnChanged(versions);
-        bool isV020ReviewDue = V020.OnChanged(versions);
-        if (isV020ReviewDue)
-            _context.Clock.Next(() => V020.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(Custody.Covers) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {
             _readers.MarkForCheck(first.Place);

@@ -15,7 +15,7 @@ internal interface ISyncHost
     DocumentMessage Describe(DocumentMessage request, DocumentMessage answer, PeerId requester);
 
     /// <summary>Stores the entries of a message.</summary>
-    IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source);
+    IntakeResult Take(PeerId from, DocumentMessage message);
 
     /// <summary>This peer has fetched every acceptable version that a member had when it sent its first answer.</summary>
     void OnCompared(PeerId member, DocumentMessage firstAnswer);

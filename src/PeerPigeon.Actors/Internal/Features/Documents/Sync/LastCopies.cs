@@ -93,7 +93,7 @@ internal sealed class LastCopies(
         Clock.Once(this, delay, () => AskRound(Math.Min(2 * members, MaxMembers), Handshakes.Backoff(delay, doublings: 1, MaxDelay)));
     }
 
-    private IEnumerable<PeerId> Candidates() => Memory.Holders.Where(holder => holder.Value).Select(holder => holder.Key)
+    private IEnumerable<PeerId> Candidates() => Memory.KeeperIds
         .Where(MayKeep)
         .OrderBy(member => (partners.Find(member)?.Outgoing?.HasCaughtUp != true, partners.Find(member) is null))
         .Take(MaxMembers)

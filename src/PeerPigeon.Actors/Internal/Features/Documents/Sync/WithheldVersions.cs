@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Compatibility.V020;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -45,7 +45,7 @@ internal sealed class WithheldVersions
 
     private static bool IsReplicatedNote(EntryHead note) => note.IsOwned
         ? Custody.IsNote(note) || RetirementNote.IsNote(note)
-        : V020Members.IsNote(note) || BucketNameNote.IsNote(note);
+        : CompatibilityNotes.IsNote(note) || BucketNameNote.IsNote(note);
 
     private void Invalidate(EntryHead head) => Invalidated?.Invoke(DocumentSlots.LeafOf(head.Place));
 }

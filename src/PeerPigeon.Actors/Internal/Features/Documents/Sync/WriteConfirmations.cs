@@ -11,9 +11,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <param name="pending">Tracks the versions that were written in this run.</param>
 /// <param name="queries">Asks the members.</param>
 /// <param name="custody">Knows who gets private documents.</param>
-/// <param name="compareWithV030">Called for an older member that lacks the writes.</param>
-internal sealed class WriteConfirmations(
-    StorageContext context, DocumentTable table, PendingEntries pending, CopyQueries queries, Custody custody, Action<PeerId> compareWithV030)
+internal sealed class WriteConfirmations(StorageContext context, DocumentTable table, PendingEntries pending, CopyQueries queries, Custody custody)
 {
     // Extra members to ask beyond the required number, and rounds in which the writes should reach the neighbours by themselves.
     private const int Spare = 3, RoundsOfGossip = 4;
@@ -68,7 +66,7 @@ internal sealed class WriteConfirmations(
 
         int confirmed = wait.Copies.Count(copy => copy.Value is { Remaining.Count: 0, ConfirmedAt: not null } && IsPresent(copy.Key));
         return $"{confirmed} of {wait.Members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
-            + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate";
+            + "with a state directory can confirm. The writes are kept and continue to replicate";
     }
 
     /// <param name="since">The last write that the member has confirmed before; null for all places, including those of earlier runs.</param>
@@ -86,8 +84,7 @@ internal sealed class WriteConfirmations(
     private bool IsKeptByOthers(EntryHead head) => head.Kind != DocumentKind.Note && queries.NeedsCopy(head)
         && !DeletionHorizon.IsOlderThan(head, Clock.UnixTime - (long)context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
-    private bool IsPresent(PeerIdentity member) =>
-        Memory.Keepers.GetValueOrDefault(member) is { } keeper ? !keeper.IsSuspected : Memory.Holders.ContainsKey(member.Id);
+    private bool IsPresent(PeerIdentity member) => Memory.Keepers.GetValueOrDefault(member) is { IsSuspected: false };
 
     private bool IsConfirmed(Wait wait, PeerIdentity member) => wait.Copies.GetValueOrDefault(member) is { Remaining.Count: 0, ConfirmedAt: { } at }
         && Clock.Now - at < ConfirmationLifetime && IsPresent(member);
@@ -95,7 +92,7 @@ internal sealed class WriteConfirmations(
     private void AskAll(Wait wait)
     {
         PeerId[] custodians = custody.Holds(context.Mesh.Self) ? custody.CustodiansOf(context.Mesh.Self) : [];
-        PeerId[] members = [.. Memory.Holders.Where(member => member.Value).Select(member => member.Key)
+        PeerId[] members = [.. Memory.KeeperIds
             .Where(member => !wait.WithoutDisk.Contains(member) && !IsConfirmed(wait, member))
             .OrderBy(member => PriorityOf(wait, member, custodians))
             .ThenBy(_ => context.Random.Next())];
@@ -190,8 +187,6 @@ internal sealed class WriteConfirmations(
             End(wait, new StorageProtocol.Done());
         else if (copy.Remaining.Count > 0 && (hasLost || report.Places.Length > 0))
             Ask(wait, member);
-        else if (copy.Remaining.Count > 0 && wait.Round > RoundsOfGossip && !Memory.Keepers.ContainsKey(member))
-            compareWithV030(member);
     }
 
     private void End(Wait wait, object answer)

@@ -6,10 +6,8 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing writes a marker with the amount seen of each.</summary>
 /// <remarks>A peer with a state directory continues its sum after a restart (<see cref="CounterRuns"/>).</remarks>
-/// <param name="hasV020Members">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
 /// <param name="isPending">Whether no other member is known to have a version.</param>
-internal sealed class CounterWrites(
-    MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasV020Members, Func<EntryHead, bool> isPending)
+internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<EntryHead, bool> isPending)
 {
     // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
@@ -36,7 +34,7 @@ internal sealed class CounterWrites(
         foreach (CounterShare share in CounterShare.AllOf(table, key.Name))
         {
             // Only its writer knows that a sum will not grow any more.
-            if (IsOwn(share.Latest) || hasV020Members() || share.Amount is null)
+            if (IsOwn(share.Latest) || share.Amount is null)
                 deleted.AddRange(share.Sums);
             else if (!share.IsCleared)
                 markers.Add(MarkerOf(name, key, share));

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

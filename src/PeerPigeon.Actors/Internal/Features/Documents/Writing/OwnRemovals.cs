@@ -5,9 +5,7 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
 /// <param name="agreed">Dates the removals.</param>
-/// <param name="hasV020Members">Whether members of version 0.2.0 may have a copy.</param>
-internal sealed class OwnRemovals(
-    MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, AgreedTime agreed, Func<bool> hasV020Members)
+internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, AgreedTime agreed)
 {
     private const long MaxTime = JsonNumber.MaxSafeInteger - 1;
 
@@ -22,9 +20,6 @@ internal sealed class OwnRemovals(
     /// <summary>Chooses the origins that removals end.</summary>
     public OwnOrigins Origins { get; } = new(mesh, table.Replica.Origins, run);
 
-    /// <summary>Whether members of version 0.2.0 may have a copy.</summary>
-    public bool HasV020Members => hasV020Members();
-
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
     /// <param name="name">Its name, for error messages.</param>
     /// <param name="versions">The stored and arriving versions to delete.</param>
@@ -33,7 +28,6 @@ internal sealed class OwnRemovals(
     /// <exception cref="MeshException">They cannot be deleted.</exception>
     public void Delete(string name, DhtKey key, IReadOnlyList<EntryHead> versions, IReadOnlyList<EntryHead> with, Action<MeshProtocol.Refused?> then)
     {
-        bool isMixed = hasV020Members();
         List<EntryHead> tombstones = [];
         List<Dot> ended = [];
         foreach (IGrouping<ulong, EntryHead> group in versions.GroupBy(head => head.Place).Where(group => group.Any(head => !head.IsDeleted)))
@@ -42,7 +36,7 @@ internal sealed class OwnRemovals(
             // A reverted machine or a malicious peer can give two entries the same origin. Ending it would delete both.
             ILookup<bool, Dot> byAmbiguity = place.SelectMany(OriginsOf).Distinct().ToLookup(origin => IsUsedElsewhere(origin, place[0]));
             ended.AddRange(byAmbiguity[false]);
-            bool mustOutrank = isMixed || byAmbiguity[true].Any() || place.Any(head => !head.IsDeleted && HasV020Copies(head));
+            bool mustOutrank = byAmbiguity[true].Any() || place.Any(head => !head.IsDeleted && HasCompatibilityCopies(head));
             long floor = place[0].IsRegister ? VersionRules.FloorOver(place) : 0;
             if (mustOutrank || floor > 0)
                 tombstones.Add(Tombstone(name, key, place, floor, mustOutrank));
@@ -110,7 +104,7 @@ internal sealed class OwnRemovals(
         : [];
 
     // It, or a version that it replaced, was written without causality; a member that was away may still hold that.
-    private static bool HasV020Copies(EntryHead head) =>
+    private static bool HasCompatibilityCopies(EntryHead head) =>
         head.Causality is not { } causality || (head.IsRegister && causality.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)));
 
     private static bool IsMarkerOf(EntryHead other, EntryHead sum) =>
@@ -125,7 +119,7 @@ internal sealed class OwnRemovals(
     {
         IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
         EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
-        EntryHead top = VersionRules.V020Winner(place.Union(table.Entries.At(deleted.Place)))!;
+        EntryHead top = VersionRules.LatestByTime(place.Union(table.Entries.At(deleted.Place)))!;
         (long time, long life) = mustOutrank ? run.Outrank(top) : (top.Life, top.Life);
         // It takes the place of an earlier tombstone, so it has to cover that one's floor.
         floor = place.Where(head => head is { IsDeleted: true, Parent: 0, IsRegister: true }).Select(head => head.Clock).Append(floor).Max();

@@ -65,7 +65,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         // So does a write over an expiring version: the expiry is a deletion by a writer that may not have seen this write.
         bool isRenewal = request.Rewritten is null && (request.EndsOrigins || replaced.Any(head => head.Causality?.Expires > 0));
 
-        (long time, long life) = RankForV020(request, VersionRules.V020Winner(known), isRenewal);
+        (long time, long life) = RankByTime(request, VersionRules.LatestByTime(known), isRenewal);
         long clock = request.Rewritten is null ? run.After(known, request.AsOf) : ClockOfRewrite(request, replaced, visible);
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version with the maximum timestamp; delete it first");
@@ -111,8 +111,8 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         return request.Rewritten is null || !visible.Contains(head);
     }
 
-    // The time and life that make the new version win on members of version 0.2.0.
-    private (long Time, long Life) RankForV020(VersionRequest request, EntryHead? top, bool isRenewal)
+    // The time and life that make the new version outrank versions without causality.
+    private (long Time, long Life) RankByTime(VersionRequest request, EntryHead? top, bool isRenewal)
     {
         (long time, long life) = run.Outrank(top);
         bool beginsLife = top is { IsDeleted: true } || isRenewal;

@@ -15,7 +15,7 @@ internal sealed class Reencryption(MeshContext mesh, DocumentTable table, Docume
     {
         if (table.Encryption.NewestKeyDue is { } due)
             throw new MeshException(MeshErrors.Conflict, $"the newest network key is not used before {due:u}; re-encrypt after that");
-        IEnumerable<EntryHead> heads = Enumerable.Range(branch * HashTree.Width, HashTree.Width).SelectMany(table.Entries.InLeaf)
+        IEnumerable<EntryHead> heads = Enumerable.Range(branch * DocumentSlots.Width, DocumentSlots.Width).SelectMany(table.Entries.InLeaf)
             .Where(head => head.Kind is not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note)).GroupBy(head => head.Place)
             .SelectMany(place => VersionRules.Visible([.. place]));
         return new([.. heads.Where(head => IsCounted(head) && table.Encryption.UsesOldKey(table.Cache.Load(head).Entry)).Select(head => (

@@ -9,13 +9,13 @@ namespace PeerPigeon.Actors.Internal.Features.Documents;
 /// <list type="bullet">
 /// <item>Its <i>dot</i> identifies it: a replica id that is random for each run, and a number (<see cref="NextWrite()"/>).</item>
 /// <item>Its <i>clock</i> orders concurrent writes. It is a hybrid logical clock: the date, with a counter in the low bits.</item>
-/// <item>Its <i>time</i> and <i>life</i> order it on members of version 0.2.0, which know no clocks (<see cref="Outrank"/>).</item>
+/// <item>Its <i>time</i> and <i>life</i> order it among entries without causality, and on legacy peers (<see cref="Outrank"/>).</item>
 /// </list>
 /// Any member's date may be wrong. A clock that is far ahead therefore affects only the entry that has it.
 /// </remarks>
 internal sealed class RunClock(IMeshClock clock, Random random)
 {
-    // A date that is more than this many milliseconds ahead counts as wrong. Version 0.2.0 refuses it.
+    // A date that is more than this many milliseconds ahead counts as wrong.
     private const long MaxAhead = 5 * 60 * 1000;
 
     // The latest date that is converted to a clock. It is a quarter of the range, so that later writes can still outrank it.
@@ -59,7 +59,7 @@ internal sealed class RunClock(IMeshClock clock, Random random)
         return After(versions);
     }
 
-    /// <summary>Returns the time and life with which an entry outranks another on members of version 0.2.0.</summary>
+    /// <summary>Returns the time and life with which an entry outranks another where only those count.</summary>
     /// <remarks>They compare lives first, and then times. The time of an entry is never below its life.</remarks>
     public (long Time, long Life) Outrank(EntryHead? held)
     {

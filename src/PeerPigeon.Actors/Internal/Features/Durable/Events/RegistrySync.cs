@@ -130,7 +130,7 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         return isInUse ? [.. context.Memory.Members.Where(member => IsCapable(member) && Keeps(member))] : [];
     }
 
-    private bool IsCapable(MemberFact member) => member is { IsProven: true, Features.KeepsSubscribers: true }
+    private bool IsCapable(MemberFact member) => member.IsProven
         && member.Capabilities.Contains(Capabilities.Queue) && !context.IsBlocked(member.Id.ToLowerCase());
 
     private bool Has(MemberFact member, Registration[] entries) =>

@@ -27,9 +27,6 @@ internal sealed class DurableInbox
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
     }
 
-    /// <summary>Raised when the outcome of a message is on the disk.</summary>
-    public event Action<ItemKey>? Finished;
-
     /// <summary>Raised when a sender has cancelled a message that is not stored here, and may therefore be work.</summary>
     public event Action<ItemKey>? Cancelled;
 
@@ -166,7 +163,7 @@ internal sealed class DurableInbox
     /// <summary>Ends a message with the outcome of its delivery, and sends the receipt.</summary>
     public void Complete(IncomingMessage message, DeliveryItem item, Outcome outcome)
     {
-        if (outcome.State == QueueState.Handled && !message.IsDocument)
+        if (outcome.State == QueueState.Handled)
         {
             _table.Remove(message);
             _handled.Add(message, item);
@@ -180,23 +177,20 @@ internal sealed class DurableInbox
             Complete(message, item.Content, item.SenderKey, outcome);
     }
 
-    /// <summary>Ends a message that has failed, or that came as a document, and sends the receipt.</summary>
+    /// <summary>Ends a message that has failed, and sends the receipt.</summary>
     public void Complete(IncomingMessage message, MessageContent content, string senderKey, Outcome outcome)
     {
         _handled.Flush();      // receipts keep their order
-        if (message.IsDocument)
-            Remove(message);
-        else if (_table.Remove(message))
+        if (_table.Remove(message))
             Kept.Add(message, outcome);
         Announce(message.Key, outcome.State, message.Deadline, message.Custodians);
-        if (!message.IsDocument)
-            SendReceipt(message.Key, content.MessageId, senderKey, outcome, message.Deadline);
+        SendReceipt(message.Key, content.MessageId, senderKey, outcome, message.Deadline);
         if (outcome.State != QueueState.Handled)
             _context.Warn(content.MessageId, $"from {_context.View.LabelOf(message.Key.From)} on '{message.Topic}': {outcome.Reason}");
     }
 
     /// <summary>A receiver has completed a message after its expiry, its cancellation or its time limit.</summary>
-    public void OnHandledLate(DeliveryItem item, bool isDocument)
+    public void OnHandledLate(DeliveryItem item)
     {
         Outcome handled = new(QueueState.Handled, item.Attempt);
         if (Find(item.Key) is { } message)
@@ -208,8 +202,7 @@ internal sealed class DurableInbox
             if (Kept.Find(item.Key) is { } expired)
                 Kept.Delete(expired);
             Announce(item.Key, handled.State, item.Deadline, custodians: []);
-            if (!isDocument)
-                SendReceipt(item.Key, item.Content.MessageId, item.SenderKey, handled, item.Deadline);
+            SendReceipt(item.Key, item.Content.MessageId, item.SenderKey, handled, item.Deadline);
         }
     }
 
@@ -226,7 +219,7 @@ internal sealed class DurableInbox
     /// <summary>Ends a message without an outcome, because its sender may disagree about the time.</summary>
     public void Expire(IncomingMessage message)
     {
-        if (message.IsDeferred || message.IsDocument || message.IsCancelled)
+        if (message.IsDeferred || message.IsCancelled)
             Remove(message);
         else if (_table.Remove(message))
             Kept.Add(message, new Outcome(QueueState.Expired, message.Attempts, message.Reason));
@@ -323,8 +316,6 @@ internal sealed class DurableInbox
                 if (_context.Members.IsPresent(custodian))
                     _context.Send(custodian, new QueuePacket.Release(key));
             }
-
-            Finished?.Invoke(key);
         });
     }
 

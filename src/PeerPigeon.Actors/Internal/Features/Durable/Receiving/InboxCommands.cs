@@ -129,12 +129,6 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
                 + $"they go to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them";
         }
 
-        if (custody.FindSuccessors().Where(context.Members.IsV040).ToArray() is [var successor, ..])
-        {
-            return $"copies of durable messages for the machine that '{NameOf(successor)}' has replaced are kept here, because version 0.4.0 cannot "
-                + $"take them; upgrade '{NameOf(successor)}'";
-        }
-
         if (depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed)
         {
             return $"{Plural.Of(removed.Waiting, "durable message")} of the removed member '{removed.Member}' "

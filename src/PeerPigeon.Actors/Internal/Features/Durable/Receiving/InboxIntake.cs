@@ -257,9 +257,8 @@ internal sealed class InboxIntake(QueueContext context, DurableInbox inbox, Inco
         }
 
         // The sender's clock decides when the sender is there to report it. Smaller differences are transit time.
-        if (message.IsDocument || Math.Abs(message.Deadline - deadline) > MessageSources.SourceTimeout.TotalMilliseconds)
+        if (Math.Abs(message.Deadline - deadline) > MessageSources.SourceTimeout.TotalMilliseconds)
         {
-            message.IsDocument = false;
             message.Deadline = deadline;
             table.OnChanged(message);
             context.Journal.Save(message);

@@ -36,9 +36,6 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>The delay that the receiver has asked for, if any.</summary>
     public RetryTime NotBefore { get; set; }
 
-    /// <summary>Whether it has come only as a document, so that its sender expects its receipt as one.</summary>
-    public bool IsDocument { get; set; }
-
     /// <summary>Whether it was cancelled during an attempt, which may still succeed.</summary>
     public bool IsCancelled { get; set; }
 
@@ -94,7 +91,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         new(row, ItemKey.Read(ref fields), fields.ReadText(Topics.MaxBytes), fields.ReadCount())
         {
             IsStrict = fields.ReadFlag(), StoredAt = fields.ReadNumber(), Deadline = fields.ReadNumber(), Attempts = fields.ReadCount(),
-            NotBefore = RetryTime.Read(ref fields), IsDocument = fields.ReadFlag(), IsCancelled = fields.ReadFlag(),
+            NotBefore = RetryTime.Read(ref fields), IsCancelled = ReadAfterUnusedFlag(ref fields),
 
             // The rows of version 0.4.0 end here.
             IsDeferred = !fields.Remaining.IsEmpty && fields.ReadFlag(), IsHandled = !fields.Remaining.IsEmpty && fields.ReadFlag(),
@@ -111,10 +108,16 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         output.WriteNumber(Deadline);
         output.WriteNumber(Attempts);
         NotBefore.Write(output);
-        output.WriteFlag(IsDocument);
+        output.WriteFlag(false);      // unused
         output.WriteFlag(IsCancelled);
         output.WriteFlag(IsDeferred);
         output.WriteFlag(IsHandled);
         Failure?.Write(output);
+    }
+
+    private static bool ReadAfterUnusedFlag(ref BinaryFieldReader fields)
+    {
+        fields.ReadFlag();
+        return fields.ReadFlag();
     }
 }

@@ -95,7 +95,7 @@ internal sealed class KeptMessages
     public bool TryAddUnreadable(IncomingMessage message, Outcome failure)
     {
         ItemKey key = message.Key;
-        if (message.IsDocument || _offers.Covers(key))
+        if (_offers.Covers(key))
             return false;
         _table.Remove(message);
         message.Attempts--;      // an attempt that could not read it does not count

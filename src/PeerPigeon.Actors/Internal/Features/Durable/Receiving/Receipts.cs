@@ -112,7 +112,8 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
             return false;
 
         // A message that was retried here may have a receipt of its failure, which the new one must replace.
-        return context.Members.ReadsSegments(receipt.Message.From) && _unconfirmed.Count < MaxReports && !IsPending(receipt.Message);
+        PeerId sender = receipt.Message.From;
+        return (sender == context.Self || context.Members.IsListed(sender)) && _unconfirmed.Count < MaxReports && !IsPending(receipt.Message);
     }
 
     private void Track(Receipt receipt)

@@ -111,7 +111,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     public void Report(IncomingMessage message)
     {
         message.ReportedAttempts = message.Attempts;
-        if (!message.IsDocument && context.Members.IsPresent(sender))
+        if (context.Members.IsPresent(sender))
             context.Send(sender, new QueuePacket.Progress(message.Key.Id, message.Attempts, message.Reason));
     }
 
@@ -294,7 +294,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         {
             Attempt = message.Attempts + 1,
             Ended = (item, result) => OnResult(message, item, result),
-            HandledLate = item => inbox.OnHandledLate(item, message.IsDocument),
+            HandledLate = inbox.OnHandledLate,
         };
     }
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal sealed partial class AddressBook
 {
     /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
-    public sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030)
+    public sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned)
     {
         /// <summary>One line for each tag, as <c>key=value</c>; null if the member was not seen under this name or id.</summary>
         public string? Tags { get; init; }
@@ -33,8 +33,7 @@ internal sealed partial class AddressBook
         {
             if (json.ToToken() is not JArray { Count: >= 4 } row)
                 return null;
-            bool isV030 = (bool?)row.ElementAtOrDefault(4) ?? true;
-            return new Address(PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), isV030)
+            return new Address(PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!))
             {
                 Tags = (string?)row.ElementAtOrDefault(5),
                 Name = (string?)row.ElementAtOrDefault(6),
@@ -49,9 +48,9 @@ internal sealed partial class AddressBook
         /// <summary>Counts one tick of absence. The first only starts the count, because the member may have left just before it.</summary>
         public Address AfterAbsentTick(TimeSpan tick) => this with { Absence = Absence is { } counted ? counted + tick : TimeSpan.Zero };
 
-        // Earlier versions read the elements that they know, so new ones go at the end.
+        // The fifth element is no longer used.
         public RawJson ToJson() => RawJson.From(new JArray(
-            Id.ToString(), Key, HasState, Pinned.ToString(), IsV030, new JValue(Tags), new JValue(Name), IsTemporary, IsForgotten,
+            Id.ToString(), Key, HasState, Pinned.ToString(), false, new JValue(Tags), new JValue(Name), IsTemporary, IsForgotten,
             new JValue((long?)Absence?.TotalSeconds)));
     }
 }

@@ -12,10 +12,9 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     private const int MaxAddressees = 4096, MaxEntries = 4 * MaxAddressees;
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
-    private readonly Dictionary<PeerIdentity, bool> _isV030 = [];
     private readonly Dictionary<To, (PeerId Id, string Key)> _resolved = [];
     private (Roster? Roster, string? OwnName) _resolvedWith;
-    private Dictionary<string, (PeerId, bool, string)> _observed = new(StringComparer.Ordinal);
+    private Dictionary<string, (PeerId, string)> _observed = new(StringComparer.Ordinal);
     private ImmutableArray<MemberFact> _observedMembers = [];
     private Dictionary<PeerIdentity, MemberFact>? _present;
 
@@ -51,11 +50,10 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
     {
-        _isV030.Clear();
         _resolved.Clear();
         if (_observedMembers == Members)
             return;
-        Dictionary<string, (PeerId, bool, string)> before = _observed;
+        Dictionary<string, (PeerId, string)> before = _observed;
         _observed = new(StringComparer.Ordinal);
         _observedMembers = Members;
         _present = null;
@@ -68,8 +66,8 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
             .Where(claims => claims.Count() == 1))
         {
             MemberFact member = claims.First();
-            (PeerId id, bool isV030, string tags) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsV030(member), TextOf(member.Profile!.Tags));
-            bool isUnchanged = before.GetValueOrDefault(claims.Key) == (id, isV030, tags) && temporary.Contains(id) == IsTemporary(member);
+            (PeerId id, string tags) = _observed[claims.Key] = (member.Id.ToLowerCase(), TextOf(member.Profile!.Tags));
+            bool isUnchanged = before.GetValueOrDefault(claims.Key) == (id, tags) && temporary.Contains(id) == IsTemporary(member);
             if (isUnchanged || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
                 continue;
             Address? known = Find(claims.Key);
@@ -79,7 +77,7 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
             bool isWanted = isManaged ? member.Profile.Tags.Count > 0 : !isTemporary;
             if (known is null && !(isWanted && HasRoom))
                 continue;
-            Save(claims.Key, new Address(id, key, HasState: true, known?.Pinned ?? id, isV030)
+            Save(claims.Key, new Address(id, key, HasState: true, known?.Pinned ?? id)
             {
                 Tags = tags, IsTemporary = isTemporary, IsForgotten = isTemporary && known is { IsAddressee: false },
             });
@@ -107,20 +105,6 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
             Addresses.Remove(item);
             notes.Write(item, value: default, static _ => { });      // after a failure, the next start erases it
         }
-    }
-
-    /// <summary>Whether a member was last seen with a version that receives durable messages only as documents.</summary>
-    public bool IsV030(PeerId id)
-    {
-        if (!_isV030.TryGetValue(id, out bool isV030))
-        {
-            bool mayBeV030 = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null;
-            if (mayBeV030)
-                isV030 = Present.GetValueOrDefault(id) is { } present ? IsV030(present) : FindById(id)?.IsV030 ?? context.Memory.HasV030Holder;
-            _isV030[id] = isV030;
-        }
-
-        return isV030;
     }
 
     /// <summary>The id and key of an addressee. The result is cached until the members, the roster or an entry change.</summary>
@@ -224,7 +208,7 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     public string FindKey(string nameOrId)
     {
         Address? known = Find(nameOrId) ?? (PeerId.TryParse(nameOrId, out PeerId id) ? FindById(id) : null);
-        return known is { HasState: true, IsV030: false, IsTemporary: false } && known.Id == known.Pinned ? known.Key : "";
+        return known is { HasState: true, IsTemporary: false } && known.Id == known.Pinned ? known.Key : "";
     }
 
     /// <summary>Pins a name to the key that a server remembers for it, unless this peer has seen the name itself.</summary>
@@ -236,7 +220,7 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
         id = id.ToLowerCase();
         string name = to.MemberName ?? id.ToString();
         if (Find(name) is null)
-            Save(name, new Address(id, key, HasState: true, id, IsV030: false));
+            Save(name, new Address(id, key, HasState: true, id));
         return true;
     }
 
@@ -245,7 +229,7 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     {
         id = id.ToLowerCase();
         if (FindById(id) is null)
-            Save(id.ToString(), new Address(id, key, HasState: true, id, IsV030(id)));
+            Save(id.ToString(), new Address(id, key, HasState: true, id));
     }
 
     /// <summary>Changes an entry at once, and calls back with null when it is on the disk, or with the error.</summary>
@@ -315,8 +299,6 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
 
     private static string TextOf(IReadOnlyDictionary<string, string> tags) => string.Join('\n', tags.Select(tag => $"{tag.Key}={tag.Value}"));
 
-    private static bool IsV030(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
-
     private Address? FindById(PeerId id) =>
         Find(id.ToLowerCase().ToString()) ?? Addresses.Values.FirstOrDefault(address => address.Id.SameBytes(id));
 
@@ -338,18 +320,18 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
         }
 
         if (members is not [var found])
-            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self, IsV030: false);
+            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self);
 
         // A member that announces no profile reports a missing state directory in its receipt.
         return found.Capabilities.Contains(Capabilities.Messaging) ? Describe(found.Id, found.Profile?.HasState ?? true) : throw new MeshException(
-            MeshErrors.NoHandler, $"the {to} cannot receive durable messages; upgrade it, and start it without PeerId or --peer-id");
+            MeshErrors.NoHandler, $"the {to} cannot receive durable messages; start it without PeerId or --peer-id");
     }
 
     private bool IsTemporary(MemberFact? member) =>
         Mesh.Ports.Managed is null && member is { IsProven: true, Profile: { HasState: true, IsTemporary: true } };
 
     private Address? Describe(PeerId id, bool hasState) => FindPublicKey(id) is { } key
-        ? new Address(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) { IsTemporary = IsTemporary(Present.GetValueOrDefault(id)) }
+        ? new Address(id.ToLowerCase(), key, hasState, id.ToLowerCase()) { IsTemporary = IsTemporary(Present.GetValueOrDefault(id)) }
         : null;
 
     private Address? DescribeTemporary(MemberFact member) =>
@@ -358,10 +340,7 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     private Address Refresh(Address known, MemberFact present)
     {
         bool isTemporary = present.Profile is null ? known.IsTemporary : IsTemporary(present);
-        return known with
-        {
-            IsV030 = known.IsV030 && IsV030(present), IsTemporary = isTemporary, IsForgotten = known.IsForgotten && isTemporary, Absence = null,
-        };
+        return known with { IsTemporary = isTemporary, IsForgotten = known.IsForgotten && isTemporary, Absence = null };
     }
 
     // A member that has changed its name has several entries.

@@ -38,7 +38,6 @@ internal sealed class DurableOutbox
         Window = new(context, Table, forwarder, new ScheduledMessages(context, this), Open, Expire);
         Successions = new(context, this, addresses);
         Table.Reader.SpilledRead += Window.OnSpilledRead;
-        forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), DamagedOwnCopy);
     }
@@ -62,13 +61,19 @@ internal sealed class DurableOutbox
     public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Lanes.Find(id);
 
     /// <summary>Takes over a message that an earlier version has stored as a document. Quotas do not apply to it.</summary>
-    public void Adopt(PeerId to, string publicKey, MessageContent content, Action<string?> then)
+    public void Adopt(PeerId to, string publicKey, MessageContent content, Action onRefused)
     {
         OutgoingMessage message = Adopted(to, content.MessageId, content.Payload.Topic);
         message.PublicKey = publicKey;
         byte[] body = _context.Cipher.Seal(message.Key, publicKey, content.Encode().Span);
         message.Size = body.Length + QueueQuota.Overhead;
-        StoreAdopted(message, body, then);
+        Table.Add(message);
+        _context.Journal.Add(message, body, _ =>
+        {
+            Table.Delete(message);
+            onRefused();
+        });
+        SendWhenStored(message, isOld: true);
     }
 
     /// <summary>Takes over the failure of such a message.</summary>
@@ -97,7 +102,7 @@ internal sealed class DurableOutbox
     {
         if (message.State != QueueState.Waiting)
             return;
-        if (message is { IsWork: false, IsScheduled: false } && !_forwarder.IsV030(message.Key.To))
+        if (message is { IsWork: false, IsScheduled: false })
             _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], CopiesEndAt(message) - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
         Table.FreeKey(message);
@@ -375,16 +380,8 @@ internal sealed class DurableOutbox
     public void ReplyWithDuplicate(Func<EnqueuedMessage?> find, Action<object> reply) =>
         _context.Journal.AfterCommit(() => reply(find() is { } earlier ? earlier with { IsDuplicate = true } : EarlierNotStored));
 
-    public DurableId NextId(To to, long lifetime)
-    {
-        // Older addressees share a stream, because each stream of documents leaves a removal behind. Their format also needs an expiry.
-        bool isV030 = to.MemberId is { } id && _forwarder.IsV030(id);
-        if (isV030)
-            return Ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds));
-
-        // A subscriber's own stream keeps the runs in its replicas' ledgers long.
-        return Ids.Next(to.MemberId is null && !to.IsForSubscribers ? To.Any : to, lifetime);
-    }
+    // A subscriber's own stream keeps the runs in its replicas' ledgers long.
+    public DurableId NextId(To to, long lifetime) => Ids.Next(to.MemberId is null && !to.IsForSubscribers ? To.Any : to, lifetime);
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
     public DurableId? LastWaiting(To to) =>
@@ -451,24 +448,6 @@ internal sealed class DurableOutbox
         {
             From = _context.Self, EnqueuedAt = Math.Min(id.Sequence, id.Expires), Name = _context.Members.NameOf(to) ?? "",
         };
-    }
-
-    private void StoreAdopted(OutgoingMessage message, byte[] body, Action<string?> then)
-    {
-        string? refusal = null;
-        Table.Add(message);
-        _context.Journal.Add(message, body, error =>
-        {
-            Table.Delete(message);
-            refusal = error;
-            then(error);
-        });
-        SendWhenStored(message, isOld: true);
-        _context.Journal.AfterCommit(() =>
-        {
-            if (refusal is null)
-                _context.Clock.Next(() => then(null));
-        });
     }
 
     // Repeated receipts are common, and cannot change a handled message, so they do not search the archive.

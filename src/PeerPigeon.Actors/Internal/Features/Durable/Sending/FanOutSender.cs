@@ -12,7 +12,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
     private OutgoingTable Table => outbox.Table;
 
-    // Members whose announcements are still on their way would be left out. Every neighbour of version 0.4.0 or later sends one.
+    // Members whose announcements are still on their way would be left out. Every native neighbour sends one.
     private bool AreMembersArriving =>
         context.Members.HasLinks && (context.Members.IsJoining || context.Members.All.Any(member => member.Fact is null));
 

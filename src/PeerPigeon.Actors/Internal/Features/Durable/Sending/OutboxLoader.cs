@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Compatibility.V040;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -69,7 +69,7 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         context.Confirmed.Observe(message.FinishedAt);
         if (message.From != context.Self)
             KeepForeign(message);
-        else if (V040Downgrade.IsCopy(message, Table))
+        else if (DowngradeDuplicates.IsCopy(message, Table))
             context.Journal.Delete(message.Row, message.HasBody);
         else
             Add(message);
@@ -103,7 +103,7 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 
     private void Add(OutgoingMessage message)
     {
-        V040Downgrade.CancelSuperseded(message, Table);
+        DowngradeDuplicates.CancelSuperseded(message, Table);
         outbox.Ids.Observe(message.Id);
         if (message.State == QueueState.Waiting)
             AddWaiting(message);

@@ -124,9 +124,6 @@ internal sealed class OutboxWindow
         Refill(lane);
     }
 
-    /// <summary>Lets all messages to an addressee enter the window, now that they travel as documents.</summary>
-    public void OnDocumentsNeeded(PeerId addressee) => _context.Clock.Next(() => Array.ForEach([.. Lanes.Of(addressee)], Refill));
-
     /// <summary>Lets the newest work of a queue enter the window out of turn, because all the work in it may be of a kind that fails.</summary>
     public void PromoteNewest(To to, string topic)
     {
@@ -175,10 +172,7 @@ internal sealed class OutboxWindow
         return IsOld(spilled) && (!_isSettled || !spilled.IsWork || wasAssigned);
     }
 
-    // Members of version 0.3.0 get messages as documents, which are written from the window.
-    private bool HasRoom(OutboxLane lane) => _context.HasWindowRoom(_active, lane.Active)
-        || (lane.Key.To.MemberId is { } addressee
-            && _forwarder.FindFlow(new FlowKey(_context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
+    private bool HasRoom(OutboxLane lane) => _context.HasWindowRoom(_active, lane.Active);
 
     /// <param name="keepsOrder">Whether it enters a full window if later messages have.</param>
     private void Place(OutgoingMessage message, bool isOld, bool keepsOrder)

@@ -37,9 +37,6 @@ internal sealed class WorkAssignments(
         }
 
         Worker worker = slots.Worker;
-        if (message.Terms.HasFlag(DeliveryTerms.TimeLimit))
-            context.CheckTimeLimits(worker.Id);
-
         Assignment assignment = new(message, queue, slots, Now);
         queue.OnAssigned(worker, isFirstAttempt: !assignment.IsRetry, assignment.SentAt);
         message.Worker = worker.Id;
@@ -170,7 +167,7 @@ internal sealed class WorkAssignments(
     private void WatchRun(Assignment assignment)
     {
         OutgoingMessage message = assignment.Message;
-        bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !context.Members.IsV040(assignment.Worker.Id);
+        bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit);
         if (message.WorkTimeout is not { } limit || (message.IsOrdered && !isLimited))
         {
             SetTimer(assignment, RetryPolicy.LongRun, () => Repeat(assignment));

@@ -1,11 +1,10 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Stores the entries of the <see cref="AddressBook"/> as notes among the documents, where earlier versions look for them.</summary>
+/// <summary>Stores the entries of the <see cref="AddressBook"/> as notes among the documents.</summary>
 internal sealed class AddressNotes(QueueContext context)
 {
     private readonly Dictionary<string, DocumentSlot[]> _slots = new(StringComparer.Ordinal);

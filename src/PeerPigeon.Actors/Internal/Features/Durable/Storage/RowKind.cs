@@ -12,19 +12,16 @@ internal enum RowKind
     Outcomes = 4,
     FanOut = 5,
 
-    /// <summary>An outgoing message without a body of its own. Version 0.4.0 leaves it alone, instead of taking it for a damaged one.</summary>
+    /// <summary>An outgoing message without a body of its own.</summary>
     FanOutPart = 6,
 
-    /// <summary>A rejected or expired message with its content. Version 0.4.0 leaves it alone, instead of forgetting it as mere history.</summary>
+    /// <summary>A rejected or expired message with its content.</summary>
     Kept = 7,
 
-    /// <summary>An incoming message that has failed, and whose sender may no longer have it. Version 0.4.0 leaves it alone.</summary>
+    /// <summary>An incoming message that has failed, and whose sender may no longer have it.</summary>
     FailedIncoming = 8,
 
-    /// <summary>
-    /// A prefix of another kind, for an event, and for a message that is scheduled or has an ordering key. Versions up to 0.6.0 leave it alone,
-    /// instead of sending it to any worker, early or out of order.
-    /// </summary>
+    /// <summary>A prefix of another kind, for an event, and for a message that is scheduled or has an ordering key.</summary>
     Guarded = 9,
 
     /// <summary>One topic of a durable subscriber, or its deletion.</summary>

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -21,7 +20,7 @@ internal sealed class StoredNotes
             else if (BlockedOwners.IsNote(head) && PeerId.TryParse(head.Item, out PeerId owner))
                 Blocked.Add(owner);
             else
-                HasV030Messages |= QueueKey.Of(head)?.Involves(context.Self) == true;
+                HasQueueDocuments |= QueueKey.Of(head)?.Involves(context.Self) == true;
         }
     }
 
@@ -30,7 +29,7 @@ internal sealed class StoredNotes
     public List<PeerId> Blocked { get; } = [];
 
     /// <summary>Whether messages from or to this peer, or their receipts, are stored as documents.</summary>
-    public bool HasV030Messages { get; }
+    public bool HasQueueDocuments { get; }
 
     /// <returns>The rows that may matter, each an <see cref="IndexedRow"/> or a <see cref="StoredEntry"/>.</returns>
     public static async ValueTask<IEnumerable<object>> SearchAsync(IDocumentStorage storage, NetworkName network, PeerId self)
@@ -49,6 +48,6 @@ internal sealed class StoredNotes
         if (row is not IndexedRow indexed)
             return (StoredEntry)row;
         bool mayBeNote = EntryIndex.ReadName(indexed.Index) is null or QueueKey.AddressLabel or BlockedOwners.Label;
-        return mayBeNote || !HasV030Messages ? ((IIndexedDocumentStorage)context.Mesh.Ports.Documents).Read(context.Network, indexed.Number) : null;
+        return mayBeNote || !HasQueueDocuments ? ((IIndexedDocumentStorage)context.Mesh.Ports.Documents).Read(context.Network, indexed.Number) : null;
     }
 }

@@ -10,16 +10,14 @@ internal sealed class CopyWaits
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
     private readonly WorkDispatcher _dispatcher;
-    private readonly Func<PeerId, bool> _isWritingDocuments;
     private readonly List<Wait> _waits = [];
     private bool _isScheduled;
 
-    public CopyWaits(QueueContext context, Forwarder forwarder, WorkDispatcher dispatcher, Func<PeerId, bool> isWritingDocuments)
+    public CopyWaits(QueueContext context, Forwarder forwarder, WorkDispatcher dispatcher)
     {
         _context = context;
         _forwarder = forwarder;
         _dispatcher = dispatcher;
-        _isWritingDocuments = isWritingDocuments;
         forwarder.Progressed += Review;
         dispatcher.Progressed += Review;
         context.Members.Changed += () => _waits.ForEach(Deposit);
@@ -92,14 +90,9 @@ internal sealed class CopyWaits
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
-    // Finished messages need no copies, and the caller then waits for the copies of documents.
-    private int CopiesOf(FlowKey key, QueueItem last)
-    {
-        if (_forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last))
-            return int.MaxValue;
-        bool isStoredAsDocuments = flow is { UsesDocuments: true, Tail: null } && !_isWritingDocuments(key.To);
-        return isStoredAsDocuments ? int.MaxValue : flow.CopiesUpTo(last);
-    }
+    // Finished messages need no copies.
+    private int CopiesOf(FlowKey key, QueueItem last) =>
+        _forwarder.FindFlow(key) is { } flow && !flow.StartsAfter(last) ? flow.CopiesUpTo(last) : int.MaxValue;
 
     private MeshProtocol.Refused? TimedOut(Wait wait, TimeSpan within)
     {

@@ -13,10 +13,9 @@ internal sealed class Forwarder
     private long _lastRound;
     private bool _hadLinks = true;
 
-    public Forwarder(QueueContext context, Func<PeerId, bool> isV030, Func<PeerId, bool> isInboxUnconfirmed)
+    public Forwarder(QueueContext context, Func<PeerId, bool> isInboxUnconfirmed)
     {
         _context = context;
-        IsV030 = isV030;
         IsInboxUnconfirmed = isInboxUnconfirmed;
         context.Members.Changed += OnMembersChanged;
         context.Members.PresenceChanged += member =>
@@ -35,14 +34,8 @@ internal sealed class Forwarder
     /// <summary>Raised when the body of an item is damaged. The holder must remove it.</summary>
     public event Action<QueueItem>? Damaged;
 
-    /// <summary>Raised with an addressee whose messages must also be written in the older format.</summary>
-    public event Action<PeerId>? DocumentsNeeded;
-
     /// <summary>Raised when an item has gained a copy, or has been removed.</summary>
     public event Action? Progressed;
-
-    /// <summary>Whether a member was last seen with an older version.</summary>
-    public Func<PeerId, bool> IsV030 { get; }
 
     /// <summary>Whether the inbox still has to ask a sender about the messages that it has loaded.</summary>
     public Func<PeerId, bool> IsInboxUnconfirmed { get; }
@@ -152,8 +145,6 @@ internal sealed class Forwarder
     }
 
     public void OnHandedOver(QueueItem item) => HandedOver?.Invoke(item);
-
-    public void OnDocumentsNeeded(PeerId addressee) => DocumentsNeeded?.Invoke(addressee);
 
     public void OnProgress() => Progressed?.Invoke();
 

@@ -130,9 +130,6 @@ internal sealed class HeldItems
     public ItemKey? FindUnreadable() => !_bySender.Keys.Any(sender => _context.IsRemoved(sender.Id)) ? null
         : _items.Values.Select(item => item.Key).FirstOrDefault(key => !key.IsNotice && HasNoReader(key));
 
-    /// <summary>The members that have replaced the addressee of a message.</summary>
-    public IEnumerable<PeerId> FindSuccessors() => Depths.Members.Select(_context.SuccessorOf).OfType<PeerId>();
-
     // Each removal may move a spilled item into memory.
     private void RemoveAll(Func<ItemKey, bool> matches)
     {

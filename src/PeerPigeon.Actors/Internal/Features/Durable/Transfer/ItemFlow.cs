@@ -52,9 +52,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>The last spilled item that any transfer has read.</summary>
     public RowPosition SentUpTo { get; set; }
 
-    /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of an older version.</summary>
-    public bool UsesDocuments { get; private set; }
-
     /// <summary>How long custodians have to wait. They would only take the line from an addressee that is getting the items itself.</summary>
     public TimeSpan CustodianDelay
     {
@@ -335,7 +332,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private MonotonicTime DepositTime(QueueItem item)
     {
         if (_direct is null)
-            return item.AddedAt + (context.Members.IsComplete || forwarder.IsV030(key.To) ? TimeSpan.Zero : TakeTimeout);
+            return item.AddedAt + (context.Members.IsComplete ? TimeSpan.Zero : TakeTimeout);
 
         // An addressee that is still taking items is limited by the line, which custodians would have to share.
         return MonotonicTime.Later(item.AddedAt, _direct.TakingUntil) + TakeTimeout;
@@ -407,10 +404,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         bool mayPostponeChoice = IsOwn && _custodians.Count == 0 && !_isAwaited;
         if (mayPostponeChoice && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
             return;
-        bool isV030 = IsOwn && !key.IsNotices && forwarder.IsV030(key.To);
-        PeerId[] best = isV030 ? [] : context.Members.ChooseCustodians(key, _avoided);
-        if (IsOwn && !key.IsNotices)
-            SetUsesDocuments(isV030 || (best.Length == 0 && context.Members.HasV030));
+        PeerId[] best = context.Members.ChooseCustodians(key, _avoided);
         bool isChanged = _chosen is null || _chosen.Length != best.Length || _chosen.Except(best).Any();
         if (IsOwn && (isUrgent || DropsNoCustodian(best)))
         {
@@ -455,14 +449,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             _isReplaceDue = false;
             ReviewCustodians(isUrgent: true);
         });
-    }
-
-    private void SetUsesDocuments(bool usesDocuments)
-    {
-        bool isNew = usesDocuments && !UsesDocuments;
-        UsesDocuments = usesDocuments;
-        if (isNew)
-            forwarder.OnDocumentsNeeded(key.To);
     }
 
     private void SetTransfers(PeerId[] targets)

@@ -16,7 +16,7 @@ internal sealed class PacketSender(QueueContext context)
     public void Send(PeerId to, QueuePacket packet, QueueSessions.Channel? replyOn)
     {
         Lane lane = LaneOf(to, packet.IsAnswer);
-        bool isAlone = !lane.ReadsSegments || !packet.MayShareSegment;
+        bool isAlone = !packet.MayShareSegment;
         if (isAlone || lane.ReplyOn != replyOn)
             Flush(lane);
 
@@ -55,7 +55,7 @@ internal sealed class PacketSender(QueueContext context)
             context.Clock.Next(Flush);
 
         PacketSegment segment = _spare.Count > 0 ? _spare.Pop() : new PacketSegment();
-        lane = new Lane(to, isAnswer, context.Members.ReadsSegments(to), segment);
+        lane = new Lane(to, isAnswer, segment);
         _lanes[(to, isAnswer)] = lane;
         return lane;
     }
@@ -73,7 +73,7 @@ internal sealed class PacketSender(QueueContext context)
     }
 
     /// <summary>The packets of one priority for one member, which keep their order.</summary>
-    private sealed record Lane(PeerId To, bool IsAnswer, bool ReadsSegments, PacketSegment Segment)
+    private sealed record Lane(PeerId To, bool IsAnswer, PacketSegment Segment)
     {
         public QueueSessions.Channel? ReplyOn { get; set; }
 

@@ -31,9 +31,6 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
     /// <summary>Whether a member that is not present is known to be absent.</summary>
     public bool IsComplete => memory.Directory?.Directory == DirectoryState.Complete && !IsLeaf;
 
-    /// <summary>Whether members of an older version are present. They carry durable messages only as documents.</summary>
-    public bool HasV030 => memory.HasV030Holder;
-
     /// <summary>False while this peer is offline, although it may still list members.</summary>
     public bool HasLinks => memory.Links.Entries.Count > 0;
 
@@ -59,15 +56,12 @@ internal sealed class QueueMembers(QueueContext context, QueueMemory memory)
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
-    /// <summary>Whether a member reads unsealed offers, and its session would compress them.</summary>
-    public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.ReadsUnsealedOffers == true
-        && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
+    /// <summary>Whether a member is listed, and its session would compress an unsealed offer.</summary>
+    public bool MayCompressFor(PeerId peer) =>
+        IsListed(peer) && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
 
-    /// <summary>Whether a member is present, and reads segments and reports of success.</summary>
-    public bool ReadsSegments(PeerId peer) => peer == context.Self || Members.GetValueOrDefault(peer)?.Fact?.Features.ReadsQueueSegments == true;
-
-    /// <summary>Whether a member is known to run version 0.4.0.</summary>
-    public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.IsV040OrOlder == true;
+    /// <summary>Whether a member's announcement has arrived.</summary>
+    public bool IsListed(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact is not null;
 
     public string? NameOf(PeerId peer) => context.Managed?.Access.LastEntryOf(peer)?.Name
         ?? (peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name);

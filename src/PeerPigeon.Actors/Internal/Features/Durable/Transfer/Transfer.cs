@@ -204,8 +204,6 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
                 flow.OnNotTaken();
                 break;
             case OfferAnswer.Stored:
-                if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
-                    context.CheckTimeLimits(target);
                 _failingSince = null;
                 _storedAt = Now;
                 _quietSince = Now;

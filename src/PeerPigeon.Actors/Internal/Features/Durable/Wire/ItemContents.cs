@@ -29,7 +29,7 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
     public DeliveryTerms Terms =>
         (IsStrict ? DeliveryTerms.Strict : DeliveryTerms.None) | (TimeLimit is null ? DeliveryTerms.None : DeliveryTerms.TimeLimit);
 
-    /// <summary>The sender's key. It is a reserved header, because version 0.4.0 would read a further field as part of the value.</summary>
+    /// <summary>The sender's key. It is stored as a reserved header.</summary>
     public string? DeduplicationKey => MessageMetadata.KeyOf(Payload);
 
     /// <returns>Null if it is absent or malformed.</returns>

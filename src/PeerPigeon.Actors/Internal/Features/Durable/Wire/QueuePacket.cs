@@ -166,7 +166,7 @@ internal abstract record QueuePacket
         /// <summary>Whether the body is in the form of <see cref="ItemCipher.Unseal"/>. Only from an author to its addressee.</summary>
         public bool IsUnsealed { get; init; }
 
-        /// <summary>Whether the holder understands <see cref="OfferAnswer.Deferred"/>. Version 0.4.0 does not.</summary>
+        /// <summary>Whether the addressee may answer with <see cref="OfferAnswer.Deferred"/>.</summary>
         public bool MayDefer { get; init; }
 
         public override void Write(ArrayBufferWriter<byte> output)

@@ -20,7 +20,7 @@ internal readonly record struct DeliveryHandle(Delivery? Delivery, Activity? Spa
 /// <summary>The application did not complete a message: it asked for a retry after a delay or, without one, rejected it.</summary>
 internal sealed record Decline(string Reason, TimeSpan? RetryAfter)
 {
-    /// <summary>The reason of a retry that the application has asked for. Senders recognize it by its text, also from version 0.4.0.</summary>
+    /// <summary>The reason of a retry that the application has asked for. Senders recognize it by its text.</summary>
     public const string Postponed = "the receiver asked for a later retry";
 
     /// <summary>Whether a rejected message becomes a dead letter, which its sender never evicts.</summary>

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
-/// The baggage, deduplication key and creation time of a message. They travel as reserved headers, which version 0.4.0 accepts, and are hidden
+/// The baggage, deduplication key and creation time of a message. They travel as reserved headers, and are hidden
 /// from <see cref="TopicMessage{T}.Headers"/>.
 /// </summary>
 internal static class MessageMetadata

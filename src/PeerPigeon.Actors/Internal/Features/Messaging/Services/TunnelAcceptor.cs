@@ -10,16 +10,16 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry endpoints)
 {
     /// <inheritdoc cref="ISessionAcceptor.Accept" />
-    public Tunnel Accept(ServerSession session, long id, string service, bool isV030)
+    public Tunnel Accept(ServerSession session, long id, string service)
     {
         try
         {
-            Func<Tunnel, bool> listener = Find(session.Peer, service, isV030);
+            Func<Tunnel, bool> listener = Find(session.Peer, service);
             if (endpoints.IncomingTunnels.TryAdd(session.Peer, service, network.Context.Mesh.Settings.Services) is { } limit)
                 throw new MeshException(MeshErrors.Busy, $"the member has accepted {limit}; close some, or raise its limit");
             Tunnel tunnel = new(session, id, service, endpoints.IncomingTunnels)
             {
-                IsIncoming = true, IsV030 = isV030, PeerName = session.ClientName,
+                IsIncoming = true, PeerName = session.ClientName,
                 ReportLoss = reason => network.Context.ReportStream(service, MemberLabel.Of(session.Peer, session.ClientName), reason),
             };
             if (service == ServiceNames.Remoting)
@@ -37,7 +37,7 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         }
     }
 
-    private Func<Tunnel, bool> Find(PeerId client, string service, bool isV030)
+    private Func<Tunnel, bool> Find(PeerId client, string service)
     {
         if (network.IsFallback)
             return static _ => false;
@@ -46,7 +46,7 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         if (service == ServiceNames.Remoting)
             return endpoints.RemotingListener ?? (static _ => false);
         EndpointRegistry.Snapshot current = endpoints.Current;
-        bool offersServices = !isV030 && !current.IsDraining && !network.Name.IsGlobal;
+        bool offersServices = !current.IsDraining && !network.Name.IsGlobal;
         if (offersServices && endpoints.Match(ServiceNames.TopicOf(service)).OfType<ServiceListener>().FirstOrDefault() is { } found)
             return found.TryAccept;
 

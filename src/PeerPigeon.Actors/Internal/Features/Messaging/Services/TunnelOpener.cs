@@ -64,11 +64,9 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
 
     private MeshException? FindRefusal(MemberQueue member, string service) =>
         network.Sessions.Transport.DenyTunnel(network.Self, member.Id, service)
-        ?? (!member.HasMessaging2 && service != ServiceNames.Remoting
-            ? new(MeshErrors.NoHandler, $"member {member.Label} has a version without byte streams; upgrade it to 0.4.0")
-            : budget.TryAdd(member.Id, service, network.Context.Mesh.Settings.Services) is { } limit
-                ? new(MeshErrors.Busy, $"this peer has opened {limit}; dispose some, or raise the limit")
-                : null);
+        ?? (budget.TryAdd(member.Id, service, network.Context.Mesh.Settings.Services) is { } limit
+            ? new(MeshErrors.Busy, $"this peer has opened {limit}; dispose some, or raise the limit")
+            : null);
 
     private void Open(OpenTunnel call, MemberQueue member)
     {
@@ -81,7 +79,7 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
         Tunnel tunnel = session.Tunnels.Open(
             id => new(session, id, service, budget)
             {
-                IsIncoming = false, IsV030 = !member.HasMessaging2, PeerName = member.Profile.Name, Answered = OnAnswer,
+                IsIncoming = false, PeerName = member.Profile.Name, Answered = OnAnswer,
                 Selection = call.To.IsSingle ? null : call.To,
                 ReportLoss = reason => network.Context.ReportStream(service, member.Label, reason),
             },

@@ -46,10 +46,10 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     }
 
     /// <summary>Handles the first copy of a beacon.</summary>
-    /// <returns>False if a better leader is known, or beacons have paused; the beacon must then not be forwarded.</returns>
+    /// <returns>False if a better leader is known; the beacon must then not be forwarded.</returns>
     public bool TryAccept(GossipFrame frame, PeerId via, MonotonicTime now)
     {
-        if (IsUnwanted(neighbours.Find(via)) || !_leaders.Heard(frame.From, now.ToCore()))
+        if (neighbours.Find(via) is { Role: not LinkRole.Peer } || !_leaders.Heard(frame.From, now.ToCore()))
             return false;
         _branches.Begin(frame.Id, now.ToCore());
         network.Tell(new BeaconHeard(frame.From, frame.Id, via));
@@ -78,18 +78,6 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _branches.Forget(slot);
 
-    // Peers that cannot pause keep sending beacons, which must not spread through a quiet network.
-    private bool IsUnwanted(Neighbour? via)
-    {
-        if (via is null)
-            return false;
-        if (via.Role != LinkRole.Peer)
-            return true;
-
-        bool isQuiet = _wakes.Count > 0 && clock.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod;
-        return isQuiet && !via.Supports(Capabilities.Quiet);
-    }
-
     private void Forward(LinkControl.Wake wake, Neighbour? via)
     {
         _wokeAt = clock.Now;
@@ -98,7 +86,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
             _wakes.Dequeue();
         foreach (Neighbour link in neighbours.All)
         {
-            if (link != via && link.Role == LinkRole.Peer && link.Supports(Capabilities.Quiet))
+            if (link != via && link.Role == LinkRole.Peer && link.Features.IsNative)
                 link.SendControl(wake);
         }
     }

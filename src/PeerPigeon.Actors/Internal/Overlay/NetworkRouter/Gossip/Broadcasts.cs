@@ -44,7 +44,6 @@ internal sealed class Broadcasts
             case PublishBeacon: sender.Tell(new BeaconSent(_beacons.Send(_context.Clock.Now))); break;
             case PublishWake: _beacons.Wake(); break;
             case Wake: Gossip.Resume(); break;
-            case SignSeparately m: _context.Memory.SignsSeparatelyUntil = MonotonicTime.Later(m.Until, _context.Memory.SignsSeparatelyUntil); break;
             case LinkBlocked m: _backlog.OnBlocked(m); break;
             case FetchBacklog m: sender.Tell(new RemotePeerProtocol.BacklogFetched(_backlog.Serve(m))); break;
             default: return false;

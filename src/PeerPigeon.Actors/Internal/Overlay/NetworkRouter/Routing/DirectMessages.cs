@@ -259,7 +259,7 @@ internal sealed class DirectMessages
         MeshErrors.NotEncrypted,
         _mesh.Ports.Cipher is null
             ? "this peer has no key, because it has an explicit id (PeerId, --peer-id); omit the id, or send without RequireEncryption"
-            : $"peer {to} has announced no key for messages: legacy peers, version 0.1.0 and peers with an explicit id never do; "
+            : $"peer {to} has announced no key for messages: legacy peers and peers with an explicit id never do; "
             + "omit RequireEncryption if others may read the message");
 
     private PublishFailed KeyNotReceived(PeerId to) => new(

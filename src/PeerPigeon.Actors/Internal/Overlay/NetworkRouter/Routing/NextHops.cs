@@ -10,7 +10,7 @@ internal sealed class NextHops(Neighbours neighbours, KnownRoutes routes)
 {
     public ImmutableDictionary<PeerIdentity, LinkEntry> OnDemandLinks { get; set; } = [];
 
-    /// <summary>An on-demand link to a member that is not a neighbour. Version 0.3.0 accepts only streams and sessions on such a link.</summary>
+    /// <summary>An on-demand link to a member that is not a neighbour. A member in fallback accepts only streams and sessions on one.</summary>
     public LinkEntry? OnDemandLinkTo(PeerId member) =>
         OnDemandLinks.GetValueOrDefault(member) is { Capabilities: { } capabilities } link
         && capabilities.Contains(Capabilities.SessionLinks) && !neighbours.Contains(member)

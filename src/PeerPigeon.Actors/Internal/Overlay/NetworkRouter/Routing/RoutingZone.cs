@@ -67,7 +67,7 @@ internal sealed class RoutingZone(PeerId self, LinkQueues queues, IActorClock cl
             return;
         }
 
-        foreach (Link link in _links.Where(link => link.Neighbour.Features.ReadsRoutingZones))
+        foreach (Link link in _links.Where(link => link.Neighbour.Features.IsNative))
         {
             Zone zone = ZoneFor(link);
             if (!zone.HasSameRings(link.Sent))

@@ -20,13 +20,12 @@ internal sealed class ChangeLog(EntryTable table)
     public long Start { get; private set; }
 
     /// <param name="source">The member that it came from, if any.</param>
-    /// <param name="isFlooded">Whether partners probably get it by gossip.</param>
-    public Change Add(EntryHead head, PeerId? source, bool isFlooded)
+    public Change Add(EntryHead head, PeerId? source)
     {
         if (_changes.Count >= 2 * Capacity)
             Compact();
         End++;
-        _changes.Add(new Change(End, head.Place, head.Id, source, isFlooded));
+        _changes.Add(new Change(End, head.Place, head.Id, source));
         return _changes[^1];
     }
 
@@ -51,7 +50,7 @@ internal sealed class ChangeLog(EntryTable table)
         _changes.RemoveRange(0, _changes.Count - Capacity);
     }
 
-    internal sealed record Change(long Position, ulong Place, ulong Id, PeerId? Source, bool IsFlooded);
+    internal sealed record Change(long Position, ulong Place, ulong Id, PeerId? Source);
 
     // Never equal, so that the search ends at the first later change.
     private readonly struct After(long position) : IComparable<Change>

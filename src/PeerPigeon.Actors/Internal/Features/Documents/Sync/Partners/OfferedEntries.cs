@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -115,8 +115,6 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     {
         if (partner.MutualInterest != PartnerInterest.All && !IsPrivate(head))
             return IdleDelay;
-        if (change.IsFlooded)
-            return sync.Context.Mesh.Settings.Documents.CompareAfter;
         if (partner.IsLazy && IsSmall(head))
             return LazyDelay * (partner.Id < sync.Context.Mesh.Self ? 1 : 2);
         return TimeSpan.Zero;

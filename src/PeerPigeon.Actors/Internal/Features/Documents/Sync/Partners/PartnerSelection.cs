@@ -46,7 +46,7 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
     {
         (int, ulong) own = RankOf(Self);
         bool isCut = Memory.Links.Entries.Values.Any(link => link.Role != LinkRole.Leaf
-            && (Memory.Keepers.GetValueOrDefault(link.Peer) is { } keeper ? unreliable.Contains(keeper) : Memory.Holders.ContainsKey(link.Peer)));
+            && Memory.Keepers.GetValueOrDefault(link.Peer) is { } keeper && unreliable.Contains(keeper));
         if (!isCut)
             return null;
         return Memory.Keepers.Values

@@ -124,11 +124,11 @@ internal sealed class Partners : IPartnerHost
     }
 
     /// <summary>Announces a version to the partners that may have it.</summary>
-    public void Announce(EntryHead head, PeerId? source, bool isFlooded)
+    public void Announce(EntryHead head, PeerId? source)
     {
         if (_partners.Count == 0 || head.Kind == DocumentKind.Part)
             return;
-        ChangeLog.Change change = _sync.Log.Add(head, source, isFlooded);
+        ChangeLog.Change change = _sync.Log.Add(head, source);
         foreach (Partner partner in _partners.Values)
             partner.Outgoing?.OnChange(change, head);
     }
@@ -168,7 +168,7 @@ internal sealed class Partners : IPartnerHost
             Remove(partner);
     }
 
-    IntakeResult IPartnerHost.Take(Partner partner, DocumentMessage message) => _host.Take(partner.Id, message, EntrySource.Partner);
+    IntakeResult IPartnerHost.Take(Partner partner, DocumentMessage message) => _host.Take(partner.Id, message);
 
     void IPartnerHost.OnCompared(Partner partner, DocumentMessage firstAnswer)
     {
