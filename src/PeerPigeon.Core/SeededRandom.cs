@@ -6,7 +6,6 @@ namespace PeerPigeon.Core;
 
 /// <summary>A deterministic pseudorandom generator: xoshiro256**, seeded by SplitMix64.</summary>
 /// <remarks>Blackman and Vigna, "Scrambled linear pseudorandom number generators" (2021). Not for secrets. Not thread-safe.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeededRandom : Random
 {
     private ulong _s0, _s1, _s2, _s3;

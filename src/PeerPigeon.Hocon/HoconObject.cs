@@ -1,7 +1,6 @@
 namespace PeerPigeon.Hocon;
 
 /// <summary>An immutable HOCON object, with its keys in the order in which they first appear.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconObject
 {
     private readonly OrderedDictionary<string, HoconValue> _items;

@@ -7,7 +7,6 @@ namespace PeerPigeon.Hocon;
 /// default. An invalid value throws <see cref="ConfigurationException"/> with the path, the value and the expected format.
 /// </summary>
 /// <param name="root">An object; its keys are the first segments.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconSettings(HoconValue root)
 {
     /// <summary>Creates settings from an actor system's configuration.</summary>

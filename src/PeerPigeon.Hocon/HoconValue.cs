@@ -3,7 +3,6 @@ using Akka.Configuration;
 namespace PeerPigeon.Hocon;
 
 /// <summary>One value of a configuration: an object, an array, a string (including numbers and booleans), or null. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconValue
 {
     private readonly object? _content;   // HoconObject, HoconValue[], string or null

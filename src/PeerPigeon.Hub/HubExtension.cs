@@ -11,7 +11,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>The Akka.NET extension that runs one hub per actor system, configured by that system's configuration.</summary>
-public sealed class HubExtension : IExtension
+internal sealed class HubExtension : IExtension
 {
     private HubExtension(HubGate gate) => Gate = gate;
 

@@ -45,7 +45,7 @@ public sealed partial class HubGate
     }
 
     /// <summary>The settings that the hub runs with.</summary>
-    public HubSettings Settings => _context.Settings;
+    internal HubSettings Settings => _context.Settings;
 
     /// <summary>The hub's activity and refusal counters since it started.</summary>
     public HubCounters Counters => _context.Counters;
@@ -74,7 +74,7 @@ public sealed partial class HubGate
     /// <param name="random">The source of nonces, the epoch and introductions; seeded in simulations. The hub takes ownership of it.</param>
     /// <param name="name">The hub's actor is <c>/user/{name}</c>.</param>
     /// <param name="verifier">Verifies the key proof of a session that takes over an id; null for ECDSA. Simulations use their own keys.</param>
-    public static HubGate Start(ActorSystem system, HubSettings settings, Random random, string name = "hub", ISignatureVerifier? verifier = null) =>
+    internal static HubGate Start(ActorSystem system, HubSettings settings, Random random, string name = "hub", ISignatureVerifier? verifier = null) =>
         Start(system, settings, random, name, verifier, cluster: null, reportsUptime: false);
 
     /// <summary>Starts a hub that may be part of a cluster.</summary>
@@ -104,7 +104,7 @@ public sealed partial class HubGate
     /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
     /// <param name="socket">The client's socket.</param>
     /// <returns>The session to which the socket's reader must report messages and the close.</returns>
-    public IHubSession Open(string? peerId, IHubSocket socket)
+    internal IHubSession Open(string? peerId, IHubSocket socket)
     {
         ArgumentNullException.ThrowIfNull(socket);
         ConnectResult result = TryConnect(AddressKey.Of(socket.RemoteAddress), peerId);

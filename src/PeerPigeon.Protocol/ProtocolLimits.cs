@@ -2,8 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The size and depth limits that decoders enforce. Each violation has its own <see cref="RejectReason"/>.</summary>
 /// <remarks>Properties are the operator's choice; constants are part of the protocol between native peers.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProtocolLimits
+internal sealed record ProtocolLimits
 {
     /// <summary>Deepest nesting that any limit may allow.</summary>
     public const int DeepestNesting = 64;

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>Why a decoder rejected its input. Each reason has a counter, so the list is closed and short.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RejectReason
+internal enum RejectReason
 {
     /// <summary>Nothing is wrong.</summary>
     None,
@@ -56,8 +55,7 @@ public enum RejectReason
 /// <summary>The reason why a decoder rejected its input, for counters and logs.</summary>
 /// <param name="Reason">The category.</param>
 /// <param name="Detail">The field, the value's size and the limit; never payload text.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Rejection(RejectReason Reason, string Detail)
+internal readonly record struct Rejection(RejectReason Reason, string Detail)
 {
     private readonly string? _detail = Detail;
 

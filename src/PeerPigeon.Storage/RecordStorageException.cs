@@ -1,8 +1,7 @@
 namespace PeerPigeon.Storage;
 
 /// <summary>The records on disk cannot be used. The message names the file, what is wrong and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecordStorageException : Exception
+internal sealed class RecordStorageException : Exception
 {
     /// <inheritdoc />
     public RecordStorageException(string message)

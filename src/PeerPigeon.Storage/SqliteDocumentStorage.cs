@@ -6,8 +6,7 @@ namespace PeerPigeon.Storage;
 
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
 /// <remarks>The state directory's lock excludes other processes. The file is opened when documents are first used.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage, IQueueStorage, IQueueArchive
+internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage, IQueueStorage, IQueueArchive
 {
     /// <summary>The file's name in a state directory.</summary>
     public const string FileName = "documents.db";

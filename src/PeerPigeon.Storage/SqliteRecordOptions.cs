@@ -1,7 +1,6 @@
 namespace PeerPigeon.Storage;
 
 /// <summary>The durability level of a commit. At either level, a killed process loses no acknowledged data.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskSync
 {
     /// <summary>
@@ -14,7 +13,6 @@ public enum DiskSync
 }
 
 /// <summary>How records are kept on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SqliteRecordOptions
 {
     /// <summary>How far a commit is flushed before it completes.</summary>

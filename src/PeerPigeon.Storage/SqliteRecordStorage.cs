@@ -8,7 +8,6 @@ namespace PeerPigeon.Storage;
 /// The state directory's lock excludes other processes. All records are also in memory, so reads never touch the disk and the store limits apply
 /// to both copies. A dedicated thread writes, and commits requested during a write share the next transaction.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteRecordStorage : IRecordStorage
 {
     /// <summary>The file's name in a state directory.</summary>
@@ -72,9 +71,11 @@ public sealed class SqliteRecordStorage : IRecordStorage
         return new(writer, options, losses, warning);
     }
 
-    /// <inheritdoc />
+    ValueTask<IRecordStore> IRecordStorage.OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice, int slices) =>
+        OpenAsync(rules, bounds, now, slice, slices);
+
     /// <exception cref="RecordStorageException">The file cannot be read, or is closed.</exception>
-    public async ValueTask<IRecordStore> OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice = 0, int slices = 1)
+    internal async ValueTask<IRecordStore> OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice = 0, int slices = 1)
     {
         ArgumentNullException.ThrowIfNull(rules);
         ArgumentNullException.ThrowIfNull(bounds);
@@ -123,5 +124,4 @@ public sealed class SqliteRecordStorage : IRecordStorage
 /// <param name="Written">Rows written or deleted.</param>
 /// <param name="Unreadable">The number of rows that this version cannot read. They are deleted when they expire.</param>
 [StructLayout(LayoutKind.Auto)]
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StorageCounters(long Commits, long Failures, long Written, long Unreadable);

@@ -8,7 +8,9 @@ namespace PeerPigeon.Core.Tests;
 /// <summary>Default ids, times and rules for tests.</summary>
 internal static class Given
 {
-    public static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly MonotonicTime Start = MonotonicTime.Start;
+
+    public static readonly DateTimeOffset Date = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>Rules that let unsolicited and new peers take any link. Tests that need limits set them.</summary>
     public static TopologyRules Rules { get; } = new() { MinPeers = 2, MaxPeers = 3, StrangerShare = 1, UnprovenLinks = 50 };
@@ -28,7 +30,16 @@ internal static class Given
         return FrameId.FromBytes(bytes);
     }
 
-    public static DateTimeOffset At(double seconds) => Start + TimeSpan.FromSeconds(seconds);
+    public static MonotonicTime At(double seconds) => Start + TimeSpan.FromSeconds(seconds);
+
+    public static DateTimeOffset DateOf(MonotonicTime time) => Date + (time - Start);
+
+    public static BridgeAdmittance Judge(
+        this BridgeAdmission admission, GossipFrame frame, bool isVerified, MonotonicTime now, out BridgeTrail? trail) =>
+        admission.Judge(frame, isVerified, now, DateOf(now), out trail);
+
+    public static BridgeVerdict Decide(this BridgePolicy policy, BridgeHeard heard, MonotonicTime now, out (BridgeEnd To, BridgeTrail Trail) relay) =>
+        policy.Decide(heard, now, DateOf(now), out relay);
 
     /// <summary>A discovered native peer.</summary>
     public static TopologyState Knowing(this TopologyState state, int peer, double at = 0) =>

@@ -19,7 +19,7 @@ public sealed class Client : IHubSocket
 
     public string Id { get; }
 
-    public IHubSession Session { get; }
+    internal IHubSession Session { get; }
 
     public string? RemoteAddress => null;
 

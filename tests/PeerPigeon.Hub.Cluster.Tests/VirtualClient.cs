@@ -18,7 +18,7 @@ public sealed class VirtualClient : IHubSocket
 
     public string Id { get; }
 
-    public IHubSession Session { get; }
+    internal IHubSession Session { get; }
 
     public List<JObject> Frames { get; } = [];
 

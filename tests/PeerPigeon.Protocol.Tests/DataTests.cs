@@ -169,7 +169,7 @@ public class DataTests
     [InlineData("urls", "[\"long\"]", RejectReason.StringTooLong)]
     [InlineData("component", "\"x\"", RejectReason.BadPeerId)]
     [InlineData("need", "{}", RejectReason.WrongType)]
-    public void Direct_offers_are_bounded(string member, string json, RejectReason reason)
+    internal void Direct_offers_are_bounded(string member, string json, RejectReason reason)
     {
         JsonNode node = JsonNode.Parse(new DirectOffer(Token, Token, [new("ws://a")]).ToJson().Utf8.Span)!;
         json = json.Replace("129", new string('a', 129), StringComparison.Ordinal).Replace(

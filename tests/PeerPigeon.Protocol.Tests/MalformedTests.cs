@@ -5,7 +5,7 @@ public class MalformedTests
 {
     private const string Sixty5 = "01234567890123456789012345678901234567890123456789012345678901234";
 
-    public static TheoryData<string, RejectReason> Signals => new()
+    internal static TheoryData<string, RejectReason> Signals => new()
     {
         { "null", RejectReason.NotAnObject },
         { "[]", RejectReason.NotAnObject },
@@ -44,7 +44,7 @@ public class MalformedTests
         { "{\"type\":\"ping\",\"data\":\"" + new string('x', 1_048_576) + "\"}", RejectReason.TooLarge },
     };
 
-    public static TheoryData<string, RejectReason> Frames => new()
+    internal static TheoryData<string, RejectReason> Frames => new()
     {
         { "null", RejectReason.NotAnObject },
         { "{\"type\":\"gossip\"", RejectReason.NotJson },
@@ -122,7 +122,7 @@ public class MalformedTests
     };
 
     [Theory, MemberData(nameof(Signals))]
-    public void Signaling_is_refused_with_its_reason(string text, RejectReason reason)
+    internal void Signaling_is_refused_with_its_reason(string text, RejectReason reason)
     {
         Assert.False(SignalCodec.TryDecode(Golden.Utf8(text), ProtocolLimits.Default, out SignalMessage? message, out Rejection rejection));
         AssertReason(reason, rejection);
@@ -130,7 +130,7 @@ public class MalformedTests
     }
 
     [Theory, MemberData(nameof(Frames))]
-    public void A_link_frame_is_refused_with_its_reason(string text, RejectReason reason)
+    internal void A_link_frame_is_refused_with_its_reason(string text, RejectReason reason)
     {
         Assert.False(DataFrameCodec.TryDecode(Golden.Utf8(text), ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection));
         AssertReason(reason, rejection);

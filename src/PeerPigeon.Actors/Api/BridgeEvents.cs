@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>An event of a bridge, published on the actor system's event stream.</summary>
-public abstract record BridgeEvent
+internal abstract record BridgeEvent
 {
     private BridgeEvent()
     {

@@ -37,7 +37,7 @@ public interface IMeshStorage
     /// <remarks>Calls fail with <see cref="MeshErrors.BucketNotKept"/> unless the bucket is in <see cref="MeshOptions.Buckets"/>.</remarks>
     /// <param name="name">1 to 64 characters without white space or <c>* , = :</c>. <see cref="IPeerPigeonMesh.Storage"/> is <c>default</c>.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the name is invalid.</exception>
-    IMeshStorage Bucket(string name) => throw new NotSupportedException();
+    IMeshStorage Bucket(string name);
 
     /// <summary>Waits until <see cref="CatchUp"/> is no longer pending.</summary>
     /// <param name="timeout">The maximum time to wait, at most one day.</param>
@@ -52,7 +52,7 @@ public interface IMeshStorage
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.NotAcknowledged"/>: the timeout elapsed. The writes are kept and continue to replicate.
     /// </exception>
-    Task WaitForCopiesAsync(int members, TimeSpan timeout, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task WaitForCopiesAsync(int members, TimeSpan timeout, CancellationToken cancellationToken = default);
 
     /// <summary>Writes a document. Completes when it is stored locally, on disk if the mesh has a state directory.</summary>
     /// <remarks>Other members receive the document immediately, or as soon as they connect.</remarks>
@@ -81,8 +81,7 @@ public interface IMeshStorage
     /// defaults the earlier wins. Unless the options name another space, the default is <see cref="DocumentSpace.Shared"/>.
     /// </remarks>
     /// <exception cref="MeshException">The error codes of writing and of reading a document.</exception>
-    Task<Document> StoreDefaultAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+    Task<Document> StoreDefaultAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads a document. While the peer is joining its network, a read that finds nothing waits until it has caught up.</summary>
     /// <returns>The document, or null if it does not exist or was deleted.</returns>
@@ -177,16 +176,16 @@ public interface IMeshStorage
         Watches.Documents(this, prefix, SubscribeAsync(prefix, cancellationToken), cancellationToken);
 
     /// <summary>Gets the space used by each bucket and owner, the names of all maps, sets and counters, and who keeps each bucket.</summary>
-    Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Removes an owner's documents from all buckets of this peer, and rejects them from now on. Other members keep their copies.</summary>
     /// <remarks>It also erases the owner's durable messages that wait here, which may be the last copies if the owner is gone.</remarks>
     /// <returns>The number of documents removed.</returns>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: the owner is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
-    Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default);
 
     /// <summary>Accepts the documents of a blocked owner again. They are restored if other members still have them.</summary>
-    Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Re-encrypts all entries that this peer may write, in all of its buckets, with the newest network key. Lists those that still use an older key.
@@ -194,7 +193,7 @@ public interface IMeshStorage
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.Conflict"/>: the newest key is not in use yet; <see cref="MeshErrors.StoreFull"/>.
     /// </exception>
-    Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Removes the documents and counter shares that departed members have left behind. Counters keep their values.</summary>
     /// <remarks>
@@ -205,5 +204,5 @@ public interface IMeshStorage
     /// <see cref="MeshErrors.NotConnected"/>: the peer does not know the members yet, or has to compare with one first;
     /// <see cref="MeshErrors.Conflict"/>: it is a leaf, or a named owner is present; <see cref="MeshErrors.NotOwner"/>: it has no key.
     /// </exception>
-    Task<PruneResult> PruneAsync(PruneOptions? options = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task<PruneResult> PruneAsync(PruneOptions? options = null, CancellationToken cancellationToken = default);
 }

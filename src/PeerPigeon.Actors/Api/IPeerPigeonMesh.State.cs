@@ -43,8 +43,7 @@ public partial interface IPeerPigeonMesh
 
     /// <summary>Writes a backup to a stream, which stays open and need not be seekable. The backup holds the peer's keys unencrypted.</summary>
     /// <inheritdoc cref="BackUpAsync(string, CancellationToken)" path="/exception" />
-    Task<MeshBackup> BackUpAsync(Stream destination, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("this implementation of the mesh has no state directory");
+    Task<MeshBackup> BackUpAsync(Stream destination, CancellationToken cancellationToken = default);
 
     /// <summary>Empties <see cref="MeshStatus.StorageLosses"/>, once an operator has dealt with them. The damaged files are kept.</summary>
     /// <returns>The losses that were cleared.</returns>
@@ -71,11 +70,9 @@ public partial interface IPeerPigeonMesh
     /// <see cref="MeshErrors.Conflict"/>: the one member is present, or the network is managed; <see cref="MeshErrors.BadName"/>: another kind of
     /// selection; <see cref="MeshErrors.StoreFull"/>: the change cannot be saved.
     /// </exception>
-    Task<IReadOnlyList<PeerId>> ForgetMembersAsync(To members, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("this implementation of IPeerPigeonMesh cannot forget members");
+    Task<IReadOnlyList<PeerId>> ForgetMembersAsync(To members, CancellationToken cancellationToken = default);
 
     /// <summary>Measures the round trip to a member that has a name, tags or endpoints. It needs no right, and runs no handler.</summary>
     /// <exception cref="MeshException">It cannot be reached. The message names the step that fails.</exception>
-    Task<MeshMembers.Pong> PingAsync(To member, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("this implementation of IPeerPigeonMesh cannot ping");
+    Task<MeshMembers.Pong> PingAsync(To member, CancellationToken cancellationToken = default);
 }

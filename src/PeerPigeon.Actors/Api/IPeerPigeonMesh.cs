@@ -32,8 +32,7 @@ public partial interface IPeerPigeonMesh
     IMeshDht Dht { get; }
 
     /// <summary>The replicated document store of the home network.</summary>
-    /// <exception cref="NotSupportedException">This implementation has no document store.</exception>
-    IMeshStorage Storage => throw new NotSupportedException("this implementation of the mesh has no document store");
+    IMeshStorage Storage { get; }
 
     /// <summary>Occurs when the status of the mesh changes, for example its hub connection, its network or a setting.</summary>
     event EventHandler<MeshStatusChanged>? StatusChanged;
@@ -140,8 +139,7 @@ public partial interface IPeerPigeonMesh
     /// Adds the key of a PeerPigeon 1.1.3 encryption group. Messages to the group are decrypted from now on, and <see cref="SendOptions.Group"/> can
     /// send to it. The key is kept until the process exits.
     /// </summary>
-    /// <exception cref="NotSupportedException">This implementation does not support groups.</exception>
-    void AddGroupKey(GroupKey key) => throw new NotSupportedException("this implementation of the mesh does not support groups");
+    void AddGroupKey(GroupKey key);
 
     /// <summary>
     /// Prefer <see cref="AskAsync{TReply}(To, string, object?, CancellationToken)"/>, unless you need browser peers. Sends a JSON value to one member

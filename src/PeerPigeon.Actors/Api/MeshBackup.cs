@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors;
 /// <summary>A backup that was written or restored.</summary>
 /// <param name="PeerId">The peer whose state it holds.</param>
 /// <param name="Time">When it was taken, on that peer's clock.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshBackup(PeerId PeerId, DateTimeOffset Time)
 {
     /// <summary>The <see cref="MeshStatus.StorageLosses"/> of the peer at that time.</summary>

@@ -67,7 +67,6 @@ public sealed record MeshMessage(
 /// <param name="MessageId">The id of the message in that network.</param>
 /// <param name="Verified">Whether the first bridge verified the signature of the original sender.</param>
 /// <param name="Bridges">The bridges that the message crossed, each by its id in the destination network. The last one is the sender.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshBridged(PeerId Origin, NetworkName NetworkName, string MessageId, bool Verified, ImmutableArray<PeerId> Bridges);
 
 /// <summary>A binary message received from a neighbour.</summary>

@@ -5,8 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Lets new peers bootstrap through a member of the network instead of a standalone hub. In ASP.NET Core, use <c>MapPeerPigeonNewcomers</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshNewcomers
+internal static class MeshNewcomers
 {
     /// <summary>Attaches a mesh to a bootstrap hub for new peers, in addition to its regular hub.</summary>
     /// <param name="mesh">The mesh. It stays attached until it leaves its home network or the connection closes.</param>

@@ -223,7 +223,7 @@ public sealed class MeshOptions
             throw new ValidationException($"Buckets: {badBuckets}");
         if (PeerId is not null && (Name is not null || Tags.Count > 0))
             throw new ValidationException("Name and Tags are signed, and a peer with an explicit PeerId has no key; omit PeerId");
-        if (!string.IsNullOrWhiteSpace(Invitation) && ManagedSetup.ValidateInvitation(Invitation) is { } badInvitation)
+        if (!string.IsNullOrWhiteSpace(Invitation) && !Protocol.Invitation.TryParse(Invitation, out _, out string? badInvitation))
             throw new ValidationException($"Invitation: {badInvitation}");
         if (!string.IsNullOrWhiteSpace(Invitation) && (StatePath is null || PeerId is not null))
             throw new ValidationException("Invitation: it admits one identity key, which has to be kept; set StatePath, and omit PeerId");

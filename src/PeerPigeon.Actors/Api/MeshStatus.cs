@@ -162,7 +162,6 @@ public sealed partial record MeshStatus
 /// <param name="Connected">Whether the connection is open.</param>
 /// <param name="Url">The hub that the mesh is connected to or will connect to.</param>
 /// <param name="HomeCount">The hub's count of peers in the home network, including this peer. Null if the hub does not report counts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 {
     /// <summary>Whether the last address tried is this peer's own, which makes it the first peer of a network without a hub.</summary>
@@ -177,7 +176,6 @@ public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 /// <param name="NetworkName">The network.</param>
 /// <param name="Cause">A human-readable description of the likely cause.</param>
 /// <param name="Remedy">A human-readable suggestion for fixing it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, string Cause, string Remedy);
 
 /// <summary>The state of a peer's fallback from its home network to the global network.</summary>
@@ -186,7 +184,6 @@ public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, str
 /// <param name="Since">The start of the phase, in milliseconds since the Unix epoch. Null before the mesh has connected.</param>
 /// <param name="NextCheck">The next deadline at which the phase may change, in milliseconds since the Unix epoch. Null if only an event can change
 /// it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? Since, long? NextCheck)
 {
     /// <summary>The number of home network peers that are excluded from <see cref="HomePeers"/> because no link to them could be opened.</summary>

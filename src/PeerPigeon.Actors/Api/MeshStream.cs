@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Streams;
 using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -150,7 +151,7 @@ public sealed class MeshStream
     /// </summary>
     /// <remarks>
     /// The sender compares the checksum of the partial content with its own and skips those bytes if they match. If they do not match, or the sender
-    /// cannot seek or runs an older version, the partial content is truncated to zero length. The sender learns its length and checksum, so offer it
+    /// cannot seek, the partial content is truncated to zero length. The sender learns its length and checksum, so offer it
     /// only to the peer that it came from: see <see cref="IsProven"/>.
     /// </remarks>
     /// <param name="partial">The partial content. It must be readable, writable and seekable, and is left positioned at its end.</param>

@@ -8,11 +8,9 @@ namespace PeerPigeon.Actors;
 /// <param name="Own">Messages, requests, records, documents and streams that this peer originates or is a recipient of.</param>
 /// <param name="Forwarding">Frames that this peer carries for others, including the onward copies of a broadcast.</param>
 /// <param name="Upkeep">Membership, beacons, searches, frame ids, acknowledgements, comparisons and signalling.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MeshTraffic(TrafficBytes Own, TrafficBytes Forwarding, TrafficBytes Upkeep);
 
 /// <summary>The byte counts of one purpose in <see cref="MeshTraffic"/>.</summary>
 /// <param name="Sent">Bytes sent.</param>
 /// <param name="Received">Bytes received.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TrafficBytes(long Sent, long Received);

@@ -62,7 +62,6 @@ public sealed record SendOptions(bool Carry = false)
 /// <summary>The result of a broadcast that a link has accepted.</summary>
 /// <param name="MessageId">The id of the message: 32 lower-case hexadecimal characters.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentMessage(string MessageId, NetworkName NetworkName) : IDeadLetterSuppression
 {
     /// <summary>The delivery confirmations if <see cref="SendOptions.Track"/> was set; otherwise null.</summary>
@@ -75,7 +74,6 @@ public sealed record SentMessage(string MessageId, NetworkName NetworkName) : ID
 /// </summary>
 /// <param name="After">The time from the broadcast to each confirmation, in ascending order. There is one signed confirmation per member.</param>
 /// <param name="IsCapped">Whether the limit on confirmations was reached, so that more members may have confirmed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCapped)
 {
     /// <summary>The number of members that confirmed.</summary>
@@ -89,5 +87,4 @@ public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCa
 /// <param name="MessageId">The id of the message.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
 /// <param name="Acknowledged">Whether the recipient acknowledged it. Always false for a PeerPigeon 1.1.3 peer, which cannot acknowledge.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentDirectMessage(string MessageId, NetworkName NetworkName, bool Acknowledged) : IDeadLetterSuppression;

@@ -46,7 +46,7 @@ public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JTo
     /// <summary>Supplies the default of a field, and returns the field's value: the existing one, or else the default.</summary>
     /// <remarks>A default loses to every other write, whenever and wherever that is made. Of two defaults the earlier wins.</remarks>
     /// <inheritdoc cref="SetAsync" />
-    Task<JToken> SetDefaultAsync(string field, JToken value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    Task<JToken> SetDefaultAsync(string field, JToken value, CancellationToken cancellationToken = default);
 
     /// <summary>Removes a field. A concurrent write on another peer does not restore it.</summary>
     /// <returns>True if the field existed.</returns>

@@ -41,7 +41,6 @@ public sealed record StorageUsage(
 /// <param name="Owner">The owner, for owned documents.</param>
 /// <param name="Entries">The number of documents or entries, including conflicting versions.</param>
 /// <param name="Bytes">Their total size.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StorageShare(DocumentKind Kind, string? Name, PeerId? Owner, int Entries, long Bytes)
 {
     /// <summary>The name of the bucket, or <c>#</c> and its id if this peer does not know the name.</summary>
@@ -51,14 +50,12 @@ public sealed record StorageShare(DocumentKind Kind, string? Name, PeerId? Owner
 /// <summary>The result of re-encrypting the document store with the newest network key.</summary>
 /// <param name="Rewritten">The number of documents and entries that were re-encrypted.</param>
 /// <param name="Left">The documents and entries that still use an older key. Once this is empty, the older keys can be removed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReencryptionResult(int Rewritten, ImmutableArray<StaleEntry> Left);
 
 /// <summary>A document, or an entry of a map, set or counter, that is encrypted with an older network key.</summary>
 /// <param name="Kind">The kind of the document, or of the collection that contains the entry.</param>
 /// <param name="Name">The full name, or null if this peer does not have that key.</param>
 /// <param name="Writer">The owner, or otherwise the writer. Only that peer can re-encrypt an owned document or its share of a counter.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StaleEntry(DocumentKind Kind, string? Name, PeerId Writer)
 {
     /// <inheritdoc cref="StorageShare.Bucket" />
@@ -70,7 +67,6 @@ public sealed record StaleEntry(DocumentKind Kind, string? Name, PeerId Writer)
 /// <param name="Id">The id by which members know the bucket: 12 hexadecimal characters.</param>
 /// <param name="IsKept">Whether this peer keeps it. If not, it holds entries only until another member has stored them.</param>
 /// <param name="Keepers">The present members that keep it, including this peer. A leaf knows only some of them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketUsage(string? Name, string Id, bool IsKept, ImmutableArray<PeerId> Keepers)
 {
     /// <summary>The number of documents, parts of large documents, and entries of maps, sets and counters.</summary>
@@ -99,7 +95,6 @@ public sealed record BucketUsage(string? Name, string Id, bool IsKept, Immutable
 }
 
 /// <summary>Selects what <see cref="IMeshStorage.PruneAsync"/> removes. By default, that is what departed members have left behind.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PruneOptions
 {
     /// <summary>Only reports what would be removed.</summary>
@@ -137,5 +132,4 @@ public sealed record PruneOptions
 /// <param name="IsOperator">
 /// Whether this peer is in its own <c>storage.operators</c>. Other members remove owned documents only if it is in theirs.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PruneResult(ImmutableArray<StorageShare> Removed, bool IsOperator);

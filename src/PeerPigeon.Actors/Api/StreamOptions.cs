@@ -58,7 +58,6 @@ public readonly record struct StreamProgress(long BytesSent, long? TotalSize);
 /// <summary>The result of sending a complete stream.</summary>
 /// <param name="StreamId">The stream's id on the link.</param>
 /// <param name="Bytes">Its length in bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentStream(string StreamId, long Bytes)
 {
     /// <summary>

@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Which bridged messages a mesh delivers: <c>peerpigeon.bridge.accept</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BridgeAccept
+internal enum BridgeAccept
 {
     /// <summary>None.</summary>
     Off,
@@ -20,8 +19,7 @@ public enum BridgeAccept
 }
 
 /// <summary>The result of the admission check for a bridged message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BridgeAdmittance
+internal enum BridgeAdmittance
 {
     /// <summary>The message is delivered.</summary>
     Admitted,
@@ -44,20 +42,15 @@ public enum BridgeAdmittance
 /// <param name="secrets">Bridge secrets by network.</param>
 /// <param name="self">The mesh's own id.</param>
 /// <param name="delivered">The ids of the original messages that were already delivered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeAdmission(
+internal sealed class BridgeAdmission(
     BridgeAccept accept, ImmutableSortedDictionary<NetworkName, string> secrets, PeerId self, SeenFrames delivered)
 {
     /// <summary>Checks a frame that has a <c>bridge</c> field, and records it if it is admitted.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="isVerified">Whether its signature is valid and by the key behind its origin.</param>
-    /// <param name="now">The time.</param>
+    /// <param name="utcNow">Only for the expiry of grants.</param>
     /// <param name="trail">The frame's bridge trail; null if it cannot be read.</param>
-    public BridgeAdmittance Judge(GossipFrame frame, bool isVerified, DateTimeOffset now, out BridgeTrail? trail) =>
-        Judge(frame, isVerified, MonotonicTime.FromCore(now), now, out trail);
-
-    /// <summary>Uses the date only for the expiry of grants.</summary>
-    internal BridgeAdmittance Judge(GossipFrame frame, bool isVerified, MonotonicTime now, DateTimeOffset utcNow, out BridgeTrail? trail)
+    public BridgeAdmittance Judge(GossipFrame frame, bool isVerified, MonotonicTime now, DateTimeOffset utcNow, out BridgeTrail? trail)
     {
         ArgumentNullException.ThrowIfNull(frame);
         if (!BridgeTrail.TryRead(frame.Bridge, out trail, out _)
@@ -67,7 +60,7 @@ public sealed class BridgeAdmission(
             return BridgeAdmittance.Off;
         if (accept == BridgeAccept.Granted && !(isVerified && IsGranted(frame, trail, utcNow)))
             return BridgeAdmittance.NotGranted;
-        return trail.Origin.SameBytes(self) || !delivered.Add(trail.Message, now.ToCore()) ? BridgeAdmittance.Repeated : BridgeAdmittance.Admitted;
+        return trail.Origin.SameBytes(self) || !delivered.Add(trail.Message, now) ? BridgeAdmittance.Repeated : BridgeAdmittance.Admitted;
     }
 
     private bool IsGranted(GossipFrame frame, BridgeTrail trail, DateTimeOffset now) =>

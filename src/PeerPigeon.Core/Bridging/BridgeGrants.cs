@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>A bridge's permissions to relay: pre-issued grants, and network secrets with which it issues its own.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeGrants
+internal sealed class BridgeGrants
 {
     private readonly ImmutableSortedDictionary<NetworkName, string> _secrets;
     private readonly ImmutableArray<BridgeGrant> _preIssued;

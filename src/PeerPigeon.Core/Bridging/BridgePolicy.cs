@@ -10,11 +10,10 @@ namespace PeerPigeon.Core;
 /// <param name="IsAddressed">Whether it is addressed to a single peer.</param>
 /// <param name="IsVerified">Whether its signature is valid.</param>
 /// <param name="Trail">The trail added by earlier bridges; null if it has passed none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BridgeHeard(NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
+internal sealed record BridgeHeard(NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
 
 /// <summary>A bridge's decision about a message: relay it, or the reason for dropping it.</summary>
-public enum BridgeVerdict
+internal enum BridgeVerdict
 {
     /// <summary>The message is relayed to the other network.</summary>
     Relay,
@@ -57,8 +56,7 @@ public enum BridgeVerdict
 /// Decides which messages a bridge relays. To prevent loops it drops duplicates, messages that originated in the destination network, messages that
 /// already passed this bridge, and messages at the hop limit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgePolicy
+internal sealed class BridgePolicy
 {
     private readonly BridgeRules _rules;
     private readonly BridgeGrants _grants;
@@ -66,7 +64,7 @@ public sealed class BridgePolicy
     private readonly RateLimit _toA, _toB;
 
     /// <summary>Creates a policy with an empty duplicate cache.</summary>
-    public BridgePolicy(BridgeRules rules, BridgeGrants grants, DateTimeOffset now)
+    public BridgePolicy(BridgeRules rules, BridgeGrants grants, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(rules);
         _rules = rules;
@@ -78,13 +76,9 @@ public sealed class BridgePolicy
 
     /// <summary>Decides whether a message is relayed.</summary>
     /// <param name="heard">The message.</param>
-    /// <param name="now">The time.</param>
+    /// <param name="utcNow">Only for the expiry of grants.</param>
     /// <param name="relay">The destination end and the extended trail, if the message is relayed.</param>
-    public BridgeVerdict Decide(BridgeHeard heard, DateTimeOffset now, out (BridgeEnd To, BridgeTrail Trail) relay) =>
-        Decide(heard, MonotonicTime.FromCore(now), now, out relay);
-
-    /// <summary>Uses the date only for the expiry of grants.</summary>
-    internal BridgeVerdict Decide(BridgeHeard heard, MonotonicTime now, DateTimeOffset utcNow, out (BridgeEnd To, BridgeTrail Trail) relay)
+    public BridgeVerdict Decide(BridgeHeard heard, MonotonicTime now, DateTimeOffset utcNow, out (BridgeEnd To, BridgeTrail Trail) relay)
     {
         ArgumentNullException.ThrowIfNull(heard);
         relay = default;
@@ -103,7 +97,7 @@ public sealed class BridgePolicy
         if (!(toB ? _toB : _toA).TryTake(now))
             return BridgeVerdict.TooFast;
 
-        _relayed.Add(message, now.ToCore());
+        _relayed.Add(message, now);
         relay = (route.To, Extend(heard, message, route.To.Self, grant));
         return BridgeVerdict.Relay;
     }

@@ -6,16 +6,13 @@ namespace PeerPigeon.Core;
 /// <summary>One end of a bridge.</summary>
 /// <param name="Network">The network in which it is a member.</param>
 /// <param name="Self">Its id there.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BridgeEnd(NetworkName Network, PeerId Self);
+internal sealed record BridgeEnd(NetworkName Network, PeerId Self);
 
 /// <summary>One direction of a bridge.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BridgeRoute(BridgeEnd From, BridgeEnd To);
+internal sealed record BridgeRoute(BridgeEnd From, BridgeEnd To);
 
 /// <summary>The settings of a bridge: its ends, directions, subtypes and limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BridgeRules
+internal sealed record BridgeRules
 {
     /// <summary>The first end.</summary>
     public required BridgeEnd A { get; init; }

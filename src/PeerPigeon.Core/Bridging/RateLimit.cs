@@ -5,33 +5,24 @@ namespace PeerPigeon.Core;
 /// <summary>A token bucket rate limiter that rejects instead of queuing.</summary>
 /// <param name="perSecond">The refill rate, in tokens per second.</param>
 /// <param name="burst">The capacity. The bucket starts full.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RateLimit(double perSecond, int burst)
+internal sealed class RateLimit(double perSecond, int burst)
 {
     private readonly int _burst = burst;
     private TokenBucket _bucket = new(perSecond, burst);
 
     /// <summary>Takes one token, if there is one.</summary>
-    public bool TryTake(DateTimeOffset now) => TryTake(1, now);
+    public bool TryTake(MonotonicTime now) => TryTake(1, now);
 
     /// <summary>
     /// Takes all the requested tokens or none. A request larger than the capacity succeeds on a full bucket and leaves a negative balance.
     /// </summary>
-    public bool TryTake(double tokens, DateTimeOffset now) => TryTake(tokens, MonotonicTime.FromCore(now));
+    public bool TryTake(double tokens, MonotonicTime now) => _bucket.TryTake(now, tokens, Required(tokens));
 
     /// <summary>The time until one token is available.</summary>
-    public TimeSpan Wait(DateTimeOffset now) => Wait(1, now);
+    public TimeSpan Wait(MonotonicTime now) => Wait(1, now);
 
-    /// <summary>The time until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this number of tokens.</summary>
-    public TimeSpan Wait(double tokens, DateTimeOffset now) => Wait(tokens, MonotonicTime.FromCore(now));
-
-    internal bool TryTake(MonotonicTime now) => TryTake(1, now);
-
-    internal bool TryTake(double tokens, MonotonicTime now) => _bucket.TryTake(now, tokens, Required(tokens));
-
-    internal TimeSpan Wait(MonotonicTime now) => Wait(1, now);
-
-    internal TimeSpan Wait(double tokens, MonotonicTime now) => _bucket.TimeUntil(now, Required(tokens));
+    /// <summary>The time until <see cref="TryTake(double, MonotonicTime)"/> succeeds for this number of tokens.</summary>
+    public TimeSpan Wait(double tokens, MonotonicTime now) => _bucket.TimeUntil(now, Required(tokens));
 
     private double Required(double tokens) => Math.Min(tokens, _burst);
 }

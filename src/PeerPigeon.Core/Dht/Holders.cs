@@ -9,18 +9,11 @@ namespace PeerPigeon.Core;
 /// The replicas are the members nearest to the key by XOR distance, excluding the publisher, whose copy is an extra one. A member knows its own part
 /// of the ring well and only a sample of the rest, so the result is exact for nearby keys and approximate for others.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Holders
+internal sealed class Holders
 {
     private readonly ImmutableArray<Member> _members;
     private readonly ImmutableArray<Member> _others;
     private IReadOnlyList<PeerId>? _otherIds;
-
-    /// <summary>Creates a set that contains only the local peer.</summary>
-    /// <param name="self">The local peer, which stores records.</param>
-    public Holders(PeerId self) : this(self, [])
-    {
-    }
 
     /// <summary>Creates a set of the local peer and the given members.</summary>
     public Holders(PeerId self, IEnumerable<PeerId> others) : this(self, others, includesSelf: true)

@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The storage backend for a mesh's DHT records, across all networks and shards. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRecordStorage : IAsyncDisposable
+internal interface IRecordStorage : IAsyncDisposable
 {
     /// <summary>
     /// Opens the store of one network, or of a slice of its ring, with the records that an earlier run left there and that are still valid.
@@ -22,8 +21,7 @@ public interface IRecordStorage : IAsyncDisposable
 /// <summary>
 /// In-memory record storage. A store that is reopened after an actor failure keeps its records; they are lost when the process exits.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryRecordStorage : IRecordStorage
+internal sealed class MemoryRecordStorage : IRecordStorage
 {
     private readonly ConcurrentDictionary<(NetworkName Network, int Slice, int Slices), MemoryRecordStore> _stores = new();
 

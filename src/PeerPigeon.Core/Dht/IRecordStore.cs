@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>The records that one peer holds of one network, or of one shard of it. Used by one actor.</summary>
 /// <remarks>A write is visible immediately, and durable once a later <see cref="CommitAsync"/> succeeds.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRecordStore
+internal interface IRecordStore
 {
     /// <summary>The number of records, including tombstones and records that expired since the last sweep.</summary>
     int Count { get; }
@@ -39,8 +38,7 @@ public interface IRecordStore
 /// <summary>The capacity limits of one store.</summary>
 /// <param name="MaxRecords">Records, tombstones included.</param>
 /// <param name="MaxBytes">UTF-8 bytes of their JSON values and keys, and <see cref="PerRecord"/> for each.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreBounds(int MaxRecords = 65_536, long MaxBytes = 64 << 20)
+internal sealed record StoreBounds(int MaxRecords = 65_536, long MaxBytes = 64 << 20)
 {
     /// <summary>The overhead counted for each record in addition to its key and value.</summary>
     /// <value>Bytes: ids, numbers, signature, and its place in the index.</value>

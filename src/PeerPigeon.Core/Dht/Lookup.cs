@@ -10,8 +10,7 @@ namespace PeerPigeon.Core;
 /// members have answered without returning a nearer one. No member is queried twice, and at most <see cref="LookupRules.MostAsked"/> are queried, so
 /// the lookup always terminates.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Lookup
+internal sealed class Lookup
 {
     private readonly LookupRules _rules;
     private readonly PeerId _self;
@@ -182,5 +181,4 @@ public sealed class Lookup
 /// <param name="Alpha">The number of concurrent queries.</param>
 /// <param name="Width">How many of the nearest members must have answered.</param>
 /// <param name="MostAsked">The maximum number of members queried.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LookupRules(int Alpha, int Width, int MostAsked);
+internal sealed record LookupRules(int Alpha, int Width, int MostAsked);

@@ -9,8 +9,7 @@ namespace PeerPigeon.Core;
 /// <param name="rules">The validation rules.</param>
 /// <param name="bounds">The capacity limits.</param>
 /// <param name="changed">Called for each changed key with its new record, or null if it was removed. Used for persistence.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Action<DhtKey, ProvenRecord?>? changed = null) : IRecordStore
+internal sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Action<DhtKey, ProvenRecord?>? changed = null) : IRecordStore
 {
     private static readonly Comparer<ProvenRecord> ByExpiry = Comparer<ProvenRecord>.Create(static (left, right) =>
         left.Record.Expires != right.Record.Expires ? left.Record.Expires.CompareTo(right.Record.Expires) : InRingOrder(left, right));

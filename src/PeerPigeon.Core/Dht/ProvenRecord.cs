@@ -5,8 +5,7 @@ namespace PeerPigeon.Core;
 /// <summary>A DHT record with the result of its signature check.</summary>
 /// <param name="Record">The record.</param>
 /// <param name="Proof">What its signature proves.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProvenRecord(DhtRecord Record, RecordProof Proof)
+internal sealed record ProvenRecord(DhtRecord Record, RecordProof Proof)
 {
     /// <summary>A fingerprint of the content and proof level, so that two stores can detect that one of them lacks the signature.</summary>
     public UInt128 Mark => unchecked(Record.Fingerprint * (((UInt128)(uint)Proof.Level << 1) | UInt128.One));

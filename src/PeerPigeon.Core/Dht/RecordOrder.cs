@@ -12,8 +12,7 @@ namespace PeerPigeon.Core;
 /// publisher.
 /// Frozen keys compare by: tombstone, earlier creation, smaller value hash; records with the same value compare as above.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordOrder
+internal static class RecordOrder
 {
     /// <summary>Positive if <paramref name="left"/> wins, 0 if both have the same content and proof.</summary>
     public static int Compare(ProvenRecord left, ProvenRecord right)

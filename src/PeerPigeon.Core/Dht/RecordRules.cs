@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>The validation and write-permission rules for a network's DHT records. Deterministic, so all peers reach the same verdict.</summary>
 /// <param name="Network">The network whose records these are.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordRules(NetworkName Network)
+internal sealed record RecordRules(NetworkName Network)
 {
     /// <summary>The maximum size of a value, in bytes.</summary>
     /// <value>Bytes of JSON text, default 64 KiB. Members of a network should agree, because those with a lower limit refuse larger records.</value>

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The result of offering a record to a store. Each reason for rejection has its own counter.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordVerdict
+internal enum RecordVerdict
 {
     /// <summary>The record is stored and replaces the previous one.</summary>
     Accept,
@@ -42,8 +41,7 @@ public enum RecordVerdict
 }
 
 /// <summary>Extension methods that classify a <see cref="RecordVerdict"/> for the reply to the record's sender.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordVerdicts
+internal static class RecordVerdicts
 {
     /// <summary>Whether the record is held here now, so that it may be acknowledged once it is durable.</summary>
     public static bool IsHeld(this RecordVerdict verdict) => verdict is RecordVerdict.Accept or RecordVerdict.Same;

@@ -9,14 +9,12 @@ namespace PeerPigeon.Core;
 /// <param name="Timestamp">The record's timestamp.</param>
 /// <param name="Publisher">The record's publisher.</param>
 /// <param name="Mark">The fingerprint of content and proof.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordVersion(string Key, RingPosition Position, long Timestamp, PeerId Publisher, UInt128 Mark);
+internal sealed record RecordVersion(string Key, RingPosition Position, long Timestamp, PeerId Publisher, UInt128 Mark);
 
 /// <summary>The replication work for the records of one shard.</summary>
 /// <param name="Tell">For each member, the versions it should hold but has not acknowledged.</param>
 /// <param name="Drop">Keys to remove locally: this peer is not responsible for them, and all responsible members hold them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> Tell, ImmutableArray<string> Drop);
+internal sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> Tell, ImmutableArray<string> Drop);
 
 /// <summary>Tracks which members have acknowledged which records, and plans which versions to offer to which members.</summary>
 /// <remarks>
@@ -24,8 +22,7 @@ public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, Immutable
 /// forgotten, and get a new offer when they return. A record for which this peer is neither replica nor publisher is dropped only after every
 /// responsible member has acknowledged it.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Replication
+internal sealed class Replication
 {
     private readonly int _replicas;
     private readonly TimeSpan _ackLifetime;
@@ -45,7 +42,7 @@ public sealed class Replication
     /// <param name="records">Every record of the shard.</param>
     /// <param name="holders">The known members that store records.</param>
     /// <param name="now">The time.</param>
-    public ReplicationPlan Plan(IEnumerable<RecordVersion> records, Holders holders, DateTimeOffset now)
+    public ReplicationPlan Plan(IEnumerable<RecordVersion> records, Holders holders, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(records);
         ArgumentNullException.ThrowIfNull(holders);
@@ -76,11 +73,11 @@ public sealed class Replication
     }
 
     /// <summary>Records that a member holds this version or a newer one.</summary>
-    public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now, isOffer: false);
+    public void Held(PeerId peer, RecordVersion record, MonotonicTime now) => FindOrAdd(record).Add(peer, now, isOffer: false);
 
     /// <summary>Records that a member has sent or offered this version. That saves an offer to it, but does not allow dropping the record.</summary>
     /// <remarks>The member may be repairing the record as a reader, may not have it on its disk, or may be handing it over itself.</remarks>
-    internal void Offered(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now, isOffer: true);
+    internal void Offered(PeerId peer, RecordVersion record, MonotonicTime now) => FindOrAdd(record).Add(peer, now, isOffer: true);
 
     /// <summary>Discards the acknowledgements of a member that restarted and may have lost its records.</summary>
     public void Forget(PeerId peer)
@@ -102,14 +99,14 @@ public sealed class Replication
     // The acknowledgements of one record. There are only a few, so a list is smallest and fastest.
     private sealed class Entry(UInt128 mark)
     {
-        private readonly List<(PeerId Peer, bool IsOffer, DateTimeOffset At)> _acknowledged = [];
+        private readonly List<(PeerId Peer, bool IsOffer, MonotonicTime At)> _acknowledged = [];
 
         public UInt128 Mark => mark;
 
-        public bool IsHeldBy(PeerId peer, DateTimeOffset since, bool countsOffers) =>
+        public bool IsHeldBy(PeerId peer, MonotonicTime since, bool countsOffers) =>
             IndexOf(peer) is >= 0 and var index && _acknowledged[index].At >= since && (countsOffers || !_acknowledged[index].IsOffer);
 
-        public void Add(PeerId peer, DateTimeOffset now, bool isOffer)
+        public void Add(PeerId peer, MonotonicTime now, bool isOffer)
         {
             Remove(peer);
             _acknowledged.Add((peer, isOffer, now));

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>
@@ -5,8 +7,7 @@ namespace PeerPigeon.Core;
 /// members receive less work instead of retries.
 /// </summary>
 /// <remarks>Slow start and congestion avoidance of TCP: RFC 5681, §3.1.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestWindow
+internal sealed class RequestWindow
 {
     /// <summary>The minimum window size.</summary>
     public const int Least = 16;
@@ -17,7 +18,7 @@ public sealed class RequestWindow
     private readonly TimeSpan _timeout;
     private double _size;
     private double _threshold;
-    private DateTimeOffset _halvedAt = DateTimeOffset.MinValue;
+    private MonotonicTime _halvedAt = MonotonicTime.MinValue;
 
     /// <summary>Creates a window in slow start.</summary>
     /// <param name="most">The maximum window size, at least <see cref="Least"/>.</param>
@@ -35,7 +36,7 @@ public sealed class RequestWindow
     public void Answered() => _size = Math.Min(_maxSize, _size + (_size < _threshold ? 1 : 1 / _size));
 
     /// <summary>Records a request that timed out.</summary>
-    public void Late(DateTimeOffset now)
+    public void Late(MonotonicTime now)
     {
         if (now - _halvedAt < _timeout)
             return;

@@ -12,8 +12,7 @@ namespace PeerPigeon.Core;
 /// was offline cannot resurrect deleted data. It does not win forever, because a peer that has discarded the tombstone recreates the name in the same
 /// generation. For a frozen document the earliest value wins, and a deletion wins over all values.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DocumentOrder
+internal static class DocumentOrder
 {
     /// <summary>How long a deletion wins over writes made without knowledge of it. Members keep tombstones for longer than this.</summary>
     public static TimeSpan DeletionLead { get; } = TimeSpan.FromDays(360);

@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>The validation and write-permission rules for a network's documents. Deterministic, so all peers reach the same verdict.</summary>
 /// <param name="Network">The network whose documents these are.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DocumentRules(NetworkName Network)
+internal sealed record DocumentRules(NetworkName Network)
 {
     /// <summary>The maximum size of a value, in bytes.</summary>
     /// <value>Bytes of JSON text.</value>

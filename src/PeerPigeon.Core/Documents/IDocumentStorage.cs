@@ -3,7 +3,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The storage backend that keeps a mesh's documents across actor restarts. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDocumentStorage : IAsyncDisposable
 {
     /// <summary>Loads the stored entries of a network.</summary>
@@ -21,7 +20,6 @@ public interface IDocumentStorage : IAsyncDisposable
 /// <param name="Slot">The entry's slot.</param>
 /// <param name="Entry">The entry; null to remove the slot.</param>
 /// <param name="IsPending">Whether it was written here, and no other member is known to have it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsPending)
 {
     /// <summary>Whether it is a counter sum accumulated by this peer. A mesh no longer sets it, because each run starts a new sum.</summary>
@@ -35,8 +33,7 @@ public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsP
 }
 
 /// <summary>In-memory document storage. Entries survive an actor failure, and are lost when the process exits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryDocumentStorage : IDocumentStorage
+internal sealed class MemoryDocumentStorage : IDocumentStorage
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NetworkName, Dictionary<DocumentSlot, StoredEntry>> _networks = [];

@@ -5,5 +5,4 @@ namespace PeerPigeon.Core;
 /// <summary>A document entry with the result of its signature check.</summary>
 /// <param name="Entry">The entry.</param>
 /// <param name="Proof">What its signature proves.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProvenEntry(DocumentEntry Entry, RecordProof Proof);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 using Decision = (PeerPigeon.Core.FallbackState Next, System.Collections.Immutable.ImmutableArray<PeerPigeon.Core.FallbackEffect> Effects,
-    System.DateTimeOffset? Deadline);
+    PeerPigeon.Protocol.MonotonicTime? Deadline);
 using Step = (PeerPigeon.Core.FallbackState Next, System.Collections.Immutable.ImmutableArray<PeerPigeon.Core.FallbackEffect> Effects);
 
 namespace PeerPigeon.Core;
@@ -21,8 +22,7 @@ namespace PeerPigeon.Core;
 /// Call <see cref="Evaluate"/> whenever an input changes and at the deadline it returns. <see cref="PendingMove"/> selects the transition and its due
 /// time.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FallbackPolicy
+internal static class FallbackPolicy
 {
     // One transition can make the next one due. That is a separate decision, made after this delay.
     private static readonly TimeSpan BetweenMoves = TimeSpan.FromMilliseconds(1);
@@ -34,7 +34,7 @@ public static class FallbackPolicy
     /// <param name="random">The source of the delay's jitter.</param>
     /// <param name="now">The time, not before <see cref="FallbackState.At"/>.</param>
     /// <returns><c>Deadline</c> is after <paramref name="now"/>, and until then only new input changes the state. Null: no timer is needed.</returns>
-    public static Decision Evaluate(FallbackState state, FallbackHealth health, FallbackRules rules, Random random, DateTimeOffset now)
+    public static Decision Evaluate(FallbackState state, FallbackHealth health, FallbackRules rules, Random random, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(rules);
@@ -46,16 +46,8 @@ public static class FallbackPolicy
         return (state, effects, NextCheck(state, health, rules));
     }
 
-    /// <summary>As <see cref="Evaluate"/>, without its deadline.</summary>
-    /// <inheritdoc cref="Evaluate" path="/param" />
-    public static Step Decide(FallbackState state, FallbackHealth health, FallbackRules rules, Random random, DateTimeOffset now)
-    {
-        (FallbackState next, ImmutableArray<FallbackEffect> effects, _) = Evaluate(state, health, rules, random, now);
-        return (next, effects);
-    }
-
     /// <summary>The next deadline in this state; null if only new input can change the state.</summary>
-    public static DateTimeOffset? NextCheck(FallbackState state, FallbackHealth health, FallbackRules rules)
+    public static MonotonicTime? NextCheck(FallbackState state, FallbackHealth health, FallbackRules rules)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(rules);
@@ -65,7 +57,7 @@ public static class FallbackPolicy
         return pending.Due > state.At ? pending.Due : state.FlipBy ?? state.At + BetweenMoves;
     }
 
-    private static FallbackState AdvanceClock(FallbackState state, FallbackHealth health, DateTimeOffset now)
+    private static FallbackState AdvanceClock(FallbackState state, FallbackHealth health, MonotonicTime now)
     {
         bool clockRan = state is { WasKnown: true, FlipBy: null };
         return state with
@@ -76,7 +68,7 @@ public static class FallbackPolicy
         };
     }
 
-    private static Step ApplyMove(FallbackMove move, FallbackState state, FallbackRules rules, Random random, DateTimeOffset now) => move switch
+    private static Step ApplyMove(FallbackMove move, FallbackState state, FallbackRules rules, Random random, MonotonicTime now) => move switch
     {
         FallbackMove.BecomeThin => (BecomeThin(state, rules, random, now), []),
         FallbackMove.Recover => (Become(state, FallbackPhase.Home, now), []),
@@ -93,10 +85,10 @@ public static class FallbackPolicy
     };
 
     // A phase change cancels any pending switch.
-    private static FallbackState Become(FallbackState state, FallbackPhase phase, DateTimeOffset now) =>
+    private static FallbackState Become(FallbackState state, FallbackPhase phase, MonotonicTime now) =>
         state with { Phase = phase, Since = now, Waited = TimeSpan.Zero, FlipBy = null };
 
-    private static FallbackState Depart(FallbackState state, FallbackRules rules, DateTimeOffset now) =>
+    private static FallbackState Depart(FallbackState state, FallbackRules rules, MonotonicTime now) =>
         Become(state, FallbackPhase.Fallback, now) with
         {
             FlipBy = now + rules.Drain,
@@ -105,7 +97,7 @@ public static class FallbackPolicy
         };
 
     // Flap damping lengthens only this delay. Jitter keeps peers that lost each other from moving in lockstep.
-    private static FallbackState BecomeThin(FallbackState state, FallbackRules rules, Random random, DateTimeOffset now)
+    private static FallbackState BecomeThin(FallbackState state, FallbackRules rules, Random random, MonotonicTime now)
     {
         FallbackState thin = DecayDepartures(Become(state, FallbackPhase.Thin, now), rules, now);
         double grown = Math.Min(rules.Delay.Ticks * Math.Pow(2, Math.Min(thin.Departures, 60)), rules.MaxDelay.Ticks);
@@ -113,7 +105,7 @@ public static class FallbackPolicy
         return thin with { Delay = TimeSpan.FromTicks((long)(grown * factor)) };
     }
 
-    private static FallbackState DecayDepartures(FallbackState state, FallbackRules rules, DateTimeOffset now)
+    private static FallbackState DecayDepartures(FallbackState state, FallbackRules rules, MonotonicTime now)
     {
         if (rules.FlapWindow <= TimeSpan.Zero)
             return state with { Departures = 0 };

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The fallback settings, <c>peerpigeon.fallback.*</c>, as documented in <c>reference.conf</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FallbackRules
+internal sealed record FallbackRules
 {
     /// <summary>The minimum time in a phase, which prevents rapid oscillation for any input.</summary>
     public static readonly TimeSpan ShortestStay = TimeSpan.FromMilliseconds(250);

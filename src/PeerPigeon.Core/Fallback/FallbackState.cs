@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>A peer's facts about its home network at one moment.</summary>
@@ -7,25 +9,23 @@ namespace PeerPigeon.Core;
 /// <param name="MayFallBack">Whether fallback is allowed and there is another network to fall back to.</param>
 /// <param name="HasHomeLink">Whether a link is open in the home network.</param>
 /// <param name="HasGlobalLink">Whether a link is open in the global network.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FallbackHealth(
+internal readonly record struct FallbackHealth(
     bool IsKnown, int HomePeers, int ReturnPeers, bool MayFallBack, bool HasHomeLink, bool HasGlobalLink);
 
 /// <summary>The immutable state of the <see cref="FallbackPolicy"/> state machine.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FallbackState
+internal sealed record FallbackState
 {
     /// <summary>The phase reported to the application.</summary>
     public FallbackPhase Phase { get; init; }
 
     /// <summary>When the phase began.</summary>
-    public required DateTimeOffset Since { get; init; }
+    public required MonotonicTime Since { get; init; }
 
     /// <summary>Whether the active network is the global one. Between two flips there is exactly one active network.</summary>
     public bool IsInGlobal { get; init; }
 
     /// <summary>The deadline at which a pending switch completes even without a first link; null if no switch is pending.</summary>
-    public DateTimeOffset? FlipBy { get; init; }
+    public MonotonicTime? FlipBy { get; init; }
 
     /// <summary>How long home has been thin, or viable again. Paused while home is unknown.</summary>
     public TimeSpan Waited { get; init; }
@@ -37,10 +37,10 @@ public sealed record FallbackState
     public int Departures { get; init; }
 
     /// <summary>The time of the last departure, or of the last decay of the count.</summary>
-    public DateTimeOffset DeparturesAt { get; init; }
+    public MonotonicTime DeparturesAt { get; init; }
 
     /// <summary>The time of the last evaluation.</summary>
-    public required DateTimeOffset At { get; init; }
+    public required MonotonicTime At { get; init; }
 
     /// <summary>Whether home was known then.</summary>
     public bool WasKnown { get; init; }
@@ -49,12 +49,11 @@ public sealed record FallbackState
     public bool IsSessionInGlobal => Phase == FallbackPhase.Fallback || (Phase == FallbackPhase.Returning && FlipBy is null);
 
     /// <summary>The initial state, in the home network.</summary>
-    public static FallbackState Start(DateTimeOffset now) => new() { Since = now, At = now, DeparturesAt = now };
+    public static FallbackState Start(MonotonicTime now) => new() { Since = now, At = now, DeparturesAt = now };
 }
 
 /// <summary>An action that the fallback policy asks the actors to carry out. The set of subtypes is closed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record FallbackEffect
+internal abstract record FallbackEffect
 {
     private FallbackEffect()
     {

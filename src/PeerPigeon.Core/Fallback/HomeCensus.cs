@@ -10,8 +10,7 @@ namespace PeerPigeon.Core;
 /// A native hub lists up to eight ids; beyond that, its totals are used for the peers not known by id.
 /// See docs/internals/decisions/0007-whom-the-census-counts.md for the rationale.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HomeCensus
+internal sealed class HomeCensus
 {
     /// <summary>The maximum number of peers tracked individually; further peers are not tracked.</summary>
     public const int MostTracked = 512;
@@ -42,7 +41,7 @@ public sealed class HomeCensus
     public readonly record struct Numbers(bool IsKnown, int Home, int Return, bool HasLink);
 
     /// <summary>Counts the home peers, present or fallen back, that are excluded because no link to them opened.</summary>
-    public int CountUnreachable(DateTimeOffset now)
+    public int CountUnreachable(MonotonicTime now)
     {
         var moment = new EvaluationClock(now);
         return _peers.Peers.Count(peer => !peer.IsReachable(moment) && (peer.IsPresent(moment) || peer.IsElsewhere(moment)));
@@ -55,19 +54,12 @@ public sealed class HomeCensus
     public long Overflows => _peers.Overflows;
 
     /// <summary>The numbers at <paramref name="now"/>.</summary>
-    public Numbers Count(DateTimeOffset now) => Count(now, out _);
-
-    /// <summary>When the numbers may next change without new input; null if never.</summary>
-    public DateTimeOffset? NextChange(DateTimeOffset now)
-    {
-        Count(now, out DateTimeOffset? nextChange);
-        return nextChange;
-    }
+    public Numbers Count(MonotonicTime now) => Count(now, out _);
 
     /// <summary>The numbers at <paramref name="now"/>.</summary>
     /// <param name="now">The time.</param>
     /// <param name="nextChange">When they may next change without new input, always after <paramref name="now"/>; null if never.</param>
-    public Numbers Count(DateTimeOffset now, out DateTimeOffset? nextChange)
+    public Numbers Count(MonotonicTime now, out MonotonicTime? nextChange)
     {
         var moment = new EvaluationClock(now);
         MarkUnreachable(moment);
@@ -77,7 +69,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>Records the loss of the hub connection, and discards what the hub reported.</summary>
-    public void SignalingLost(DateTimeOffset now)
+    public void SignalingLost(MonotonicTime now)
     {
         if (!_hub.IsConnected)
             return;
@@ -90,7 +82,7 @@ public sealed class HomeCensus
     /// <param name="hubCounts">Whether the hub announced that it sends peer counts.</param>
     /// <param name="inHome">Whether the hub session is in the home network.</param>
     /// <param name="now">The time.</param>
-    public void SignalingGained(bool hubCounts, bool inHome, DateTimeOffset now)
+    public void SignalingGained(bool hubCounts, bool inHome, MonotonicTime now)
     {
         _hub.OnConnected(hubCounts, now);
         Moved(inHome, now);
@@ -99,7 +91,7 @@ public sealed class HomeCensus
     /// <summary>
     /// Records that the hub session moved into or out of home. A hub without peer counts reports nothing about home to peers that are away.
     /// </summary>
-    public void Moved(bool inHome, DateTimeOffset now)
+    public void Moved(bool inHome, MonotonicTime now)
     {
         if (inHome == _hub.IsInHome)
             return;
@@ -118,7 +110,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>The hub introduced a peer in home, or one announced itself there.</summary>
-    public void Seen(PeerId peer, DateTimeOffset now)
+    public void Seen(PeerId peer, MonotonicTime now)
     {
         if (_peers.FindOrAdd(peer, now) is { } here)
             Arrive(here, now);
@@ -134,7 +126,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>A link opened in home.</summary>
-    public void Linked(PeerId peer, DateTimeOffset now)
+    public void Linked(PeerId peer, MonotonicTime now)
     {
         if (_peers.FindOrAdd(peer, now, isLinked: true) is not { IsLinked: false } linked)
             return;
@@ -144,7 +136,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>Records a closed home link. If it was the last one, the reach timeout restarts for all present peers.</summary>
-    public void Unlinked(PeerId peer, DateTimeOffset now)
+    public void Unlinked(PeerId peer, MonotonicTime now)
     {
         if (_peers.Find(peer) is not { IsLinked: true } unlinked)
             return;
@@ -156,7 +148,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>Applies the peer counts sent by the hub.</summary>
-    public void Counted(NetworkCountsData counts, DateTimeOffset now)
+    public void Counted(NetworkCountsData counts, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(counts);
         _hub.Counts = counts;
@@ -177,7 +169,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>A peer of our home was recognised in the global network.</summary>
-    public void Sighted(PeerId peer, DateTimeOffset now)
+    public void Sighted(PeerId peer, MonotonicTime now)
     {
         if (_peers.FindOrAdd(peer, now) is not { } away)
             return;
@@ -186,7 +178,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>Records whether this peer waits for a server beside other leaves. It makes them no offers, so none is unreachable.</summary>
-    internal void SetWaitingForServer(bool isWaiting, DateTimeOffset now)
+    internal void SetWaitingForServer(bool isWaiting, MonotonicTime now)
     {
         if (_isWaitingForServer == isWaiting)
             return;
@@ -195,7 +187,7 @@ public sealed class HomeCensus
             peer.RestartReachTimeout(now);
     }
 
-    private void Arrive(HomePeer peer, DateTimeOffset now)
+    private void Arrive(HomePeer peer, MonotonicTime now)
     {
         peer.Arrive(now);
         _hub.OnPeerSeen();

@@ -7,17 +7,17 @@ namespace PeerPigeon.Core;
 /// It is present if it was introduced or counted in home and not reported gone. It is unreachable if it was present for long enough and
 /// no link to it opened.
 /// </remarks>
-internal sealed class HomePeer(PeerId id, DateTimeOffset now)
+internal sealed class HomePeer(PeerId id, MonotonicTime now)
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
 
     private bool _isInHome;
     private int _misses;
-    private DateTimeOffset _reachTimeoutStart = now;
-    private DateTimeOffset _unreachableUntil;
-    private DateTimeOffset _sightedUntil;
-    private DateTimeOffset _presentUntil;
+    private MonotonicTime _reachTimeoutStart = now;
+    private MonotonicTime _unreachableUntil;
+    private MonotonicTime _sightedUntil;
+    private MonotonicTime _presentUntil;
 
     public PeerId Id => id;
 
@@ -34,10 +34,10 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
     public bool IsElsewhere(EvaluationClock moment) => IsAway || !moment.HasReached(_sightedUntil);
 
     /// <summary>Whether the entry holds no current information and can be evicted.</summary>
-    public bool IsIdle(DateTimeOffset now) =>
+    public bool IsIdle(MonotonicTime now) =>
         !_isInHome && !IsAway && !IsLinked && now >= _unreachableUntil && now >= _sightedUntil && now >= _presentUntil;
 
-    public void Arrive(DateTimeOffset now)
+    public void Arrive(MonotonicTime now)
     {
         ForgetSighting();
         if (_isInHome)
@@ -59,13 +59,13 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 
     public void Unlink() => IsLinked = false;
 
-    public void Sight(DateTimeOffset until) => _sightedUntil = until;
+    public void Sight(MonotonicTime until) => _sightedUntil = until;
 
     /// <summary>Restarts the reach timeout.</summary>
-    public void RestartReachTimeout(DateTimeOffset now) => _reachTimeoutStart = now;
+    public void RestartReachTimeout(MonotonicTime now) => _reachTimeoutStart = now;
 
     /// <summary>Called on return to home: a peer recently sighted in the global network counts as present until the given time.</summary>
-    public void Expect(DateTimeOffset now, DateTimeOffset until)
+    public void Expect(MonotonicTime now, MonotonicTime until)
     {
         _reachTimeoutStart = now;
         if (_sightedUntil > now)
@@ -73,9 +73,9 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
     }
 
     /// <summary>Called on leaving home: an unreachable peer counts again after an exponential backoff.</summary>
-    public void TryAgainLater(DateTimeOffset now)
+    public void TryAgainLater(MonotonicTime now)
     {
-        if (_unreachableUntil == DateTimeOffset.MaxValue)
+        if (_unreachableUntil == MonotonicTime.MaxValue)
             _unreachableUntil = now + BackoffAfter(_misses);
     }
 
@@ -85,7 +85,7 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
         if (!IsPresent(moment) || !moment.HasReached(_unreachableUntil) || !moment.HasReached(_reachTimeoutStart + timeout))
             return;
         _misses++;
-        _unreachableUntil = DateTimeOffset.MaxValue;      // until it is linked, rejoins, or we have been away for a while
+        _unreachableUntil = MonotonicTime.MaxValue;      // until it is linked, rejoins, or we have been away for a while
     }
 
     /// <summary>Discards the sighting, which direct information supersedes.</summary>

@@ -19,7 +19,7 @@ internal sealed class HomePeerTable(PeerId self, IReadOnlySet<PeerId> former)
 
     /// <summary>Returns a peer's entry, creating it if needed; null for the local peer or if the table is full.</summary>
     /// <param name="isLinked">Whether a link to it opened. Linked peers are few and always added, evicting an unlinked one if needed.</param>
-    public HomePeer? FindOrAdd(PeerId peer, DateTimeOffset now, bool isLinked = false)
+    public HomePeer? FindOrAdd(PeerId peer, MonotonicTime now, bool isLinked = false)
     {
         if (peer.SameBytes(self) || former.Any(peer.SameBytes))
             return null;

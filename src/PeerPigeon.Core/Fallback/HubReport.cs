@@ -13,8 +13,8 @@ internal sealed class HubReport(TimeSpan warmup)
     private bool _isReconnect;
     private bool _hadPeers;
     private bool _seenAgain;
-    private DateTimeOffset _warmUntil;
-    private DateTimeOffset _reportDeadline;
+    private MonotonicTime _warmUntil;
+    private MonotonicTime _reportDeadline;
 
     public bool IsConnected { get; private set; }
 
@@ -33,7 +33,7 @@ internal sealed class HubReport(TimeSpan warmup)
     /// <summary>Records that a home peer was seen on the current connection.</summary>
     public void OnPeerSeen() => _seenAgain = true;
 
-    public void OnConnected(bool sendsCounts, DateTimeOffset now)
+    public void OnConnected(bool sendsCounts, MonotonicTime now)
     {
         IsConnected = true;
         SendsCounts = sendsCounts;
@@ -45,7 +45,7 @@ internal sealed class HubReport(TimeSpan warmup)
 
     /// <summary>The connection ended.</summary>
     /// <param name="hadPeers">Whether any home peer was known at that time.</param>
-    public void OnDisconnected(bool hadPeers, DateTimeOffset now)
+    public void OnDisconnected(bool hadPeers, MonotonicTime now)
     {
         _hadPeers = hadPeers || (_hadPeers && !_seenAgain && now < _warmUntil);
         _isReconnect = true;

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>A transition of the fallback state machine; see the diagram in <see cref="FallbackPolicy"/>.</summary>
@@ -39,7 +41,7 @@ internal enum FallbackMove
 
 /// <summary>The next fallback transition for a given state and home health, and its due time.</summary>
 /// <remarks>Both the transition and the timer deadline are derived from this value, so they cannot disagree.</remarks>
-internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Due)
+internal readonly record struct PendingMove(FallbackMove Move, MonotonicTime Due)
 {
     /// <summary>Returns the next transition; null if only new input can change the state.</summary>
     /// <param name="state">The state at <see cref="FallbackState.At"/>.</param>
@@ -53,23 +55,23 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
                 ? WhileSwitchingToGlobal(state.At, health, rules, flipBy)
                 : WhileSwitchingToHome(state.At, health, rules, flipBy);
 
-        DateTimeOffset soonest = state.Since + FallbackRules.ShortestStay;
+        MonotonicTime soonest = state.Since + FallbackRules.ShortestStay;
         bool isThin = health.HomePeers < rules.Threshold, mayReturn = health.ReturnPeers >= rules.ReturnThreshold;
         return state.Phase switch
         {
             FallbackPhase.Thin when !isThin => new(FallbackMove.Recover, soonest),
             FallbackPhase.Thin when health is { IsKnown: true, MayFallBack: true } => new(
-                FallbackMove.EnterGlobal, Times.Later(soonest, EndOf(state.Delay, state))),
+                FallbackMove.EnterGlobal, MonotonicTime.Later(soonest, EndOf(state.Delay, state))),
             _ when !health.IsKnown => null,
             FallbackPhase.Home when isThin => new(FallbackMove.BecomeThin, soonest),
             FallbackPhase.Fallback when mayReturn => new(FallbackMove.BeginReturn, soonest),
-            FallbackPhase.Returning when mayReturn => new(FallbackMove.EnterHome, Times.Later(soonest, EndOf(rules.ReturnDwell, state))),
+            FallbackPhase.Returning when mayReturn => new(FallbackMove.EnterHome, MonotonicTime.Later(soonest, EndOf(rules.ReturnDwell, state))),
             FallbackPhase.Returning => new(FallbackMove.EndReturn, soonest),
             _ => null,
         };
     }
 
-    private static PendingMove? WhileSwitchingToGlobal(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
+    private static PendingMove? WhileSwitchingToGlobal(MonotonicTime now, FallbackHealth health, FallbackRules rules, MonotonicTime flipBy)
     {
         if (health.HomePeers >= rules.Threshold)
             return new(FallbackMove.CancelFallback, now);
@@ -78,7 +80,7 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
         return health.IsKnown ? new(FallbackMove.ActivateGlobal, flipBy) : null;
     }
 
-    private static PendingMove? WhileSwitchingToHome(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
+    private static PendingMove? WhileSwitchingToHome(MonotonicTime now, FallbackHealth health, FallbackRules rules, MonotonicTime flipBy)
     {
         if (health.HasHomeLink)
             return new(FallbackMove.ActivateHome, now);
@@ -88,5 +90,5 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
     }
 
     // The remaining wait is counted from the time of the state.
-    private static DateTimeOffset EndOf(TimeSpan wait, FallbackState state) => state.Waited < wait ? state.At + (wait - state.Waited) : state.At;
+    private static MonotonicTime EndOf(TimeSpan wait, FallbackState state) => state.Waited < wait ? state.At + (wait - state.Waited) : state.At;
 }

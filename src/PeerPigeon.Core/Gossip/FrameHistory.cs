@@ -3,8 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>A cache of one network's recent frames for neighbours that missed them, bounded by count, bytes and age.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FrameHistory
+internal sealed class FrameHistory
 {
     private readonly int _frames;
     private readonly long _bytes;
@@ -71,7 +70,7 @@ public sealed class FrameHistory
     public KeptFrame? Find(FrameId id) => _byId.GetValueOrDefault(id);
 
     /// <summary>Removes expired frames.</summary>
-    public void Expire(DateTimeOffset now)
+    public void Expire(MonotonicTime now)
     {
         while (_byTime.First is { } oldest && now - oldest.Value.KeptAt > _age)
             Remove(oldest);
@@ -109,8 +108,7 @@ public sealed class FrameHistory
 /// <param name="utf8">The encoded frame, as it is forwarded.</param>
 /// <param name="acceptedAt">The estimated publication time: when the first native peer on its path accepted it.</param>
 /// <param name="keptAt">When it arrived here.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnlyMemory<byte> utf8, DateTimeOffset acceptedAt, DateTimeOffset keptAt)
+internal sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnlyMemory<byte> utf8, MonotonicTime acceptedAt, MonotonicTime keptAt)
 {
     /// <summary>Its id.</summary>
     public FrameId Id => id;
@@ -125,10 +123,10 @@ public sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnl
     public ReadOnlyMemory<byte> Utf8 => utf8;
 
     /// <summary>The estimated publication time.</summary>
-    public DateTimeOffset AcceptedAt => acceptedAt;
+    public MonotonicTime AcceptedAt => acceptedAt;
 
     /// <summary>When it came here.</summary>
-    public DateTimeOffset KeptAt => keptAt;
+    public MonotonicTime KeptAt => keptAt;
 
     /// <summary>Whether its signature must still be verified before it is served.</summary>
     public bool IsUnchecked { get; set; }

@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>A counter for each frame id, bounded by two generations.</summary>
 /// <param name="capacity">Ids per generation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FrameTally(int capacity)
+internal sealed class FrameTally(int capacity)
 {
     private readonly TwoGenerationDictionary<FrameId, int> _counts = new(capacity);
 

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The limits and timeouts of lazy gossip: <c>peerpigeon.gossip</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GossipRules
+internal sealed record GossipRules
 {
     /// <summary>The number of origins for which a router keeps tree state, in each of two generations. Default 4,096.</summary>
     public int Origins { get; init; } = 4096;

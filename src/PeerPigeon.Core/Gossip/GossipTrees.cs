@@ -11,8 +11,7 @@ namespace PeerPigeon.Core;
 /// </para>
 /// <para>Frames of an unknown origin are flooded. The table is bounded by two generations.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipTrees
+internal sealed class GossipTrees
 {
     private readonly TwoGenerationDictionary<PeerIdentity, Tree> _trees;
 
@@ -182,8 +181,7 @@ public sealed class GossipTrees
 /// <summary>The changes to an origin's tree to send to neighbours. Each is a link slot or <see cref="LinkSet.None"/>.</summary>
 /// <param name="Prune">The neighbour that should send ids only.</param>
 /// <param name="Graft">The neighbour that should send full frames again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TreeMove(int Prune, int Graft)
+internal readonly record struct TreeMove(int Prune, int Graft)
 {
     /// <summary>No change.</summary>
     public static TreeMove Nothing { get; } = new(LinkSet.None, LinkSet.None);

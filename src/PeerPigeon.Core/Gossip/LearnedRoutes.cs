@@ -9,8 +9,7 @@ namespace PeerPigeon.Core;
 /// fresher one replaces, but never a hint or a flood of hints for fake origins. A verified route can still fail, because a neighbour may drop frames;
 /// hints are tried next.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LearnedRoutes
+internal sealed class LearnedRoutes
 {
     private static readonly TimeSpan FreshAge = TimeSpan.FromSeconds(10);
 
@@ -48,7 +47,7 @@ public sealed class LearnedRoutes
     /// </param>
     /// <param name="links">The hop count to the origin on this path, according to the frame.</param>
     /// <returns>Whether anything was learned.</returns>
-    public bool Learn(PeerId origin, FrameId frame, PeerId neighbour, DateTimeOffset now, bool claimsKey, bool mayDetour = false, int links = 1)
+    public bool Learn(PeerId origin, FrameId frame, PeerId neighbour, MonotonicTime now, bool claimsKey, bool mayDetour = false, int links = 1)
     {
         if (mayDetour && _hints.Find(origin) is { Hops.Count: > 0 } known && now - known.At <= _hintAge)
             return false;
@@ -79,7 +78,7 @@ public sealed class LearnedRoutes
     /// <param name="frame">The frame that carried it, if known. Neighbours that deliver the same frame later become alternatives.</param>
     /// <param name="now">The time.</param>
     /// <returns>Whether it was fresher than the known announcement.</returns>
-    public bool Verify(PeerId origin, PeerId neighbour, long incarnation, long sequence, FrameId? frame, DateTimeOffset now)
+    public bool Verify(PeerId origin, PeerId neighbour, long incarnation, long sequence, FrameId? frame, MonotonicTime now)
     {
         (long, long) freshness = (incarnation, sequence);
         if (_verified.Find(origin) is { } known && known.Freshness.CompareTo(freshness) >= 0)
@@ -113,7 +112,7 @@ public sealed class LearnedRoutes
     /// search or arrived after another route failed, and broadcasts replace its route only after the hint age.
     /// </param>
     /// <returns>Whether the route was updated.</returns>
-    public bool Confirm(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, DateTimeOffset now, int links = 1, bool mayDetour = false)
+    public bool Confirm(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, MonotonicTime now, int links = 1, bool mayDetour = false)
     {
         if (_verified.Find(origin) is { } known
             && (known.SignedAt > signedAt || (mayDetour && now - known.At <= _hintAge && known.IsShorterThan(links))))
@@ -132,7 +131,7 @@ public sealed class LearnedRoutes
     /// </summary>
     /// <remarks>Applies only to origins that are already verified: keys are free to create, and a flood of them must not evict others.</remarks>
     /// <inheritdoc cref="Confirm" />
-    public bool Renew(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, DateTimeOffset now, int links)
+    public bool Renew(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, MonotonicTime now, int links)
     {
         if (_verified.Find(origin) is not { } known || known.SignedAt > signedAt || known.Frame == frame)
             return false;
@@ -162,7 +161,7 @@ public sealed class LearnedRoutes
     /// <param name="target">The destination.</param>
     /// <param name="now">The time.</param>
     /// <param name="verified">How many of them are verified.</param>
-    public ImmutableArray<PeerId> WaysTo(PeerId target, DateTimeOffset now, out int verified)
+    public ImmutableArray<PeerId> WaysTo(PeerId target, MonotonicTime now, out int verified)
     {
         RouteTable.Route? sure = _verified.Find(target), hint = _hints.Find(target);
         ImmutableArray<PeerId> first = sure is not null && now - sure.At <= _verifiedAge ? [.. sure.Hops] : [];
@@ -174,7 +173,7 @@ public sealed class LearnedRoutes
     internal IReadOnlyList<PeerId> LastVerifiedHops(PeerId target) => _verified.Find(target)?.Hops ?? [];
 
     /// <summary>Whether the best route to <paramref name="target"/> was learned moments ago, or has recently worked where another failed.</summary>
-    internal bool IsFresh(PeerId target, DateTimeOffset now) => (_verified.Find(target) ?? _hints.Find(target)) is { Hops: [var best, ..] } route
+    internal bool IsFresh(PeerId target, MonotonicTime now) => (_verified.Find(target) ?? _hints.Find(target)) is { Hops: [var best, ..] } route
         && (now - route.At <= FreshAge || (route.Proved is { } proved && proved.Hop == best && now - proved.At <= _hintAge));
 
     /// <summary>Whether anything of this peer was ever accepted and is still remembered.</summary>

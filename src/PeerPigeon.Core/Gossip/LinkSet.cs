@@ -2,8 +2,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>A bit set of one router's links, indexed by slot. It has a fixed size, so it is cheap to keep per frame and per origin.</summary>
 /// <param name="Bits">Bit n stands for slot n.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LinkSet(UInt128 Bits)
+internal readonly record struct LinkSet(UInt128 Bits)
 {
     /// <summary>The number of slots.</summary>
     public const int Slots = 128;

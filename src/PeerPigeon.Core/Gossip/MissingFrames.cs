@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Tracks frames that were announced by id but have not arrived, and schedules the requests for them.</summary>
 /// <remarks>The full frame is usually in flight, so it is requested only after a delay, and then from one neighbour at a time.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MissingFrames(GossipRules rules)
+internal sealed class MissingFrames(GossipRules rules)
 {
     private readonly SortedDictionary<FrameId, RequestState> _byId = [];
 
@@ -16,13 +15,13 @@ public sealed class MissingFrames(GossipRules rules)
     public long Overflows { get; private set; }
 
     /// <summary>When the next request is due; null if no frame is missing.</summary>
-    public DateTimeOffset? NextDue
+    public MonotonicTime? NextDue
     {
         get
         {
-            DateTimeOffset? next = null;
+            MonotonicTime? next = null;
             foreach ((_, RequestState missing) in _byId)
-                next = Times.Earlier(next, missing.DueAt);
+                next = MonotonicTime.Earlier(next, missing.DueAt);
             return next;
         }
     }
@@ -34,7 +33,7 @@ public sealed class MissingFrames(GossipRules rules)
     /// <param name="acceptedAt">The publication time, according to the neighbour.</param>
     /// <param name="patience">How long to wait before requesting it; the earliest deadline applies.</param>
     /// <param name="now">The time.</param>
-    public void Heard(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
+    public void Heard(FrameId id, int slot, int? hops, MonotonicTime acceptedAt, TimeSpan patience, MonotonicTime now)
     {
         if (_byId.TryGetValue(id, out RequestState? missing))
         {
@@ -59,14 +58,14 @@ public sealed class MissingFrames(GossipRules rules)
     /// <summary>Stops tracking a frame that has arrived, and returns what was known about it.</summary>
     /// <param name="id">The frame's id.</param>
     /// <param name="now">The current time, an upper bound for the publication time.</param>
-    public MissedFrame Take(FrameId id, DateTimeOffset now) => _byId.Remove(id, out RequestState? missing)
+    public MissedFrame Take(FrameId id, MonotonicTime now) => _byId.Remove(id, out RequestState? missing)
         ? new(missing.From, missing.AcceptedAt < now ? missing.AcceptedAt : now, missing.Tries > 0, missing.Nearest, missing.NearestHops)
         : new(default, now, WasPulled: false, LinkSet.None, int.MaxValue);
 
     /// <summary>Returns the requests that are due.</summary>
     /// <param name="now">The time.</param>
     /// <param name="abandoned">Gets the slots of neighbours that advertised a frame but never delivered it.</param>
-    public IReadOnlyList<Pull> Due(DateTimeOffset now, List<int> abandoned)
+    public IReadOnlyList<Pull> Due(MonotonicTime now, List<int> abandoned)
     {
         ArgumentNullException.ThrowIfNull(abandoned);
         List<Pull>? due = null;
@@ -113,9 +112,9 @@ public sealed class MissingFrames(GossipRules rules)
     {
         public LinkSet From { get; set; }
 
-        public DateTimeOffset AcceptedAt { get; set; }
+        public MonotonicTime AcceptedAt { get; set; }
 
-        public DateTimeOffset DueAt { get; set; }
+        public MonotonicTime DueAt { get; set; }
 
         public int Tries { get; set; }
 
@@ -134,12 +133,10 @@ public sealed class MissingFrames(GossipRules rules)
 /// <param name="WasPulled">Whether it had to be requested.</param>
 /// <param name="Nearest">The slot of the announcing neighbour nearest to the origin.</param>
 /// <param name="NearestHops">The hop count at that neighbour; <see cref="int.MaxValue"/> if none was reported.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MissedFrame(LinkSet From, DateTimeOffset AcceptedAt, bool WasPulled, int Nearest, int NearestHops);
+internal readonly record struct MissedFrame(LinkSet From, MonotonicTime AcceptedAt, bool WasPulled, int Nearest, int NearestHops);
 
 /// <summary>A request for one missing frame.</summary>
 /// <param name="Id">The frame's id.</param>
 /// <param name="Slot">The slot of the neighbour to ask.</param>
 /// <param name="Grafts">Whether the request also repairs the tree, so that the neighbour sends this origin's frames in full from now on.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Pull(FrameId Id, int Slot, bool Grafts);
+internal readonly record struct Pull(FrameId Id, int Slot, bool Grafts);

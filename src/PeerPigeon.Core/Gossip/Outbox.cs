@@ -1,11 +1,12 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>Publications that wait for a link of their network, oldest first, bounded in number and age.</summary>
 /// <typeparam name="T">The type of the items.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Outbox<T>
+internal sealed class Outbox<T>
 {
-    private readonly LinkedList<(T Item, DateTimeOffset Until)> _waiting = [];
+    private readonly LinkedList<(T Item, MonotonicTime Until)> _waiting = [];
     private readonly int _capacity;
     private readonly TimeSpan _age;
 
@@ -26,12 +27,12 @@ public sealed class Outbox<T>
     /// <param name="item">The item.</param>
     /// <param name="now">When it begins to wait here.</param>
     /// <param name="until">Its expiry time, if it already waited in another outbox. Items are ordered by expiry time.</param>
-    public bool TryAdd(T item, DateTimeOffset now, DateTimeOffset? until = null)
+    public bool TryAdd(T item, MonotonicTime now, MonotonicTime? until = null)
     {
         if (_waiting.Count >= _capacity)
             return false;
-        DateTimeOffset end = until ?? now + _age;
-        LinkedListNode<(T Item, DateTimeOffset Until)>? before = _waiting.Last;
+        MonotonicTime end = until ?? now + _age;
+        LinkedListNode<(T Item, MonotonicTime Until)>? before = _waiting.Last;
         while (before is not null && before.Value.Until > end)
             before = before.Previous;
         if (before is null)
@@ -53,13 +54,13 @@ public sealed class Outbox<T>
     }
 
     /// <summary>Removes and returns the matching items with their expiry times, oldest first. The others are unchanged.</summary>
-    public IReadOnlyList<(T Item, DateTimeOffset Until)> TakeWhere(Func<T, bool> fits)
+    public IReadOnlyList<(T Item, MonotonicTime Until)> TakeWhere(Func<T, bool> fits)
     {
         ArgumentNullException.ThrowIfNull(fits);
-        List<(T Item, DateTimeOffset Until)> taken = [];
-        for (LinkedListNode<(T Item, DateTimeOffset Until)>? node = _waiting.First; node is not null;)
+        List<(T Item, MonotonicTime Until)> taken = [];
+        for (LinkedListNode<(T Item, MonotonicTime Until)>? node = _waiting.First; node is not null;)
         {
-            LinkedListNode<(T Item, DateTimeOffset Until)>? next = node.Next;
+            LinkedListNode<(T Item, MonotonicTime Until)>? next = node.Next;
             if (fits(node.Value.Item))
             {
                 taken.Add(node.Value);
@@ -73,7 +74,7 @@ public sealed class Outbox<T>
     }
 
     /// <summary>Takes the oldest item if it has waited for too long.</summary>
-    public bool TryTakeExpired(DateTimeOffset now, out T? item)
+    public bool TryTakeExpired(MonotonicTime now, out T? item)
     {
         item = default;
         return _waiting.First is { } first && first.Value.Until <= now && TryTake(out item);

@@ -27,7 +27,7 @@ internal sealed class RouteTable
     public Route? Find(PeerId origin) => _byOrigin.TryGetValue(origin, out LinkedListNode<Route>? node) ? node.Value : null;
 
     /// <summary>Returns an origin's route, creating it if needed, and marks it as most recently learned.</summary>
-    public Route Touch(PeerId origin, DateTimeOffset now)
+    public Route Touch(PeerId origin, MonotonicTime now)
     {
         if (_byOrigin.TryGetValue(origin, out LinkedListNode<Route>? node))
             _byAge.Remove(node);
@@ -78,7 +78,7 @@ internal sealed class RouteTable
         /// <summary>The frame from which the hops were learned. Another neighbour that delivers the same frame is an alternative.</summary>
         public FrameId? Frame { get; private set; }
 
-        public DateTimeOffset At { get; set; }
+        public MonotonicTime At { get; set; }
 
         public bool ClaimsKey { get; set; }
 
@@ -89,7 +89,7 @@ internal sealed class RouteTable
         public long SignedAt { get; set; } = long.MinValue;
 
         /// <summary>The neighbour that delivered a reply after another one had failed, and when.</summary>
-        public (PeerId Hop, DateTimeOffset At)? Proved { get; set; }
+        public (PeerId Hop, MonotonicTime At)? Proved { get; set; }
 
         public int LinksOf(PeerId hop) => Hops.IndexOf(hop) is var at && at < 0 ? RouteTable.UnknownLinks : Links[at];
 

@@ -9,8 +9,7 @@ namespace PeerPigeon.Core;
 /// <c>window</c>, unless more than <c>capacity</c> ids arrive in that time; <see cref="ForgottenEarly"/> counts those cases. For each origin
 /// that signs its frames, the latest timestamp among its evicted ids is kept too. A frame signed at or before that time may be a replay.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SeenFrames
+internal sealed class SeenFrames
 {
     private readonly TimeSpan _window;
     private readonly TwoGenerationSet<FrameId> _ids;
@@ -19,14 +18,14 @@ public sealed class SeenFrames
     private readonly TwoGenerations<Dictionary<PeerIdentity, long>, KeyValuePair<PeerIdentity, long>> _timestamps = new();
     private readonly TwoGenerationDictionary<PeerIdentity, long> _evictedUntil;
     private readonly TwoGenerationDictionary<PeerIdentity, long> _incarnations;
-    private DateTimeOffset _rotatedAt;
+    private MonotonicTime _rotatedAt;
 
     /// <summary>Creates an empty set.</summary>
     /// <param name="capacity">Ids per generation, at least 1. At most twice as many are held.</param>
     /// <param name="window">The minimum time for which an id is kept.</param>
     /// <param name="now">The time at which the first generation begins.</param>
     /// <param name="origins">Origins per generation whose latest evicted timestamp is kept, at least 1. At most twice as many are held.</param>
-    public SeenFrames(int capacity, TimeSpan window, DateTimeOffset now, int origins = 1)
+    public SeenFrames(int capacity, TimeSpan window, MonotonicTime now, int origins = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(origins, 1);
@@ -43,13 +42,13 @@ public sealed class SeenFrames
     public long ForgottenEarly { get; private set; }
 
     /// <summary>Ids that were added before this time may have been evicted.</summary>
-    internal DateTimeOffset CompleteSince { get; private set; } = DateTimeOffset.MinValue;
+    internal MonotonicTime CompleteSince { get; private set; } = MonotonicTime.MinValue;
 
     /// <summary>Whether the id was added within the window.</summary>
     public bool Contains(FrameId id) => _ids.Contains(id);
 
     /// <summary>Adds the id. Returns false if it is already known.</summary>
-    public bool Add(FrameId id, DateTimeOffset now)
+    public bool Add(FrameId id, MonotonicTime now)
     {
         RotateIfDue(now);
         return !_ids.Old.Contains(id) && _ids.Young.Add(id);
@@ -86,7 +85,7 @@ public sealed class SeenFrames
         }
     }
 
-    private void RotateIfDue(DateTimeOffset now)
+    private void RotateIfDue(MonotonicTime now)
     {
         bool expired = now - _rotatedAt >= _window;
         if (!expired && !_ids.IsYoungFull)

@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The next action for a routed frame that is being forwarded.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TransitStep
+internal abstract record TransitStep
 {
     private TransitStep(Transit transit) => Transit = transit;
 
@@ -20,8 +19,7 @@ public abstract record TransitStep
 }
 
 /// <summary>A pending forward: a routed frame sent to a neighbour that acknowledges it or reports failure.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Transit
+internal sealed class Transit
 {
     internal Transit(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
     {
@@ -47,12 +45,12 @@ public sealed class Transit
 
     internal bool IsAcknowledged { get; set; }
 
-    internal DateTimeOffset SentAt { get; set; }
+    internal MonotonicTime SentAt { get; set; }
 
     /// <summary>How many bytes had arrived from the next hop when the timeout last started.</summary>
     internal long BytesFromHop { get; set; }
 
-    internal DateTimeOffset Due { get; set; }
+    internal MonotonicTime Due { get; set; }
 
     internal long Bytes => Frame.Utf8.Length + (long)Utf8.Length;
 }
@@ -65,24 +63,23 @@ public sealed class Transit
 /// <remarks>
 /// The timeout is four times the recent acknowledgement latency, so that retransmissions do not add to the load of busy neighbours.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Transits
+internal sealed class Transits
 {
     // This many simultaneous timeouts indicate congestion, not one faulty neighbour.
     private const int CongestionThreshold = 8;
 
     private readonly SortedDictionary<FrameId, Transit> _all = [];
     private readonly SortedDictionary<FrameId, Transit> _byMessage = [];
-    private readonly Dictionary<PeerIdentity, (DateTimeOffset SentAt, DateTimeOffset At)> _lastAcks = [];
+    private readonly Dictionary<PeerIdentity, (MonotonicTime SentAt, MonotonicTime At)> _lastAcks = [];
     private readonly int _capacity;
     private readonly long _maxBytes;
     private readonly TimeSpan _hopTimeout;
     private readonly TimeSpan _hold;
     private long _bytes;
-    private (DateTimeOffset SentAt, DateTimeOffset At) _lastAck;
+    private (MonotonicTime SentAt, MonotonicTime At) _lastAck;
     private TimeSpan _latency;
     private TimeSpan _ackTimeout;
-    private DateTimeOffset _soonest = DateTimeOffset.MaxValue;      // nothing is due before
+    private MonotonicTime _soonest = MonotonicTime.MaxValue;      // nothing is due before
 
     /// <summary>Creates an empty table.</summary>
     /// <param name="capacity">The maximum number of frames.</param>
@@ -99,7 +96,7 @@ public sealed class Transits
     public TimeSpan Patience => _ackTimeout;
 
     /// <summary>A lower bound for the next timeout; null if nothing is pending.</summary>
-    public DateTimeOffset? Due => _all.Count == 0 ? null : _soonest;
+    public MonotonicTime? Due => _all.Count == 0 ? null : _soonest;
 
     /// <summary>Bytes held for them.</summary>
     public long Bytes => _bytes;
@@ -122,7 +119,7 @@ public sealed class Transits
     }
 
     /// <summary>Advances a frame to its next candidate hop, or gives up.</summary>
-    public TransitStep Next(Transit transit, DateTimeOffset now)
+    public TransitStep Next(Transit transit, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(transit);
         if (!transit.RemainingHops.TryDequeue(out PeerId hop))
@@ -154,7 +151,7 @@ public sealed class Transits
     public bool CameFrom(FrameId frame, PeerId neighbour) => _all.TryGetValue(frame, out Transit? transit) && transit.From == neighbour;
 
     /// <summary>Records the neighbour's acknowledgement of the frame.</summary>
-    public void Taken(FrameId frame, PeerId by, DateTimeOffset now)
+    public void Taken(FrameId frame, PeerId by, MonotonicTime now)
     {
         if (!_all.TryGetValue(frame, out Transit? transit) || transit.Hop != by)
             return;
@@ -172,7 +169,7 @@ public sealed class Transits
     /// <summary>
     /// Records that the addressee, a neighbour, has the message. Returns the pending frame; null if there is none or it was already acknowledged.
     /// </summary>
-    public Transit? Received(FrameId message, PeerId by, DateTimeOffset now)
+    public Transit? Received(FrameId message, PeerId by, MonotonicTime now)
     {
         if (_byMessage.GetValueOrDefault(message) is not { IsAcknowledged: false } transit || transit.Hop != by)
             return null;
@@ -181,11 +178,11 @@ public sealed class Transits
     }
 
     /// <summary>Handles a neighbour's report that it has no route; null if the report is stale.</summary>
-    public TransitStep? NoWay(FrameId frame, PeerId from, DateTimeOffset now) =>
+    public TransitStep? NoWay(FrameId frame, PeerId from, MonotonicTime now) =>
         _all.TryGetValue(frame, out Transit? transit) && transit.Hop == from ? Next(transit, now) : null;
 
     /// <summary>Reroutes the unacknowledged frames of a neighbour whose link closed.</summary>
-    public IReadOnlyList<TransitStep> Lost(PeerId neighbour, DateTimeOffset now)
+    public IReadOnlyList<TransitStep> Lost(PeerId neighbour, MonotonicTime now)
     {
         _lastAcks.Remove(neighbour);
         return [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsAcknowledged).ToArray().Select(transit => Next(transit, now))];
@@ -195,27 +192,27 @@ public sealed class Transits
     /// Whether earlier frames are still being acknowledged, so that this one's turn is yet to come: by its next hop, since a link keeps the order, or
     /// slowly by any neighbour, since the links share a line.
     /// </summary>
-    internal bool IsBehindOthers(Transit transit, DateTimeOffset now)
+    internal bool IsBehindOthers(Transit transit, MonotonicTime now)
     {
         return IsAhead(_lastAcks.GetValueOrDefault(transit.Hop)) || (IsAhead(_lastAck) && _lastAck.At - _lastAck.SentAt > _hopTimeout / 2);
 
-        bool IsAhead((DateTimeOffset SentAt, DateTimeOffset At) ack) => ack.SentAt <= transit.SentAt && now - ack.At < _ackTimeout;
+        bool IsAhead((MonotonicTime SentAt, MonotonicTime At) ack) => ack.SentAt <= transit.SentAt && now - ack.At < _ackTimeout;
     }
 
     /// <summary>Whether recent acknowledgements have waited in long queues.</summary>
-    internal bool IsCongested(DateTimeOffset now) => _latency > 2 * _hopTimeout && now - _lastAck.At < 4 * _hold;
+    internal bool IsCongested(MonotonicTime now) => _latency > 2 * _hopTimeout && now - _lastAck.At < 4 * _hold;
 
     /// <summary>Returns the retransmissions, reroutes and failures that are due.</summary>
-    public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now) => Overdue(now, isQueued: static _ => false);
+    public IReadOnlyList<TransitStep> Overdue(MonotonicTime now) => Overdue(now, isQueued: static _ => false);
 
-    /// <inheritdoc cref="Overdue(DateTimeOffset)" />
+    /// <inheritdoc cref="Overdue(MonotonicTime)" />
     /// <param name="isQueued">Whether an unacknowledged frame is merely queued, so that its timeout starts again.</param>
-    internal IReadOnlyList<TransitStep> Overdue(DateTimeOffset now, Func<Transit, bool> isQueued)
+    internal IReadOnlyList<TransitStep> Overdue(MonotonicTime now, Func<Transit, bool> isQueued)
     {
         if (now < _soonest)
             return [];
         List<Transit> overdue = [];
-        _soonest = DateTimeOffset.MaxValue;
+        _soonest = MonotonicTime.MaxValue;
         foreach (Transit transit in _all.Values)
         {
             if (transit.Due <= now && !transit.IsAcknowledged && isQueued(transit))
@@ -223,7 +220,7 @@ public sealed class Transits
             else if (transit.Due <= now)
                 overdue.Add(transit);
             else
-                _soonest = Times.Earlier(_soonest, transit.Due);
+                _soonest = MonotonicTime.Earlier(_soonest, transit.Due);
         }
 
         if (overdue.Count(transit => !transit.IsAcknowledged) >= CongestionThreshold)
@@ -246,10 +243,10 @@ public sealed class Transits
         return steps;
     }
 
-    private void SetDue(Transit transit, DateTimeOffset due)
+    private void SetDue(Transit transit, MonotonicTime due)
     {
         transit.Due = due;
-        _soonest = Times.Earlier(_soonest, due);
+        _soonest = MonotonicTime.Earlier(_soonest, due);
     }
 
     private TimeSpan Bounded(TimeSpan timeout) =>

@@ -6,12 +6,10 @@ namespace PeerPigeon.Core;
 /// <summary>A neighbour that is a candidate next hop for a routed frame.</summary>
 /// <param name="Peer">The neighbour's id.</param>
 /// <param name="IsOurs">Whether it is a native peer, which acknowledges routed frames. A legacy peer does not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WayNeighbour(PeerId Peer, bool IsOurs);
+internal readonly record struct WayNeighbour(PeerId Peer, bool IsOurs);
 
 /// <summary>Selects the next hops for a routed frame, in the order in which to try them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Ways
+internal static class Ways
 {
     /// <summary>
     /// The next hops for a forwarded frame: the addressee if it is a neighbour; otherwise the learned routes, then the one neighbour nearest to the

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>A link's send queue, bounded in bytes. On overflow it drops the oldest gossip first and control frames last.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SendQueue
+internal sealed class SendQueue
 {
     private readonly LinkedList<(ReadOnlyMemory<byte> Utf8, bool IsControl)> _waiting = [];
     private readonly long _maxBytes;

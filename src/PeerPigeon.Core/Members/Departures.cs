@@ -50,7 +50,7 @@ internal sealed class Departures(int capacity)
         known.Count(theirs => Find(RingPosition.OfPeer(theirs.Id)) is { } last && !theirs.IsNewerThan(last)) > MaxSuspicions;
 
     /// <summary>Creates suspicions for departed members that a neighbour still lists, at most once a minute for each.</summary>
-    public ImmutableArray<MemberNotice.Suspect> SuspectDeparted(ImmutableArray<KnownMember> known, DateTimeOffset now)
+    public ImmutableArray<MemberNotice.Suspect> SuspectDeparted(ImmutableArray<KnownMember> known, MonotonicTime now)
     {
         ImmutableArray<MemberNotice.Suspect>.Builder suspects = ImmutableArray.CreateBuilder<MemberNotice.Suspect>();
         foreach (KnownMember theirs in known)
@@ -82,6 +82,6 @@ internal sealed class Departures(int capacity)
 
         public RawJson LeaveNotice => leaveNotice;
 
-        public DateTimeOffset NextReportAt { get; set; } = DateTimeOffset.MinValue;
+        public MonotonicTime NextReportAt { get; set; } = MonotonicTime.MinValue;
     }
 }

@@ -4,16 +4,15 @@ namespace PeerPigeon.Core;
 
 /// <summary>The members that announced themselves within the last one or two leases, each identified by eight bytes.</summary>
 /// <remarks>It keeps two generations, which rotate when the young one is full or a lease has passed.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HeardMembers
+internal sealed class HeardMembers
 {
     private readonly TwoGenerationSet<ulong> _members;
-    private DateTimeOffset _rotatedAt;
+    private MonotonicTime _rotatedAt;
 
     /// <summary>Creates an empty set.</summary>
     /// <param name="capacity">Members per generation.</param>
     /// <param name="now">The time at which the first generation begins.</param>
-    public HeardMembers(int capacity, DateTimeOffset now)
+    public HeardMembers(int capacity, MonotonicTime now)
     {
         _members = new(capacity);
         _rotatedAt = now;
@@ -24,7 +23,7 @@ public sealed class HeardMembers
     /// <param name="lease">How long an announcement is valid at this peer.</param>
     /// <param name="now">The current time.</param>
     /// <returns>Whether the member was not in the set.</returns>
-    public bool Note(RingPosition position, TimeSpan lease, DateTimeOffset now)
+    public bool Note(RingPosition position, TimeSpan lease, MonotonicTime now)
     {
         if (_members.IsYoungFull || now - _rotatedAt >= lease)
         {

@@ -8,8 +8,7 @@ namespace PeerPigeon.Core;
 /// <param name="Notice">The announcement's content.</param>
 /// <param name="Frame">The frame that carried it, which is passed to neighbours unchanged.</param>
 /// <param name="IsProven">Whether the key behind the id signed it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, RawJson Frame, bool IsProven)
+internal sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, RawJson Frame, bool IsProven)
 {
     /// <summary>The decoded profile. It is set only if the announcement is proven.</summary>
     internal MemberProfile? Profile { get; init; }
@@ -24,8 +23,7 @@ public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, Ra
 /// <param name="IsSuspected">Whether it may be gone.</param>
 /// <param name="IsProven">Whether the key behind its id signed its announcement; false for an explicitly configured id.</param>
 /// <param name="Incarnation">Increases each time the member restarts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberFact(
+internal sealed record MemberFact(
     PeerId Id, RingPosition Position, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool IsProven, long Incarnation)
 {
     /// <summary>The features of the level that it announced.</summary>
@@ -40,12 +38,11 @@ public sealed record MemberFact(
     internal AnnouncedBuckets? Buckets { get; init; }
 
     /// <summary>When it became suspected or this peer was cut off; null while its failure would be reported.</summary>
-    internal DateTimeOffset? SeenUntil { get; init; }
+    internal MonotonicTime? SeenUntil { get; init; }
 }
 
 /// <summary>The result of applying an announcement to the membership view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberVerdict
+internal enum MemberVerdict
 {
     /// <summary>The announcement is not newer than the known one.</summary>
     Older,
@@ -67,8 +64,7 @@ public enum MemberVerdict
 }
 
 /// <summary>The result of applying a suspicion to the membership view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SuspicionVerdict
+internal enum SuspicionVerdict
 {
     /// <summary>The member is not in the view.</summary>
     Unknown,

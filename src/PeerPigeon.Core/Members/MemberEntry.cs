@@ -6,9 +6,9 @@ namespace PeerPigeon.Core;
 /// <param name="position">Where on the ring.</param>
 /// <param name="sampleRank">Its random rank for sampling. Members with the highest rank are evicted first.</param>
 /// <param name="expiresAt">When its lease ends.</param>
-internal sealed class MemberEntry(RingPosition position, ulong sampleRank, MemberAnnouncement announcement, DateTimeOffset expiresAt)
+internal sealed class MemberEntry(RingPosition position, ulong sampleRank, MemberAnnouncement announcement, MonotonicTime expiresAt)
 {
-    private DateTimeOffset? _cutOffAt;
+    private MonotonicTime? _cutOffAt;
     private MemberFact? _fact;          // cached
 
     public RingPosition Position => position;
@@ -17,7 +17,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
 
     public MemberAnnouncement Announcement { get; private set; } = announcement;
 
-    public DateTimeOffset ExpiresAt { get; private set; } = expiresAt;
+    public MonotonicTime ExpiresAt { get; private set; } = expiresAt;
 
     /// <summary>Whether it is a neighbour, whose liveness follows from its link.</summary>
     public bool IsLinked { get; set; }
@@ -51,27 +51,27 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         Profile = Announcement.Profile,
         HasUnreadableProfile = IsUnreadable(Announcement),
         Buckets = Announcement.Notice.Buckets,
-        SeenUntil = Times.Earlier(_cutOffAt, Suspicion?.Since),
+        SeenUntil = MonotonicTime.Earlier(_cutOffAt, Suspicion?.Since),
     };
 
     /// <summary>When its last announcement was made, as far as the lease shows.</summary>
-    public DateTimeOffset AnnouncedAt { get; private set; } = StartOf(announcement, expiresAt);
+    public MonotonicTime AnnouncedAt { get; private set; } = StartOf(announcement, expiresAt);
 
     /// <summary>Whether this peer can vouch for the member to a neighbour.</summary>
-    public bool IsSound(DateTimeOffset now) => this is { IsConfirmed: true, IsSilent: false, Suspicion: null } && ExpiresAt > now;
+    public bool IsSound(MonotonicTime now) => this is { IsConfirmed: true, IsSilent: false, Suspicion: null } && ExpiresAt > now;
 
     /// <summary>Replaces the profile, because the roster has changed the member's roles.</summary>
     public void SetProfile(MemberProfile profile) => (Announcement, _fact) = (Announcement with { Profile = profile }, null);
 
     /// <summary>Records that this peer is cut off.</summary>
-    public void Unconfirm(DateTimeOffset now) => (_cutOffAt, _fact) = (_cutOffAt ?? now, null);
+    public void Unconfirm(MonotonicTime now) => (_cutOffAt, _fact) = (_cutOffAt ?? now, null);
 
     /// <summary>Ends its lease no later than the given time.</summary>
-    public void LimitLease(DateTimeOffset end) => ExpiresAt = Times.Earlier(ExpiresAt, end);
+    public void LimitLease(MonotonicTime end) => ExpiresAt = MonotonicTime.Earlier(ExpiresAt, end);
 
     /// <summary>The member announced itself again.</summary>
     /// <returns>Whether anything but its lease is different now.</returns>
-    public bool Renew(MemberAnnouncement announcement, DateTimeOffset expiresAt)
+    public bool Renew(MemberAnnouncement announcement, MonotonicTime expiresAt)
     {
         MemberNotice.Alive before = Announcement.Notice, now = announcement.Notice;
         bool isChanged = Suspicion is not null || !IsConfirmed || before.Incarnation != now.Incarnation || before.Agent != now.Agent
@@ -85,7 +85,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     }
 
     /// <summary>Marks the member as suspected.</summary>
-    public Suspicion Suspect(DateTimeOffset now)
+    public Suspicion Suspect(MonotonicTime now)
     {
         if (Suspicion is null)
             (Suspicion, _fact) = (new(now), null);
@@ -95,18 +95,18 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     private static bool IsUnreadable(MemberAnnouncement announcement) =>
         announcement is { IsProven: true, Profile: null, Notice.Profile.IsAbsent: false };
 
-    private static DateTimeOffset StartOf(MemberAnnouncement announcement, DateTimeOffset expiresAt) =>
-        new(Math.Max(0, expiresAt.UtcTicks - (announcement.Notice.Lease * TimeSpan.TicksPerMillisecond)), TimeSpan.Zero);
+    private static MonotonicTime StartOf(MemberAnnouncement announcement, MonotonicTime expiresAt) =>
+        MonotonicTime.Later(MonotonicTime.MinValue, expiresAt - TimeSpan.FromMilliseconds(announcement.Notice.Lease));
 }
 
 /// <summary>
 /// When a member was first suspected of having failed, and by which peers. The timeout shrinks as more peers confirm it (Lifeguard).
 /// </summary>
-internal sealed class Suspicion(DateTimeOffset since)
+internal sealed class Suspicion(MonotonicTime since)
 {
     private readonly SortedSet<PeerIdentity> _by = [];
 
-    public DateTimeOffset Since => since;
+    public MonotonicTime Since => since;
 
     public int Suspecters => _by.Count;
 
@@ -115,7 +115,7 @@ internal sealed class Suspicion(DateTimeOffset since)
     /// <summary>When the member is declared gone.</summary>
     /// <param name="rules">The suspicion timeouts.</param>
     /// <param name="factor">The local health multiplier: <see cref="OwnHealth"/>.</param>
-    public DateTimeOffset EndsAt(MemberRules rules, int factor) => since + (TimeoutFor(rules) * factor);
+    public MonotonicTime EndsAt(MemberRules rules, int factor) => since + (TimeoutFor(rules) * factor);
 
     private TimeSpan TimeoutFor(MemberRules rules)
     {

@@ -13,7 +13,7 @@ internal static class MemberExchange
     public const int MaxDigest = KnownMember.MaxCount - 1;
 
     public static ImmutableArray<HandedAnnouncement> LackedBy(
-        PeerId neighbour, ImmutableArray<KnownMember> known, MemberRing ring, MemberRules rules, DateTimeOffset now)
+        PeerId neighbour, ImmutableArray<KnownMember> known, MemberRing ring, MemberRules rules, MonotonicTime now)
     {
         Dictionary<RingPosition, KnownMember> theirs = ByPosition(known);
         RingPosition there = RingPosition.OfPeer(neighbour);
@@ -38,7 +38,7 @@ internal static class MemberExchange
     /// <param name="neighbour">The sender of the digest.</param>
     /// <param name="digest">The members that it knows.</param>
     public static IEnumerable<MemberEntry> DirectoryLackedBy(
-        PeerId neighbour, LinkControl.KnownMembers digest, MemberRing ring, DateTimeOffset now)
+        PeerId neighbour, LinkControl.KnownMembers digest, MemberRing ring, MonotonicTime now)
     {
         IEnumerable<MemberEntry> entries = ring.Where(member => member.IsInDirectory && member.IsSound(now));
         if (!entries.Any())
@@ -65,7 +65,7 @@ internal static class MemberExchange
         return value ^ (value >> 31);
     }
 
-    public static HandedAnnouncement HandOn(MemberEntry member, DateTimeOffset now) =>
+    public static HandedAnnouncement HandOn(MemberEntry member, MonotonicTime now) =>
         new(member.Announcement.Frame, (long)(member.ExpiresAt - now).TotalMilliseconds);
 
     private static Dictionary<RingPosition, KnownMember> ByPosition(ImmutableArray<KnownMember> known)

@@ -12,7 +12,7 @@ namespace PeerPigeon.Core;
 internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumerable<MemberEntry>
 {
     private readonly List<MemberEntry> _members = [];
-    private DateTimeOffset _crowdedUntil;
+    private MonotonicTime _crowdedUntil;
 
     public int Count => _members.Count;
 
@@ -58,7 +58,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
     }
 
     /// <summary>Estimates the network size, including this peer, from the local ring density; null if the ring holds all members.</summary>
-    public int? Estimate(DateTimeOffset now)
+    public int? Estimate(MonotonicTime now)
     {
         int ring = rules.Ring;
         if (now >= _crowdedUntil || Count < 2 * ring)

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The membership settings, <c>peerpigeon.members</c>, as documented in <c>reference.conf</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberRules
+internal sealed record MemberRules
 {
     /// <summary>Nearest members that are remembered on each side of the ring.</summary>
     public int Ring { get; init; } = 16;

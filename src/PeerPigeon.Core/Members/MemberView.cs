@@ -9,8 +9,7 @@ namespace PeerPigeon.Core;
 /// secret, so announcing often gives no advantage. Unverified members have separate slots. The caller verifies signatures and passes the current
 /// time.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberView
+internal sealed class MemberView
 {
     private readonly MemberRules _rules;
     private readonly RingPosition _self;
@@ -41,9 +40,6 @@ public sealed class MemberView
     /// <summary>Increases whenever the result of <see cref="Members"/> changes.</summary>
     public long Version { get; private set; }
 
-    /// <summary>The number of open links to members.</summary>
-    public int Links => _links.Count;
-
     /// <summary>Whether an announcement is newer than what is known. Call it before the more expensive signature check.</summary>
     public bool IsNews(RingPosition position, MemberNotice notice)
     {
@@ -60,7 +56,7 @@ public sealed class MemberView
     /// <param name="told">The announcement; if it is signed, the caller has verified it.</param>
     /// <param name="left">The remaining time of its lease.</param>
     /// <param name="now">The time.</param>
-    public MemberVerdict Alive(MemberAnnouncement told, TimeSpan left, DateTimeOffset now)
+    public MemberVerdict Alive(MemberAnnouncement told, TimeSpan left, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(told);
         RingPosition position = RingPosition.OfPeer(told.Id);
@@ -125,13 +121,13 @@ public sealed class MemberView
     }
 
     /// <summary>The network size, including this peer: exact while the view holds all members, otherwise estimated from the ring density.</summary>
-    public int Estimate(DateTimeOffset now) => Math.Max(Count + 1, _ring.Estimate(now) ?? 0);
+    public int Estimate(MonotonicTime now) => Math.Max(Count + 1, _ring.Estimate(now) ?? 0);
 
     /// <summary>Applies one member's suspicion that another has failed.</summary>
     /// <param name="notice">The suspected member, and the last announcement that the suspicion covers.</param>
     /// <param name="by">The verified sender of the suspicion.</param>
     /// <param name="now">The time.</param>
-    public SuspicionVerdict Suspect(MemberNotice.Suspect notice, PeerId by, DateTimeOffset now)
+    public SuspicionVerdict Suspect(MemberNotice.Suspect notice, PeerId by, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(notice);
         if (_ring.Find(RingPosition.OfPeer(notice.Peer)) is not { } held)
@@ -154,19 +150,19 @@ public sealed class MemberView
 
     /// <summary>When <see cref="End"/> must be called next; null if no member can expire.</summary>
     /// <param name="factor">The multiplier for suspicion timeouts: <see cref="OwnHealth"/>.</param>
-    public DateTimeOffset? NextEnd(int factor)
+    public MonotonicTime? NextEnd(int factor)
     {
-        DateTimeOffset next = DateTimeOffset.MaxValue;
+        MonotonicTime next = MonotonicTime.MaxValue;
         foreach (MemberEntry member in _ring)
-            next = Times.Earlier(next, EndOf(member, factor));
+            next = MonotonicTime.Earlier(next, EndOf(member, factor));
         foreach (MemberEntry member in _unproven)
-            next = Times.Earlier(next, EndOf(member, factor));
-        return next == DateTimeOffset.MaxValue ? null : next;
+            next = MonotonicTime.Earlier(next, EndOf(member, factor));
+        return next == MonotonicTime.MaxValue ? null : next;
     }
 
     /// <summary>Suspects members whose lease has expired, and removes those whose suspicion has timed out.</summary>
     /// <returns>The removed members.</returns>
-    public ImmutableArray<PeerId> End(int factor, DateTimeOffset now)
+    public ImmutableArray<PeerId> End(int factor, MonotonicTime now)
     {
         MemberEntry[] ended = [.. _unproven.Concat(_ring).Where(member => EndOf(member, factor) <= now)];
         ImmutableArray<PeerId>.Builder gone = ImmutableArray.CreateBuilder<PeerId>();
@@ -218,7 +214,7 @@ public sealed class MemberView
     internal void RemoveTombstone(PeerId peer) => _departures.Remove(RingPosition.OfPeer(peer));
 
     /// <summary>Marks a member as suspected by this peer only.</summary>
-    internal void Suspect(MemberEntry member, DateTimeOffset now)
+    internal void Suspect(MemberEntry member, MonotonicTime now)
     {
         Changed(member.Suspicion is null);
         member.Suspect(now);
@@ -231,7 +227,7 @@ public sealed class MemberView
     internal IEnumerable<KnownMember> Confirmed() => _ring.Where(member => member.IsConfirmed).Select(member => member.Known);
 
     /// <inheritdoc cref="MemberExchange.DirectoryLackedBy" />
-    internal IEnumerable<MemberEntry> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, DateTimeOffset now) =>
+    internal IEnumerable<MemberEntry> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, MonotonicTime now) =>
         MemberExchange.DirectoryLackedBy(neighbour, digest, _ring, now);
 
     /// <summary>The most recently departed members, so that neighbours do not offer them again.</summary>
@@ -241,7 +237,7 @@ public sealed class MemberView
     /// Creates suspicions for departed members that a neighbour still lists with no newer version; it may have been unreachable when they left. A
     /// live member refutes the suspicion. Each member is reported at most once a minute.
     /// </summary>
-    public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, DateTimeOffset now) =>
+    public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, MonotonicTime now) =>
         _departures.SuspectDeparted(known, now);
 
     /// <summary>
@@ -250,7 +246,7 @@ public sealed class MemberView
     /// <param name="neighbour">The recipient.</param>
     /// <param name="known">The member versions that it reported.</param>
     /// <param name="now">The time.</param>
-    public ImmutableArray<HandedAnnouncement> LackedBy(PeerId neighbour, ImmutableArray<KnownMember> known, DateTimeOffset now) =>
+    public ImmutableArray<HandedAnnouncement> LackedBy(PeerId neighbour, ImmutableArray<KnownMember> known, MonotonicTime now) =>
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
 
     /// <summary>A notice that a member signed in a later incarnation, which it has to exceed; absent if there is none.</summary>
@@ -265,7 +261,7 @@ public sealed class MemberView
     private static bool Confirms(MemberNotice notice, MemberEntry held) => !held.IsConfirmed && notice is MemberNotice.Alive
         && (notice.Incarnation, notice.Sequence) == (held.Known.Incarnation, held.Known.Sequence);
 
-    private MemberVerdict AliveWithoutProof(MemberAnnouncement announcement, RingPosition position, TimeSpan left, DateTimeOffset now)
+    private MemberVerdict AliveWithoutProof(MemberAnnouncement announcement, RingPosition position, TimeSpan left, MonotonicTime now)
     {
         if (_ring.Find(position) is not null || _departures.Find(position) is not null)
             return MemberVerdict.Unproven;
@@ -278,7 +274,7 @@ public sealed class MemberView
         return MemberVerdict.Joined;
     }
 
-    private MemberVerdict Renew(MemberEntry member, MemberAnnouncement announcement, DateTimeOffset expiresAt)
+    private MemberVerdict Renew(MemberEntry member, MemberAnnouncement announcement, MonotonicTime expiresAt)
     {
         Changed(member.Renew(announcement, expiresAt));
         if (member.IsInDirectory != announcement.Profile is not null)
@@ -287,8 +283,8 @@ public sealed class MemberView
     }
 
     // A neighbour never expires, because its link shows that it is alive.
-    private DateTimeOffset EndOf(MemberEntry member, int factor) =>
-        member.IsLinked ? DateTimeOffset.MaxValue : member.Suspicion?.EndsAt(_rules, factor) ?? member.ExpiresAt;
+    private MonotonicTime EndOf(MemberEntry member, int factor) =>
+        member.IsLinked ? MonotonicTime.MaxValue : member.Suspicion?.EndsAt(_rules, factor) ?? member.ExpiresAt;
 
     private bool Changed(bool isChanged)
     {

@@ -9,14 +9,13 @@ namespace PeerPigeon.Core;
 /// </remarks>
 /// <param name="perNeighbour">Checks per second for one neighbour; the burst is twice that.</param>
 /// <param name="total">Checks per second for all neighbours; the burst is twice that.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckBudget(int perNeighbour, int total)
+internal sealed class CheckBudget(int perNeighbour, int total)
 {
     private readonly RateLimit _total = new(total, 2 * total);
     private readonly SortedDictionary<PeerId, RateLimit> _neighbours = [];
 
     /// <summary>Whether a frame that this neighbour brought may be checked now.</summary>
-    public bool TryTake(PeerId neighbour, DateTimeOffset now)
+    public bool TryTake(PeerId neighbour, MonotonicTime now)
     {
         if (!_neighbours.TryGetValue(neighbour, out RateLimit? own))
             _neighbours.Add(neighbour, own = new(perNeighbour, 2 * perNeighbour));

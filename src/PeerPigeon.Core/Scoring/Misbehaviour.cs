@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The protocol violations that lower a neighbour's score. Duplicates do not count, because flooding produces them normally.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Misbehaviour
+internal enum Misbehaviour
 {
     /// <summary>A malformed frame.</summary>
     Malformed,
@@ -18,8 +17,7 @@ public enum Misbehaviour
 }
 
 /// <summary>How a neighbour is treated, based on its score.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Standing
+internal enum Standing
 {
     /// <summary>No restrictions.</summary>
     Good,

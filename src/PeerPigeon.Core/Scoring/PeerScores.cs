@@ -4,8 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>The reputation scores of one network's neighbours. They outlive links, so reconnecting does not reset a score.</summary>
 /// <remarks>A score starts at 0, falls with each violation, rises slightly for each frame the peer delivers first, and decays over time.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerScores(ScoringRules rules)
+internal sealed class PeerScores(ScoringRules rules)
 {
     private readonly SortedDictionary<PeerIdentity, Score> _records = [];
 
@@ -13,7 +12,7 @@ public sealed class PeerScores(ScoringRules rules)
     public int Count => _records.Count;
 
     /// <summary>The current score of a peer.</summary>
-    public double PointsOf(PeerId peer, DateTimeOffset now) => _records.TryGetValue(peer, out Score? record) ? record.Decayed(rules, now) : 0;
+    public double PointsOf(PeerId peer, MonotonicTime now) => _records.TryGetValue(peer, out Score? record) ? record.Decayed(rules, now) : 0;
 
     /// <summary>Penalizes a peer. If the result is <see cref="Standing.Refused"/>, the caller closes its link.</summary>
     /// <param name="peer">The peer.</param>
@@ -21,7 +20,7 @@ public sealed class PeerScores(ScoringRules rules)
     /// <param name="isOurs">Whether it is a native peer, which has stricter penalties than a legacy one.</param>
     /// <param name="times">The number of violations.</param>
     /// <param name="now">The time.</param>
-    public Standing Charge(PeerId peer, Misbehaviour kind, bool isOurs, int times, DateTimeOffset now)
+    public Standing Charge(PeerId peer, Misbehaviour kind, bool isOurs, int times, MonotonicTime now)
     {
         double cost = (isOurs ? rules.Costs : rules.CostsElsewhere)[(int)kind] * times;
         if (!rules.Enabled || cost <= 0)
@@ -40,10 +39,10 @@ public sealed class PeerScores(ScoringRules rules)
     }
 
     /// <summary>The end of a peer's ban; in the distant past if it was never banned.</summary>
-    public DateTimeOffset RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Score? record) ? record.RefusedUntil : default;
+    public MonotonicTime RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Score? record) ? record.RefusedUntil : default;
 
     /// <summary>Rewards a peer for frames that it delivered first.</summary>
-    public void Credit(PeerId peer, int frames, DateTimeOffset now)
+    public void Credit(PeerId peer, int frames, MonotonicTime now)
     {
         if (!rules.Enabled || frames <= 0)
             return;
@@ -54,14 +53,14 @@ public sealed class PeerScores(ScoringRules rules)
     }
 
     /// <summary>How a peer is to be treated.</summary>
-    public Standing Of(PeerId peer, DateTimeOffset now)
+    public Standing Of(PeerId peer, MonotonicTime now)
     {
         if (!_records.TryGetValue(peer, out Score? record))
             return Standing.Good;
         return record.RefusedUntil > now ? Standing.Refused : record.Decayed(rules, now) < rules.NoGossip ? Standing.Silenced : Standing.Good;
     }
 
-    private Score FindOrAdd(PeerId peer, DateTimeOffset now)
+    private Score FindOrAdd(PeerId peer, MonotonicTime now)
     {
         if (_records.TryGetValue(peer, out Score? record))
             return record;
@@ -89,12 +88,12 @@ public sealed class PeerScores(ScoringRules rules)
     {
         public double Points { get; set; }
 
-        public DateTimeOffset At { get; set; }
+        public MonotonicTime At { get; set; }
 
-        public DateTimeOffset RefusedUntil { get; set; }
+        public MonotonicTime RefusedUntil { get; set; }
 
         public int Refusals { get; set; }
 
-        public double Decayed(ScoringRules rules, DateTimeOffset now) => now <= At ? Points : Points * Math.Pow(0.5, (now - At) / rules.HalfLife);
+        public double Decayed(ScoringRules rules, MonotonicTime now) => now <= At ? Points : Points * Math.Pow(0.5, (now - At) / rules.HalfLife);
     }
 }

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Core;
 
 /// <summary>The settings of peer scoring.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScoringRules
+internal sealed record ScoringRules
 {
     /// <summary>Whether scoring is enabled.</summary>
     public bool Enabled { get; init; } = true;

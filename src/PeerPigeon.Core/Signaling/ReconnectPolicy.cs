@@ -3,7 +3,6 @@ namespace PeerPigeon.Core;
 /// <summary>The backoff for reconnecting to a hub: exponential, with full jitter.</summary>
 /// <param name="Base">The upper bound of the first delay. Default 1 s.</param>
 /// <param name="Cap">The upper bound of any delay. Default 15 s, so that a restarted hub is found soon.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
 {
     // How much longer a pause may get where two processes share an id: a minute by default.

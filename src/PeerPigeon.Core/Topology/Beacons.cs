@@ -11,7 +11,7 @@ namespace PeerPigeon.Core;
 internal static class Beacons
 {
     public static TopologyState OnReceived(
-        TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, DateTimeOffset now)
+        TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, MonotonicTime now)
     {
         state = ForgetSilentLeader(state, rules, now);
         return leader == state.Self || !IsLeader(state, leader, now)
@@ -20,7 +20,7 @@ internal static class Beacons
     }
 
     // The smallest id leads. While we yield leadership, the smallest of the other ids leads.
-    private static bool IsLeader(TopologyState state, PeerId sender, DateTimeOffset now) => state.Component.IsYielding(now)
+    private static bool IsLeader(TopologyState state, PeerId sender, MonotonicTime now) => state.Component.IsYielding(now)
         ? sender <= state.Component.Leader || state.Component.Leader == state.Self
         : sender <= state.Component.Leader && sender < state.Self;
 
@@ -29,7 +29,7 @@ internal static class Beacons
             ? state with { Links = state.Links.SetItem(through, link with { Redundant = beacon }) }
             : state;
 
-    public static TopologyState Sent(TopologyState state, FrameId beacon, TopologyRules rules, DateTimeOffset now) => state with
+    public static TopologyState Sent(TopologyState state, FrameId beacon, TopologyRules rules, MonotonicTime now) => state with
     {
         Component = state.Component with
         {
@@ -43,25 +43,25 @@ internal static class Beacons
     };
 
     /// <summary>Takes over as leader when the leader's beacons time out, until a smaller id is received.</summary>
-    public static TopologyState ForgetSilentLeader(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
+    public static TopologyState ForgetSilentLeader(TopologyState state, TopologyRules rules, MonotonicTime now) =>
         state.Component.Leader != state.Self && now >= state.Component.ExpiresAt(rules) && !state.Component.IsQuiet(rules, now)
             ? state with { Component = Component.Alone(state.Self, now) with { WokeAt = state.Component.WokeAt, NeedsWake = true } }
             : state;
 
     /// <summary>When to flood a wake notice; null if none is needed. Changes in quick succession share one.</summary>
-    public static DateTimeOffset? WakeDue(TopologyState state, TopologyRules rules) => state.Component.NeedsWake && !state.Links.IsEmpty
-        ? state.Component.WokeAt + (rules.BeaconInterval / 2) ?? DateTimeOffset.MinValue
+    public static MonotonicTime? WakeDue(TopologyState state, TopologyRules rules) => state.Component.NeedsWake && !state.Links.IsEmpty
+        ? state.Component.WokeAt + (rules.BeaconInterval / 2) ?? MonotonicTime.MinValue
         : null;
 
     /// <summary>Records a wake notice that was sent or received.</summary>
-    public static TopologyState OnWake(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    public static TopologyState OnWake(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         Component component = Resume(state.Component, rules, now);
         return state with { Component = component with { WokeAt = now, NeedsWake = false } };
     }
 
     /// <summary>Records a change that may alter the component or its spanning tree.</summary>
-    public static Component OnChange(Component component, TopologyRules rules, DateTimeOffset now) =>
+    public static Component OnChange(Component component, TopologyRules rules, MonotonicTime now) =>
         Resume(component, rules, now) with { NeedsWake = true };
 
     /// <summary>Whether the component stays connected without this link.</summary>
@@ -69,7 +69,7 @@ internal static class Beacons
     /// A link that delivered a duplicate of the latest beacon is not in that beacon's spanning tree. The component stays connected even if all such
     /// links close.
     /// </remarks>
-    public static bool IsRedundant(TopologyState state, PeerId peer, OpenLink link, TopologyRules rules, DateTimeOffset now) =>
+    public static bool IsRedundant(TopologyState state, PeerId peer, OpenLink link, TopologyRules rules, MonotonicTime now) =>
         link.IsOurs
         && link.Redundant is { } beacon
         && beacon == state.Component.Beacon
@@ -77,7 +77,7 @@ internal static class Beacons
         && (now - state.Component.HeardAt < rules.BeaconInterval + rules.BeaconInterval || state.Component.IsQuiet(rules, now));
 
     // The leader gets the full timeout again, and probes regain their short interval.
-    private static Component Resume(Component component, TopologyRules rules, DateTimeOffset now) => component.IsQuiet(rules, now)
+    private static Component Resume(Component component, TopologyRules rules, MonotonicTime now) => component.IsQuiet(rules, now)
         ? component with { ResumedAt = now, NextProbe = now + rules.MergeProbe }
         : component;
 }

@@ -11,7 +11,7 @@ internal static class ComponentLeader
     private static readonly TimeSpan SuspectProbeCap = TimeSpan.FromMinutes(2), IdleProbeCap = TimeSpan.FromMinutes(30);
 
     public static TopologyState Lead(
-        TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, Random random, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (state.Component.Leader != state.Self || state.Links.IsEmpty || state.Component.IsYielding(now))
             return state;
@@ -26,20 +26,20 @@ internal static class ComponentLeader
     /// another peer leads, whose beacons reveal them.
     /// </remarks>
     public static TopologyState Ask(
-        TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, PeerId peer, TopologyRules rules, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (!state.Known.TryGetValue(peer, out KnownPeer? known) || !IsProbeCandidate(state, peer, known))
             return state;
         if (state.UsedSlots < rules.MaxLinksWithReserve)
             return Handshakes.Offer(state, peer, LinkNeed.Merge, isRandom: true, now, effects);
-        DateTimeOffset yieldsUntil = now + rules.BeaconExpiry + (3 * rules.BeaconInterval);
+        MonotonicTime yieldsUntil = now + rules.BeaconExpiry + (3 * rules.BeaconInterval);
         return state.Component.Leader < state.Self
             ? state
             : state with { Component = Beacons.OnChange(state.Component, rules, now) with { YieldsUntil = yieldsUntil } };
     }
 
     /// <summary>The time of the next beacon or probe, or of the leader timeout if another peer leads.</summary>
-    public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    public static MonotonicTime NextDeadline(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         Component component = state.Component;
         if (component.IsQuiet(rules, now))
@@ -50,11 +50,11 @@ internal static class ComponentLeader
             return now + IdleProbeCap;
         if (component.IsYielding(now))
             return component.YieldsUntil!.Value;
-        return Times.Earlier(component.BeaconDue(rules), component.ProbeDue(rules));
+        return MonotonicTime.Earlier(component.BeaconDue(rules), component.ProbeDue(rules));
     }
 
     private static TopologyState Probe(
-        TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, Random random, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         Component component = state.Component;
         bool isQuiet = component.IsQuiet(rules, now);

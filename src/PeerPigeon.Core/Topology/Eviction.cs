@@ -9,7 +9,7 @@ namespace PeerPigeon.Core;
 /// </remarks>
 internal static class Eviction
 {
-    public static PeerId? Victim(TopologyState state, PeerId newcomer, bool isNative, TopologyRules rules, DateTimeOffset now)
+    public static PeerId? Victim(TopologyState state, PeerId newcomer, bool isNative, TopologyRules rules, MonotonicTime now)
     {
         if (!rules.Eviction || !rules.XorRouting || state.UsedSlots > rules.MaxPeers)
             return null;
@@ -31,7 +31,7 @@ internal static class Eviction
         return farthest is { } victim && PeerId.CompareDistance(state.Self, newcomer, victim) < 0 ? victim : null;
     }
 
-    private static bool MayEvict(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, DateTimeOffset now) =>
+    private static bool MayEvict(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, MonotonicTime now) =>
         !IsRandom(state, peer, link)
         && Beacons.IsRedundant(state, peer, link, rules, now)
         && !IdleLinkPolicy.For(rules).IsNeeded(state, link, forNative, now);

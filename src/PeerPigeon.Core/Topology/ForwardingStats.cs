@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
@@ -6,7 +7,7 @@ namespace PeerPigeon.Core;
 /// <param name="LastAt">When it last delivered or announced gossip from another origin; null if never.</param>
 /// <param name="Missed">New frames of others that came over other links since then, or since it opened.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct ForwardingStats(DateTimeOffset? LastAt, int Missed)
+internal readonly record struct ForwardingStats(MonotonicTime? LastAt, int Missed)
 {
     /// <summary>Counts frames that arrived only over other links.</summary>
     public ForwardingStats Missing(int frames) => this with { Missed = (int)Math.Min((long)Missed + frames, int.MaxValue) };
@@ -17,4 +18,4 @@ internal readonly record struct ForwardingStats(DateTimeOffset? LastAt, int Miss
 /// <param name="NextTrial">When to try another peer; null if enough links forward gossip.</param>
 /// <param name="TrialPause">How long to wait after that.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct IdleLinkTimers(DateTimeOffset? NextClose, DateTimeOffset? NextTrial, TimeSpan TrialPause);
+internal readonly record struct IdleLinkTimers(MonotonicTime? NextClose, MonotonicTime? NextTrial, TimeSpan TrialPause);

@@ -12,7 +12,7 @@ internal static class Handshakes
     private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1);
 
     /// <summary>Whether an offer to this peer can succeed now, and the local peer is the one to make it.</summary>
-    public static bool MayOffer(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, DateTimeOffset now) =>
+    public static bool MayOffer(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, MonotonicTime now) =>
         known.Traits.CanLink
         && (known.RetryAt <= now || IsLastResort(state, known, rules, now))
         && !state.Links.ContainsKey(peer)
@@ -21,7 +21,7 @@ internal static class Handshakes
         && IsOurTurn(state, peer, known, rules, now);
 
     public static TopologyState Offer(
-        TopologyState state, PeerId peer, LinkNeed need, bool isRandom, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, PeerId peer, LinkNeed need, bool isRandom, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         effects.Add(new TopologyEffect.Offer(peer, need));
         return state with
@@ -31,14 +31,14 @@ internal static class Handshakes
         };
     }
 
-    public static TopologyState Accept(TopologyState state, PeerId peer, bool isMerge, bool isUnsolicited, DateTimeOffset now) =>
+    public static TopologyState Accept(TopologyState state, PeerId peer, bool isMerge, bool isUnsolicited, MonotonicTime now) =>
         state with { Attempts = state.Attempts.SetItem(peer, new(now, IsOffer: false, IsRandom: false, isMerge) { IsStranger = isUnsolicited }) };
 
     public static bool IsOfferUndeliverable(TopologyState state, PeerId peer) =>
         state.Attempts.GetValueOrDefault(peer) is { IsOffer: true } && state.Known.GetValueOrDefault(peer) is null or { IsAbsent: true };
 
     public static TopologyState GiveUpStale(
-        TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (state.Attempts.IsEmpty)
             return state;
@@ -54,7 +54,7 @@ internal static class Handshakes
     }
 
     public static TopologyState Failed(
-        TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, DateTimeOffset now)
+        TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, MonotonicTime now)
     {
         bool wasMerge = state.Attempts.GetValueOrDefault(peer) is { IsMerge: true };
         TopologyState next = state with { Attempts = state.Attempts.Remove(peer), Handovers = state.Handovers.Remove(peer) };
@@ -84,7 +84,7 @@ internal static class Handshakes
     }
 
     /// <summary>Shortens the long pauses between offers, because a link was lost.</summary>
-    public static TopologyState ResetBackoff(TopologyState state, TopologyRules rules, DateTimeOffset now) => state with
+    public static TopologyState ResetBackoff(TopologyState state, TopologyRules rules, MonotonicTime now) => state with
     {
         SpareFailures = 0,
         NextSpareOffer = state.NextSpareOffer > now + rules.SparePause ? null : state.NextSpareOffer,
@@ -97,7 +97,7 @@ internal static class Handshakes
     public static TimeSpan Backoff(TimeSpan first, int doublings, TimeSpan cap) =>
         TimeSpan.FromTicks((long)Math.Min(first.Ticks * Math.Pow(2, Math.Clamp(doublings, 0, 62)), Math.Max(cap.Ticks, first.Ticks)));
 
-    private static KnownPeer AfterFailure(TopologyState state, KnownPeer known, string reason, TopologyRules rules, DateTimeOffset now)
+    private static KnownPeer AfterFailure(TopologyState state, KnownPeer known, string reason, TopologyRules rules, MonotonicTime now)
     {
         int failures = known.Failures + 1;
         TimeSpan idleCap = IdleRetryCap > rules.RetryCap ? IdleRetryCap : rules.RetryCap;
@@ -113,7 +113,7 @@ internal static class Handshakes
     }
 
     // The greater id offers. A native peer with the smaller one does so too when it has waited long enough.
-    private static bool IsOurTurn(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, DateTimeOffset now)
+    private static bool IsOurTurn(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, MonotonicTime now)
     {
         bool isGreater = state.Self > peer;
         TimeSpan knownFor = now - known.FirstHeard;
@@ -123,6 +123,6 @@ internal static class Handshakes
     }
 
     // A peer that closed its link on purpose gets no offer for a while, unless we have no link at all.
-    private static bool IsLastResort(TopologyState state, KnownPeer known, TopologyRules rules, DateTimeOffset now) =>
+    private static bool IsLastResort(TopologyState state, KnownPeer known, TopologyRules rules, MonotonicTime now) =>
         state.Links.IsEmpty && known.Failures == 0 && now - known.LastHeard >= rules.RetryBase;
 }

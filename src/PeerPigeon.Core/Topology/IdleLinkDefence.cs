@@ -18,7 +18,7 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
 
     public override bool IsOn => true;
 
-    public override int RelayingLinks(TopologyState state, DateTimeOffset now)
+    public override int RelayingLinks(TopologyState state, MonotonicTime now)
     {
         var relaying = 0;
         foreach ((_, OpenLink link) in state.Links)
@@ -26,7 +26,7 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
         return relaying;
     }
 
-    public override int IdleLinks(TopologyState state, DateTimeOffset now)
+    public override int IdleLinks(TopologyState state, MonotonicTime now)
     {
         var idle = 0;
         foreach ((_, OpenLink link) in state.Links)
@@ -35,7 +35,7 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
     }
 
     /// <summary>The idle link that missed the most frames; null if another was closed a moment ago.</summary>
-    public override PeerId? WorstIdleLink(TopologyState state, DateTimeOffset now)
+    public override PeerId? WorstIdleLink(TopologyState state, MonotonicTime now)
     {
         if (state.IdleLinkTimers.NextClose > now)
             return null;
@@ -49,7 +49,7 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
         return worst?.Peer;
     }
 
-    public override TopologyState GiveUp(TopologyState state, PeerId idle, DateTimeOffset now)
+    public override TopologyState GiveUp(TopologyState state, PeerId idle, MonotonicTime now)
     {
         state = LinkEvents.Lost(state, idle, onPurpose: true, rules, now);
         state = state with { IdleLinkTimers = state.IdleLinkTimers with { NextClose = now + rules.ReliefPause } };
@@ -57,23 +57,23 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
     }
 
     // An idle link would be closed to make room for an introduced peer.
-    public override bool RefusesUnproven(TopologyState state, bool isUnsolicited, DateTimeOffset now) =>
+    public override bool RefusesUnproven(TopologyState state, bool isUnsolicited, MonotonicTime now) =>
         Unproven(state) >= Math.Max(rules.UnprovenLinks, rules.MaxPeers / 2) && (isUnsolicited || WorstIdleLink(state, now) is null);
 
     // Nearness can be faked, so a forwarding link stays. Legacy peers can get room only by eviction, so one is closed for them if two others forward
     // too.
-    public override bool IsNeeded(TopologyState state, OpenLink link, bool forNative, DateTimeOffset now) =>
+    public override bool IsNeeded(TopologyState state, OpenLink link, bool forNative, MonotonicTime now) =>
         Relays(link, now) && (forNative || RelayingLinks(state, now) <= EnoughRelays);
 
     // A peer that we chose gets a trial period to show that it forwards.
-    public override bool IsOnTrial(OpenLink link, DateTimeOffset now) =>
+    public override bool IsOnTrial(OpenLink link, MonotonicTime now) =>
         !link.IsIncoming && link.Relay.LastAt is null && now - link.OpenedAt < rules.BarrenAfter;
 
     /// <remarks>
     /// An eclipsed peer receives nothing, which looks the same as a quiet network. So a random peer is tried, with backoff while nothing arrives at
     /// all. If there is no room, the link that has been silent longest is closed.
     /// </remarks>
-    public override TopologyState SeekRelay(TopologyState state, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+    public override TopologyState SeekRelay(TopologyState state, Random random, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (state.Links.IsEmpty)
             return state;
@@ -100,19 +100,19 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
         return Handshakes.Offer(state, candidates[random.Next(candidates.Length)], LinkNeed.Links, isRandom: true, now, effects);
     }
 
-    private static TopologyState WithTrial(TopologyState state, DateTimeOffset? next, TimeSpan pause) =>
+    private static TopologyState WithTrial(TopologyState state, MonotonicTime? next, TimeSpan pause) =>
         state with { IdleLinkTimers = state.IdleLinkTimers with { NextTrial = next, TrialPause = pause } };
 
     private static int Unproven(TopologyState state) =>
         state.Links.Values.Count(link => link is { IsIncoming: true, Relay.LastAt: null }) + state.Attempts.Values.Count(attempt => !attempt.IsOffer);
 
-    private bool Relays(OpenLink link, DateTimeOffset now) => link.Relay.LastAt is { } at && now - at < rules.BearingFor;
+    private bool Relays(OpenLink link, MonotonicTime now) => link.Relay.LastAt is { } at && now - at < rules.BearingFor;
 
-    private bool IsIdle(OpenLink link, DateTimeOffset now) => link.Relay.Missed >= rules.BarrenFrames && now - SilentSince(link) >= rules.BarrenAfter;
+    private bool IsIdle(OpenLink link, MonotonicTime now) => link.Relay.Missed >= rules.BarrenFrames && now - SilentSince(link) >= rules.BarrenAfter;
 
-    private static DateTimeOffset SilentSince(OpenLink link) => link.Relay.LastAt ?? link.OpenedAt;
+    private static MonotonicTime SilentSince(OpenLink link) => link.Relay.LastAt ?? link.OpenedAt;
 
-    private PeerId[] Candidates(TopologyState state, DateTimeOffset now) =>
+    private PeerId[] Candidates(TopologyState state, MonotonicTime now) =>
     [
         .. state.Known
             .Where(
@@ -120,12 +120,12 @@ internal sealed class IdleLinkDefence(TopologyRules rules) : IdleLinkPolicy
             .Select(known => known.Key),
     ];
 
-    private PeerId? LongestSilent(TopologyState state, DateTimeOffset now)
+    private PeerId? LongestSilent(TopologyState state, MonotonicTime now)
     {
-        (PeerId Peer, DateTimeOffset Since)? longest = null;
+        (PeerId Peer, MonotonicTime Since)? longest = null;
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
-            DateTimeOffset since = SilentSince(link);
+            MonotonicTime since = SilentSince(link);
             if (now - since >= rules.BarrenAfter && !state.Attempts.ContainsKey(peer) && (longest is null || since < longest.Value.Since))
                 longest = (peer, since);
         }

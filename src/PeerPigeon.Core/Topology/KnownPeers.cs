@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 internal static class KnownPeers
 {
     public static TopologyState Discovered(
-        TopologyState state, PeerId peer, PeerTraits traits, TopologyRules rules, DateTimeOffset now, bool isIntroduced = true)
+        TopologyState state, PeerId peer, PeerTraits traits, TopologyRules rules, MonotonicTime now, bool isIntroduced = true)
     {
         if (peer.SameBytes(state.Self))
             return state;
@@ -17,7 +17,7 @@ internal static class KnownPeers
             {
                 Traits = before.Traits.Or(traits),
                 LastHeard = now,
-                RetryAt = before.IsAbsent ? now : Times.Earlier(before.RetryAt, now + rules.RetryBase),
+                RetryAt = before.IsAbsent ? now : MonotonicTime.Earlier(before.RetryAt, now + rules.RetryBase),
                 Failures = 0,
                 IsAbsent = false,
             }
@@ -50,9 +50,9 @@ internal static class KnownPeers
             : state;
     }
 
-    public static TopologyState Ban(TopologyState state, PeerId peer, DateTimeOffset until, TopologyRules rules, DateTimeOffset now)
+    public static TopologyState Ban(TopologyState state, PeerId peer, MonotonicTime until, TopologyRules rules, MonotonicTime now)
     {
-        ImmutableSortedDictionary<PeerId, DateTimeOffset> banned = state.Shunned;
+        ImmutableSortedDictionary<PeerId, MonotonicTime> banned = state.Shunned;
         if (banned.Count >= rules.KnownPeers)
         {
             banned = banned.RemoveRange(banned.Where(entry => entry.Value <= now).Select(entry => entry.Key));
@@ -63,16 +63,16 @@ internal static class KnownPeers
         return state with { Shunned = banned.SetItem(peer, until) };
     }
 
-    public static bool IsBanned(TopologyState state, PeerId peer, DateTimeOffset now) =>
-        !state.Shunned.IsEmpty && state.Shunned.TryGetValue(peer, out DateTimeOffset until) && until > now;
+    public static bool IsBanned(TopologyState state, PeerId peer, MonotonicTime now) =>
+        !state.Shunned.IsEmpty && state.Shunned.TryGetValue(peer, out MonotonicTime until) && until > now;
 
-    private static ImmutableSortedDictionary<PeerId, KnownPeer> WithRoom(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    private static ImmutableSortedDictionary<PeerId, KnownPeer> WithRoom(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         ImmutableSortedDictionary<PeerId, KnownPeer> known = state.Known;
         if (known.Count < rules.KnownPeers)
             return known;
 
-        (PeerId Peer, DateTimeOffset SeenAt)? oldest = null;
+        (PeerId Peer, MonotonicTime SeenAt)? oldest = null;
         foreach ((PeerId peer, KnownPeer entry) in known)
         {
             if (state.Links.ContainsKey(peer) || state.Attempts.ContainsKey(peer))

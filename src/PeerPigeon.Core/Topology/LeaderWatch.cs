@@ -7,14 +7,13 @@ namespace PeerPigeon.Core;
 /// </summary>
 /// <remarks>Without this, every peer's first beacon would flood the whole network while it forms, and again after the leader has left.</remarks>
 /// <param name="expiry">The time without a beacon after which a leader is considered lost (<see cref="TopologyRules.BeaconExpiry"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaderWatch(TimeSpan expiry)
+internal sealed class LeaderWatch(TimeSpan expiry)
 {
     private PeerId? _leader;
-    private DateTimeOffset _receivedAt;
+    private MonotonicTime _receivedAt;
 
     /// <summary>Records a received or sent beacon. Returns true if it is the leader's.</summary>
-    public bool Heard(PeerId sender, DateTimeOffset now)
+    public bool Heard(PeerId sender, MonotonicTime now)
     {
         if (_leader is { } leader && sender > leader && now - _receivedAt < expiry)
             return false;

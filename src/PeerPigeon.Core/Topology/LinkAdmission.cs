@@ -16,7 +16,7 @@ internal static class LinkAdmission
     private const int MaxAlternatives = 4;
 
     /// <summary>The first effect is Accept, Refuse or Ignore.</summary>
-    public static Step Answer(TopologyState state, IncomingOffer offer, TopologyRules rules, DateTimeOffset now)
+    public static Step Answer(TopologyState state, IncomingOffer offer, TopologyRules rules, MonotonicTime now)
     {
         PeerId peer = offer.Peer;
         if (peer.SameBytes(state.Self))
@@ -38,12 +38,12 @@ internal static class LinkAdmission
     }
 
     // While beacons pause, peers that need them elect a leader among themselves. Only the member list shows that such a peer is connected.
-    private static bool IsSameComponent(TopologyState state, IncomingOffer offer, TopologyRules rules, DateTimeOffset now) =>
+    private static bool IsSameComponent(TopologyState state, IncomingOffer offer, TopologyRules rules, MonotonicTime now) =>
         offer.Component == state.Component.Leader
         || (state.Component.IsQuiet(rules, now) && state.Known[offer.Peer] is { Traits.IsOurs: false } known
             && (known.IsInComponent || state.IsViewPartial));
 
-    private static Step FindSlot(TopologyState state, IncomingOffer offer, bool isUnsolicited, TopologyRules rules, DateTimeOffset now)
+    private static Step FindSlot(TopologyState state, IncomingOffer offer, bool isUnsolicited, TopologyRules rules, MonotonicTime now)
     {
         PeerId peer = offer.Peer;
         // An offer from a linked peer means that it has lost its end of the link, so the new link replaces the old one.
@@ -79,7 +79,7 @@ internal static class LinkAdmission
 
     // Between legacy peers only the greater id's offer creates a link. The smaller id expects that offer, and its own only signals that it needs a
     // link.
-    private static Step OfferInstead(TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now)
+    private static Step OfferInstead(TopologyState state, PeerId peer, TopologyRules rules, MonotonicTime now)
     {
         int taken = state.UsedSlots - (state.Links.ContainsKey(peer) ? 1 : 0);
         PeerId? victim = null;

@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 /// <summary>Applies link events to the topology state: links that opened or closed, and reports from neighbours.</summary>
 internal static class LinkEvents
 {
-    public static TopologyState Opened(TopologyState state, PeerId peer, DateTimeOffset now)
+    public static TopologyState Opened(TopologyState state, PeerId peer, MonotonicTime now)
     {
         LinkAttempt? attempt = state.Attempts.GetValueOrDefault(peer);
         KnownPeer? known = state.Known.GetValueOrDefault(peer);
@@ -28,7 +28,7 @@ internal static class LinkEvents
         };
     }
 
-    public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, DateTimeOffset now)
+    public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, MonotonicTime now)
     {
         if (!state.Links.TryGetValue(peer, out OpenLink? link))
             return state;
@@ -79,7 +79,7 @@ internal static class LinkEvents
     }
 
     public static TopologyState OnGossip(
-        TopologyState state, int frames, ImmutableSortedSet<PeerId> relaying, ImmutableSortedDictionary<PeerId, int> own, DateTimeOffset now)
+        TopologyState state, int frames, ImmutableSortedSet<PeerId> relaying, ImmutableSortedDictionary<PeerId, int> own, MonotonicTime now)
     {
         ImmutableSortedDictionary<PeerId, OpenLink>.Builder links = state.Links.ToBuilder();
         foreach ((PeerId peer, OpenLink link) in state.Links)
@@ -87,7 +87,7 @@ internal static class LinkEvents
         return state with { Links = links.ToImmutable() };
     }
 
-    public static TopologyState HandedOver(TopologyState state, PeerId from, ImmutableArray<PeerId> peers, TopologyRules rules, DateTimeOffset now)
+    public static TopologyState HandedOver(TopologyState state, PeerId from, ImmutableArray<PeerId> peers, TopologyRules rules, MonotonicTime now)
     {
         if (!state.Links.ContainsKey(from))
             return state;

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The reasons for refusing or closing a link, as they appear on the wire and in events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinkReasons
+internal static class LinkReasons
 {
     /// <summary>An actor failed and is restarted.</summary>
     public const string InternalFault = "internal fault";

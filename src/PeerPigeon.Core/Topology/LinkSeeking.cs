@@ -23,14 +23,14 @@ internal static class LinkSeeking
         rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
 
     /// <summary>The earliest time at which a known peer may get an offer; null if there is no such peer.</summary>
-    public static DateTimeOffset? NextOffer(TopologyState state, DateTimeOffset now) => state.Known
+    public static MonotonicTime? NextOffer(TopologyState state, MonotonicTime now) => state.Known
         .Where(known => known.Value.Traits.CanLink && !state.Links.ContainsKey(known.Key))
-        .Min(known => (DateTimeOffset?)(state.Links.IsEmpty && known.Value.Failures == 0 ? now : known.Value.RetryAt));
+        .Min(known => (MonotonicTime?)(state.Links.IsEmpty && known.Value.Failures == 0 ? now : known.Value.RetryAt));
 
     /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
     /// <remarks>The neighbour sends the handover to both peers; the greater id offers at once.</remarks>
     public static TopologyState TakeHandovers(
-        TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (state.Handovers.IsEmpty)
             return state;
@@ -47,7 +47,7 @@ internal static class LinkSeeking
 
     /// <summary>Offers a link to the origin of missing broadcasts, using a reserve link if needed.</summary>
     /// <remarks>A peer without a free slot asks its oldest neighbour to do so, which was on the same side of the split.</remarks>
-    public static Step CatchUpWith(TopologyState state, PeerId origin, TopologyRules rules, DateTimeOffset now)
+    public static Step CatchUpWith(TopologyState state, PeerId origin, TopologyRules rules, MonotonicTime now)
     {
         if (!rules.AutoDiscovery || KnownPeers.IsBanned(state, origin, now))
             return (state, []);
@@ -65,7 +65,7 @@ internal static class LinkSeeking
 
     /// <summary>Makes an offer for every free link slot.</summary>
     public static TopologyState SeekLinks(
-        TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, Random random, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         int idle = IdleLinkPolicy.For(rules).IdleLinks(state, now);
         int slots = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
@@ -91,7 +91,7 @@ internal static class LinkSeeking
         ? Math.Min(Math.Min(FullNeighbours.Wanted, rules.TargetLinks) - state.UsedSlots + others, rules.MaxLinksWithReserve - state.UsedSlots)
         : 0;
 
-    private static List<PeerId>? Candidates(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    private static List<PeerId>? Candidates(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         // Skip native peers for a while after a full peer refused, provided we have enough links.
         bool sparesNative = state.NextSpareOffer > now && HasEnough(state, rules);
@@ -106,7 +106,7 @@ internal static class LinkSeeking
     }
 
     private static TopologyState OfferTo(
-        List<PeerId> candidates, int slots, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
+        List<PeerId> candidates, int slots, TopologyState state, TopologyRules rules, int idle, Random random, MonotonicTime now,
         ImmutableArray<TopologyEffect>.Builder effects)
     {
         LinkNeed need = state.Links.Count - Math.Max(idle, FullNeighbours.Others(state)) < FullNeighbours.Wanted ? LinkNeed.Links : LinkNeed.None;

@@ -9,10 +9,10 @@ internal static class LinkShedding
     public static bool IsOverLimit(TopologyState state, TopologyRules rules) => state.Links.Count > rules.MaxPeers;
 
     /// <summary>Whether the link count has crossed the limit, in either direction, and this has not been acted on yet.</summary>
-    public static bool IsDelayed(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
+    public static bool IsDelayed(TopologyState state, TopologyRules rules, MonotonicTime now) =>
         IsOverLimit(state, rules) ? !IsDue(state, rules, now) : state.CrowdedSince is not null;
 
-    public static TopologyState Shed(TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+    public static TopologyState Shed(TopologyState state, TopologyRules rules, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (!IsOverLimit(state, rules))
             return state.CrowdedSince is null ? state : state with { CrowdedSince = null };
@@ -24,7 +24,7 @@ internal static class LinkShedding
         return state with { CrowdedSince = now };
     }
 
-    private static bool IsDue(TopologyState state, TopologyRules rules, DateTimeOffset now) => now - state.CrowdedSince >= rules.ShedAfter;
+    private static bool IsDue(TopologyState state, TopologyRules rules, MonotonicTime now) => now - state.CrowdedSince >= rules.ShedAfter;
 
     // Split the edge to the victim: the neighbour with the fewest links takes over our end. A legacy peer does not support handovers, so it gets a
     // 1.1.3 eviction notice.
@@ -45,7 +45,7 @@ internal static class LinkShedding
         effects.Add(new TopologyEffect.Close(victim, LinkReasons.HandedOver, Notify: false));
     }
 
-    private static PeerId? Victim(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    private static PeerId? Victim(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         // An idle link goes first. If other links forward gossip, a new link must do so too before another is closed for it.
         IdleLinkPolicy relays = IdleLinkPolicy.For(rules);

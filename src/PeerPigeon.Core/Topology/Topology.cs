@@ -16,8 +16,7 @@ namespace PeerPigeon.Core;
 /// <see cref="Decide"/> runs the other rules in order.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Topology
+internal static class Topology
 {
     /// <summary>
     /// Runs the link rules and returns their effects. Call it at <see cref="NextDeadline"/> and after each event.
@@ -26,7 +25,7 @@ public static class Topology
     /// <param name="rules">The settings.</param>
     /// <param name="random">The random number source.</param>
     /// <param name="now">The time.</param>
-    public static Step Decide(TopologyState state, TopologyRules rules, Random random, DateTimeOffset now)
+    public static Step Decide(TopologyState state, TopologyRules rules, Random random, MonotonicTime now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         state = Beacons.ForgetSilentLeader(state, rules, now);
@@ -49,30 +48,30 @@ public static class Topology
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     /// <returns>Always later than <paramref name="now"/>. While something is under way it is the next moment, and the caller sets the pace.</returns>
-    public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    public static MonotonicTime NextDeadline(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
-        DateTimeOffset nextMoment = now + TimeSpan.FromTicks(1);
+        MonotonicTime nextMoment = now + TimeSpan.FromTicks(1);
         if (!state.Attempts.IsEmpty || !state.Handovers.IsEmpty || IdleLinkPolicy.For(rules).IsOn
             || LegacyContact.IsSought(state, rules) || LinkShedding.IsDelayed(state, rules, now))
         {
             return nextMoment;
         }
 
-        DateTimeOffset deadline = ComponentLeader.NextDeadline(state, rules, now);
+        MonotonicTime deadline = ComponentLeader.NextDeadline(state, rules, now);
         // Redundant links become known with each beacon.
-        DateTimeOffset soon = now + (rules.BeaconInterval / 2);
+        MonotonicTime soon = now + (rules.BeaconInterval / 2);
         if (LinkShedding.IsOverLimit(state, rules))
-            deadline = Times.Earlier(deadline, soon);
+            deadline = MonotonicTime.Earlier(deadline, soon);
         bool isInNeed = LinkSeeking.IsInNeed(state, rules);
         if ((isInNeed || LinkSeeking.IsLacking(state, rules)) && LinkSeeking.NextOffer(state, now) is { } offer)
-            deadline = Times.Earlier(deadline, isInNeed ? offer : Times.Later(offer, soon));
+            deadline = MonotonicTime.Earlier(deadline, isInNeed ? offer : MonotonicTime.Later(offer, soon));
         return deadline > now ? deadline : nextMoment;
     }
 
     /// <summary><see cref="NextDeadline"/>, or the distant past while something is under way.</summary>
     /// <inheritdoc cref="NextDeadline" path="/param" />
-    public static DateTimeOffset CalmUntil(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
-        NextDeadline(state, rules, now) is var deadline && deadline - now > TimeSpan.FromTicks(1) ? deadline : DateTimeOffset.MinValue;
+    public static MonotonicTime CalmUntil(TopologyState state, TopologyRules rules, MonotonicTime now) =>
+        NextDeadline(state, rules, now) is var deadline && deadline - now > TimeSpan.FromTicks(1) ? deadline : MonotonicTime.MinValue;
 
     /// <summary>A peer offers a link. The first effect is Accept, Refuse or Ignore.</summary>
     /// <param name="state">The current state.</param>
@@ -83,7 +82,7 @@ public static class Topology
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static Step Offered(
-        TopologyState state, PeerId peer, bool isOurs, LinkNeed need, PeerId? component, TopologyRules rules, DateTimeOffset now) =>
+        TopologyState state, PeerId peer, bool isOurs, LinkNeed need, PeerId? component, TopologyRules rules, MonotonicTime now) =>
         LinkAdmission.Answer(state, new(peer, isOurs, need, component), rules, now);
 
     /// <summary>Asks a peer that may belong to another component, and joins the two if it does. The leader does so by itself.</summary>
@@ -91,7 +90,7 @@ public static class Topology
     /// <param name="peer">The peer to probe.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
-    public static Step Merge(TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now)
+    public static Step Merge(TopologyState state, PeerId peer, TopologyRules rules, MonotonicTime now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         state = ComponentLeader.Ask(state, peer, rules, now, effects);
@@ -106,7 +105,7 @@ public static class Topology
     /// <param name="now">The time.</param>
     /// <param name="isIntroduced">Whether the hub or a neighbour introduced it.</param>
     public static TopologyState Discovered(
-        TopologyState state, PeerId peer, PeerTraits traits, TopologyRules rules, DateTimeOffset now, bool isIntroduced = true) =>
+        TopologyState state, PeerId peer, PeerTraits traits, TopologyRules rules, MonotonicTime now, bool isIntroduced = true) =>
         KnownPeers.Discovered(state, peer, traits, rules, now, isIntroduced);
 
     /// <summary>
@@ -115,18 +114,18 @@ public static class Topology
     public static TopologyState Vanished(TopologyState state, PeerId peer) => KnownPeers.Vanished(state, peer);
 
     /// <summary>Bans a peer until the given time.</summary>
-    public static TopologyState Shun(TopologyState state, PeerId peer, DateTimeOffset until, TopologyRules rules, DateTimeOffset now) =>
+    public static TopologyState Shun(TopologyState state, PeerId peer, MonotonicTime until, TopologyRules rules, MonotonicTime now) =>
         KnownPeers.Ban(state, peer, until, rules, now);
 
     /// <summary>Whether a pending offer cannot have reached the peer, because it was not connected to the hub.</summary>
     public static bool OffersInVain(TopologyState state, PeerId peer) => Handshakes.IsOfferUndeliverable(state, peer);
 
     /// <summary>A handshake succeeded.</summary>
-    public static TopologyState Opened(TopologyState state, PeerId peer, DateTimeOffset now) => LinkEvents.Opened(state, peer, now);
+    public static TopologyState Opened(TopologyState state, PeerId peer, MonotonicTime now) => LinkEvents.Opened(state, peer, now);
 
     /// <summary>A handshake failed or was refused. The peer is retried later, and the peers that it suggested are tried sooner.</summary>
     public static TopologyState Failed(
-        TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, DateTimeOffset now) =>
+        TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, MonotonicTime now) =>
         Handshakes.Failed(state, peer, reason, tryInstead, rules, now);
 
     /// <summary>Records a closed link. After a deliberate close, the peer gets no offer for a while.</summary>
@@ -135,7 +134,7 @@ public static class Topology
     /// <param name="onPurpose">Whether either side closed the link deliberately.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
-    public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, DateTimeOffset now) =>
+    public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, MonotonicTime now) =>
         LinkEvents.Lost(state, peer, onPurpose, rules, now);
 
     /// <summary>Removes a peer that left the network, and closes its link or handshake.</summary>
@@ -148,7 +147,7 @@ public static class Topology
     public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links) => LinkEvents.OnLinkCount(state, peer, links);
 
     /// <summary>The link count to report to neighbours: the links that forward gossip, or all links while there is no traffic.</summary>
-    public static int LinksToTell(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
+    public static int LinksToTell(TopologyState state, TopologyRules rules, MonotonicTime now) =>
         IdleLinkPolicy.For(rules).RelayingLinks(state, now) is > 0 and var relaying ? relaying : state.Links.Count;
 
     /// <summary>Updates each link's forwarding statistics after new gossip arrived.</summary>
@@ -158,11 +157,11 @@ public static class Topology
     /// <param name="own">How many of them each neighbour originated; these do not count as missed by that neighbour.</param>
     /// <param name="now">The time.</param>
     public static TopologyState HeardYield(
-        TopologyState state, int passed, ImmutableSortedSet<PeerId> bearing, ImmutableSortedDictionary<PeerId, int> own, DateTimeOffset now) =>
+        TopologyState state, int passed, ImmutableSortedSet<PeerId> bearing, ImmutableSortedDictionary<PeerId, int> own, MonotonicTime now) =>
         LinkEvents.OnGossip(state, passed, bearing, own, now);
 
     /// <summary>A neighbour gives up its link to us, or to those named, and asks us to link with them instead.</summary>
-    public static TopologyState HandedOver(TopologyState state, PeerId from, ImmutableArray<PeerId> peers, TopologyRules rules, DateTimeOffset now) =>
+    public static TopologyState HandedOver(TopologyState state, PeerId from, ImmutableArray<PeerId> peers, TopologyRules rules, MonotonicTime now) =>
         LinkEvents.HandedOver(state, from, peers, rules, now);
 
     /// <summary>A beacon arrived for the first time.</summary>
@@ -173,13 +172,13 @@ public static class Topology
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static TopologyState HeardBeacon(
-        TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, DateTimeOffset now) =>
+        TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, MonotonicTime now) =>
         Beacons.OnReceived(state, leader, beacon, through, rules, now);
 
     /// <summary>A beacon arrived again, over another link.</summary>
     public static TopologyState HeardBeaconAgain(TopologyState state, FrameId beacon, PeerId through) => Beacons.OnDuplicate(state, beacon, through);
 
     /// <summary>Our own beacon went out under this id.</summary>
-    public static TopologyState SentBeacon(TopologyState state, FrameId beacon, TopologyRules rules, DateTimeOffset now) =>
+    public static TopologyState SentBeacon(TopologyState state, FrameId beacon, TopologyRules rules, MonotonicTime now) =>
         Beacons.Sent(state, beacon, rules, now);
 }

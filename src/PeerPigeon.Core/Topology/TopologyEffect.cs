@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Why a link is wanted; tells a full peer whether it should make room.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LinkNeed
+internal enum LinkNeed
 {
     /// <summary>An optional extra link.</summary>
     None,
@@ -24,8 +23,7 @@ public enum LinkNeed
 }
 
 /// <summary>An action that the link policy asks the network actor to carry out.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TopologyEffect
+internal abstract record TopologyEffect
 {
     private TopologyEffect()
     {

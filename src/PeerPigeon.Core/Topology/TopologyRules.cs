@@ -1,8 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The settings by which one network of a mesh chooses its links.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopologyRules
+internal sealed record TopologyRules
 {
     /// <summary>Links below which the mesh looks for more.</summary>
     public required int MinPeers { get; init; }

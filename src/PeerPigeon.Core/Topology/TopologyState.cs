@@ -5,8 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The peers and links of one network of a mesh; changed only by <see cref="Topology"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopologyState
+internal sealed record TopologyState
 {
     /// <summary>The local peer.</summary>
     public required PeerId Self { get; init; }
@@ -27,10 +26,10 @@ public sealed record TopologyState
     public required Component Component { get; init; }
 
     /// <summary>When the link count first exceeded the limit; null while it is within the limit.</summary>
-    public DateTimeOffset? CrowdedSince { get; init; }
+    public MonotonicTime? CrowdedSince { get; init; }
 
     /// <summary>When a peer with enough links may next send an offer to a native peer; null: no full peer has refused.</summary>
-    public DateTimeOffset? NextSpareOffer { get; init; }
+    public MonotonicTime? NextSpareOffer { get; init; }
 
     /// <summary>The optional offers that failed since a link was last lost.</summary>
     internal int SpareFailures { get; init; }
@@ -39,28 +38,7 @@ public sealed record TopologyState
     internal bool IsViewPartial { get; init; }
 
     /// <summary>Banned peers and the end of each ban. They misbehaved or had an idle link.</summary>
-    public ImmutableSortedDictionary<PeerId, DateTimeOffset> Shunned { get; init; } = ImmutableSortedDictionary<PeerId, DateTimeOffset>.Empty;
-
-    /// <summary>When the next idle link may be closed; null: at once.</summary>
-    public DateTimeOffset? NextRelief
-    {
-        get => IdleLinkTimers.NextClose;
-        init => IdleLinkTimers = IdleLinkTimers with { NextClose = value };
-    }
-
-    /// <summary>When to try another peer while fewer than two links forward gossip, and how long to wait after that.</summary>
-    public DateTimeOffset? NextTrial
-    {
-        get => IdleLinkTimers.NextTrial;
-        init => IdleLinkTimers = IdleLinkTimers with { NextTrial = value };
-    }
-
-    /// <inheritdoc cref="NextTrial" />
-    public TimeSpan TrialPause
-    {
-        get => IdleLinkTimers.TrialPause;
-        init => IdleLinkTimers = IdleLinkTimers with { TrialPause = value };
-    }
+    public ImmutableSortedDictionary<PeerId, MonotonicTime> Shunned { get; init; } = ImmutableSortedDictionary<PeerId, MonotonicTime>.Empty;
 
     /// <summary>The state of <see cref="IdleLinkPolicy"/>.</summary>
     internal IdleLinkTimers IdleLinkTimers { get; init; }
@@ -80,15 +58,14 @@ public sealed record TopologyState
     }
 
     /// <summary>The initial state, with no known peers.</summary>
-    public static TopologyState Start(PeerId self, DateTimeOffset now) => new() { Self = self, Component = Component.Alone(self, now) };
+    public static TopologyState Start(PeerId self, MonotonicTime now) => new() { Self = self, Component = Component.Alone(self, now) };
 }
 
 /// <summary>The capabilities that a remote peer has reported.</summary>
 /// <param name="IsOurs">Whether it understands the frames between native peers.</param>
 /// <param name="CanLink">Whether both peers support a common link type.</param>
 [StructLayout(LayoutKind.Auto)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
+internal readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 {
     /// <summary>A native peer that we can link with.</summary>
     public static PeerTraits Ours { get; } = new(IsOurs: true, CanLink: true);
@@ -103,8 +80,7 @@ public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 /// <param name="LastHeard">When it was last seen.</param>
 /// <param name="RetryAt">The earliest time of the next offer.</param>
 /// <param name="Failures">Handshakes that failed since the last success.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, DateTimeOffset LastHeard, DateTimeOffset RetryAt, int Failures)
+internal sealed record KnownPeer(PeerTraits Traits, MonotonicTime FirstHeard, MonotonicTime LastHeard, MonotonicTime RetryAt, int Failures)
 {
     /// <summary>Whether the hub or a neighbour introduced it. Otherwise it is unsolicited: it chose us.</summary>
     public bool IsIntroduced { get; init; }
@@ -122,28 +98,13 @@ public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, Dat
 /// <param name="IsRandom">Whether the peer was chosen randomly. Such a link is never evicted for distance.</param>
 /// <param name="RemoteLinks">The link count that the remote peer reported, or null.</param>
 /// <param name="Redundant">The last beacon that arrived on this link as a duplicate.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRandom, int? RemoteLinks, FrameId? Redundant)
+internal sealed record OpenLink(bool IsOurs, MonotonicTime OpenedAt, bool IsRandom, int? RemoteLinks, FrameId? Redundant)
 {
     /// <summary>Whether the remote peer made the offer.</summary>
     public bool IsIncoming { get; init; }
 
     /// <summary>Whether it is incoming and unsolicited: no hub or neighbour introduced the peer.</summary>
     public bool IsStranger { get; init; }
-
-    /// <summary>When it last delivered or announced gossip from another origin; null if never.</summary>
-    public DateTimeOffset? BoreAt
-    {
-        get => Relay.LastAt;
-        init => Relay = Relay with { LastAt = value };
-    }
-
-    /// <summary>New frames of others that came over other links since then, or since it opened.</summary>
-    public int Missed
-    {
-        get => Relay.Missed;
-        init => Relay = Relay with { Missed = value };
-    }
 
     /// <summary>The measurements by which <see cref="IdleLinkPolicy"/> rates the link.</summary>
     internal ForwardingStats Relay { get; init; }
@@ -154,8 +115,7 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
 /// <param name="IsOffer">Whether we made the offer.</param>
 /// <param name="IsRandom">Whether the peer was chosen randomly.</param>
 /// <param name="IsMerge">Whether it is to join two components.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool IsRandom, bool IsMerge)
+internal sealed record LinkAttempt(MonotonicTime StartedAt, bool IsOffer, bool IsRandom, bool IsMerge)
 {
     /// <summary>Whether the offer is unsolicited: no hub or neighbour introduced the peer.</summary>
     public bool IsStranger { get; init; }
@@ -169,32 +129,31 @@ public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool Is
 /// <param name="NextBeacon">When this peer, as the leader, sends its next beacon; null before the first.</param>
 /// <param name="NextProbe">When this peer, as the leader, next probes for another component; null before the first probe.</param>
 /// <param name="Misses">The number of probes that reached this peer's own component since a link last opened or closed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Component(
-    PeerId Leader, DateTimeOffset HeardAt, FrameId? Beacon, PeerId? Parent, DateTimeOffset? NextBeacon, DateTimeOffset? NextProbe, int Misses)
+internal sealed record Component(
+    PeerId Leader, MonotonicTime HeardAt, FrameId? Beacon, PeerId? Parent, MonotonicTime? NextBeacon, MonotonicTime? NextProbe, int Misses)
 {
     /// <summary>A component whose leader is not known, so that we lead it until a smaller id is received.</summary>
-    public static Component Alone(PeerId self, DateTimeOffset now) =>
+    public static Component Alone(PeerId self, MonotonicTime now) =>
         new(self, now, Beacon: null, Parent: null, NextBeacon: null, NextProbe: null, Misses: 0);
 
     /// <summary>When the last wake notice was sent or received; null if there was none, in which case beacons do not pause.</summary>
-    internal DateTimeOffset? WokeAt { get; init; }
+    internal MonotonicTime? WokeAt { get; init; }
 
     /// <summary>When beacons last resumed after a pause.</summary>
-    internal DateTimeOffset ResumedAt { get; init; }
+    internal MonotonicTime ResumedAt { get; init; }
 
     /// <summary>Whether something has changed here since the last wake notice.</summary>
     internal bool NeedsWake { get; init; }
 
     /// <summary>Until when we yield leadership although our id is smaller; null if we do not.</summary>
-    internal DateTimeOffset? YieldsUntil { get; init; }
+    internal MonotonicTime? YieldsUntil { get; init; }
 
     /// <summary>Whether we currently yield leadership.</summary>
-    internal bool IsYielding(DateTimeOffset now) => now < YieldsUntil;
+    internal bool IsYielding(MonotonicTime now) => now < YieldsUntil;
 
     /// <summary>When this peer, as the leader, sends its next beacon.</summary>
     /// <remarks>Smaller ids send first, so most peers receive their leader's beacon before their own is due and never send one.</remarks>
-    public DateTimeOffset BeaconDue(TopologyRules rules)
+    public MonotonicTime BeaconDue(TopologyRules rules)
     {
         Span<byte> id = stackalloc byte[PeerId.ByteLength];
         Leader.CopyTo(id);
@@ -203,12 +162,12 @@ public sealed record Component(
     }
 
     /// <summary>When the leader, if it is another peer, has been silent for too long.</summary>
-    internal DateTimeOffset ExpiresAt(TopologyRules rules) => Times.Later(HeardAt, ResumedAt) + rules.BeaconExpiry;
+    internal MonotonicTime ExpiresAt(TopologyRules rules) => MonotonicTime.Later(HeardAt, ResumedAt) + rules.BeaconExpiry;
 
     /// <summary>Whether beacons have paused: one that began well after the last change has confirmed the leader.</summary>
-    internal bool IsQuiet(TopologyRules rules, DateTimeOffset now) =>
+    internal bool IsQuiet(TopologyRules rules, MonotonicTime now) =>
         !NeedsWake && Beacon is not null && now >= WokeAt + rules.BeaconPeriod && HeardAt >= WokeAt + (rules.BeaconInterval / 2) && !IsYielding(now);
 
     /// <summary>When this peer, as the leader, next probes for another component.</summary>
-    public DateTimeOffset ProbeDue(TopologyRules rules) => NextProbe ?? HeardAt + rules.MergeProbe;
+    public MonotonicTime ProbeDue(TopologyRules rules) => NextProbe ?? HeardAt + rules.MergeProbe;
 }

@@ -8,7 +8,7 @@ namespace PeerPigeon.Core;
 /// A leaf keeps two uplinks. It uses servers if it can reach any, and otherwise ordinary members. Without an uplink it waits for a while, because a
 /// server may be restarting. In a network that has never had a server, it then acts as an ordinary member until an uplink opens.
 /// </remarks>
-internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
+internal sealed class Uplinks(TopologyRules rules, MonotonicTime startedAt)
 {
     /// <summary>The longest time that a leaf stays without links before it acts as an ordinary member.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
@@ -30,10 +30,10 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     private static readonly TimeSpan FirstPathCheck = TimeSpan.FromSeconds(20), PathCheckCap = TimeSpan.FromMinutes(10);
 
     private readonly SortedDictionary<PeerId, Candidate> _candidates = [];
-    private readonly SortedDictionary<PeerId, DateTimeOffset> _attempts = [];
+    private readonly SortedDictionary<PeerId, MonotonicTime> _attempts = [];
     private readonly SortedSet<PeerId> _links = [];
-    private DateTimeOffset _unlinkedAt = startedAt;
-    private DateTimeOffset _nextPathCheck;
+    private MonotonicTime _unlinkedAt = startedAt;
+    private MonotonicTime _nextPathCheck;
     private int _pathChecks;
     private bool _wasLinked;
 
@@ -71,14 +71,14 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     }
 
     /// <summary>Records that a peer has just connected, so that earlier failures no longer count.</summary>
-    public void OnPresent(PeerId peer, DateTimeOffset now)
+    public void OnPresent(PeerId peer, MonotonicTime now)
     {
         if (_candidates.TryGetValue(peer, out Candidate? candidate))
-            (candidate.Failures, candidate.RetryAt, candidate.IsAbsent) = (0, Times.Earlier(candidate.RetryAt, now + rules.RetryBase), false);
+            (candidate.Failures, candidate.RetryAt, candidate.IsAbsent) = (0, MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase), false);
     }
 
     /// <summary>Records a server of the member list.</summary>
-    public void OnServer(PeerId peer, long incarnation, DateTimeOffset now)
+    public void OnServer(PeerId peer, long incarnation, MonotonicTime now)
     {
         Add(peer, isServer: true);
         if (!_candidates.TryGetValue(peer, out Candidate? candidate) || candidate.Incarnation == incarnation)
@@ -102,7 +102,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
             OnAbsent(server);
     }
 
-    public void OnOpened(PeerId peer, DateTimeOffset now)
+    public void OnOpened(PeerId peer, MonotonicTime now)
     {
         _attempts.Remove(peer);
         _links.Add(peer);
@@ -111,24 +111,24 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     }
 
     /// <summary>Records a closed link. A lost one counts as a failure, because the hub still lists a peer that has lost power.</summary>
-    public void OnClosed(PeerId peer, bool isLost, DateTimeOffset now)
+    public void OnClosed(PeerId peer, bool isLost, MonotonicTime now)
     {
         if (!_links.Remove(peer))
             return;
         if (_candidates.TryGetValue(peer, out Candidate? closed))
         {
             (closed.Failures, closed.FailingSince) = (isLost ? 1 : 0, now);
-            closed.RetryAt = Times.Later(closed.RetryAt, now + rules.RetryBase);
+            closed.RetryAt = MonotonicTime.Later(closed.RetryAt, now + rules.RetryBase);
         }
 
         if (_links.Count > 0)
             return;
         _unlinkedAt = now;
         foreach (Candidate candidate in _candidates.Values)
-            (candidate.Failures, candidate.RetryAt) = (Math.Min(candidate.Failures, 1), Times.Earlier(candidate.RetryAt, now + rules.RetryBase));
+            (candidate.Failures, candidate.RetryAt) = (Math.Min(candidate.Failures, 1), MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase));
     }
 
-    public void OnFailed(PeerId peer, string reason, Random random, DateTimeOffset now)
+    public void OnFailed(PeerId peer, string reason, Random random, MonotonicTime now)
     {
         if (!_attempts.Remove(peer) || !_candidates.TryGetValue(peer, out Candidate? candidate))
             return;
@@ -150,7 +150,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
     /// <param name="random">Chooses among equal candidates.</param>
     public ImmutableArray<TopologyEffect> Decide(
-        bool mayOffer, Func<PeerId, bool> isBusy, Func<PeerId, bool> isRelayed, Random random, DateTimeOffset now)
+        bool mayOffer, Func<PeerId, bool> isBusy, Func<PeerId, bool> isRelayed, Random random, MonotonicTime now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         foreach (PeerId peer in _attempts.Where(attempt => now - attempt.Value >= rules.AttemptTimeout).Select(attempt => attempt.Key).ToArray())
@@ -178,8 +178,8 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     }
 
     /// <summary>When <see cref="Decide"/> is due if no event arrives; null if never.</summary>
-    public DateTimeOffset? NextDeadline(bool mayOffer) => _attempts.Values.Select(started => (DateTimeOffset?)(started + rules.AttemptTimeout))
-        .Concat(mayOffer ? Sought().Select(peer => (DateTimeOffset?)_candidates[peer].RetryAt) : [])
+    public MonotonicTime? NextDeadline(bool mayOffer) => _attempts.Values.Select(started => (MonotonicTime?)(started + rules.AttemptTimeout))
+        .Concat(mayOffer ? Sought().Select(peer => (MonotonicTime?)_candidates[peer].RetryAt) : [])
         .Append(StandaloneAt())
         .Append(_links.Count == Wanted ? _nextPathCheck : null)
         .Min();
@@ -187,7 +187,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     private static TimeSpan Clamp(TimeSpan time, TimeSpan min, TimeSpan max) => TimeSpan.FromTicks(Math.Clamp(time.Ticks, min.Ticks, max.Ticks));
 
     // The keepalives of a relayed link cost more than twice those of a direct one, which a spare is not worth.
-    private PeerId? TakeRelayedSpare(Func<PeerId, bool> isRelayed, DateTimeOffset now)
+    private PeerId? TakeRelayedSpare(Func<PeerId, bool> isRelayed, MonotonicTime now)
     {
         _nextPathCheck = now + Handshakes.Backoff(FirstPathCheck, _pathChecks++, PathCheckCap);
         if (_links.Count < Wanted || _links.Where(isRelayed).ToArray() is not [.., var spare])
@@ -196,7 +196,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         return spare;
     }
 
-    private DateTimeOffset? StandaloneAt()
+    private MonotonicTime? StandaloneAt()
     {
         if (IsStandalone || _links.Count > 0)
             return null;
@@ -242,8 +242,8 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
 
         public int Failures { get; set; }
 
-        public DateTimeOffset FailingSince { get; set; }
+        public MonotonicTime FailingSince { get; set; }
 
-        public DateTimeOffset RetryAt { get; set; }
+        public MonotonicTime RetryAt { get; set; }
     }
 }

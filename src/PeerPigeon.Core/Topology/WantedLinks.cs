@@ -18,7 +18,7 @@ internal sealed class WantedLinks
     public bool IsInLan(PeerId peer) => _lan.Contains(peer);
 
     /// <summary>Records a new demand, which ends the pause after a failure. The oldest demand gives way if there is no room.</summary>
-    public void Add(PeerId peer, DateTimeOffset now)
+    public void Add(PeerId peer, MonotonicTime now)
     {
         _wants[peer] = new(now, now, Failures: 0);
         if (_wants.Count > Capacity)
@@ -26,7 +26,7 @@ internal sealed class WantedLinks
     }
 
     /// <summary>Records that a session with a member in the LAN has opened or closed.</summary>
-    public void OnLan(PeerId peer, bool isPresent, DateTimeOffset now)
+    public void OnLan(PeerId peer, bool isPresent, MonotonicTime now)
     {
         if (isPresent && _lan.Add(peer))
             Add(peer, now);
@@ -34,7 +34,7 @@ internal sealed class WantedLinks
             _wants.Remove(peer);
     }
 
-    public void OnPresent(PeerId peer, DateTimeOffset now)
+    public void OnPresent(PeerId peer, MonotonicTime now)
     {
         if (_wants.TryGetValue(peer, out Want want))
             _wants[peer] = want with { RetryAt = now, Failures = 0 };
@@ -42,7 +42,7 @@ internal sealed class WantedLinks
 
     /// <summary>Meets a demand. Whatever still has work for the member renews it when the link closes.</summary>
     /// <returns>Whether the member was wanted.</returns>
-    public bool OnOpened(PeerId peer, DateTimeOffset now)
+    public bool OnOpened(PeerId peer, MonotonicTime now)
     {
         bool wasWanted = _wants.Remove(peer);
         if (_lan.Contains(peer))
@@ -50,14 +50,14 @@ internal sealed class WantedLinks
         return wasWanted;
     }
 
-    public void OnOffered(PeerId peer, DateTimeOffset now)
+    public void OnOffered(PeerId peer, MonotonicTime now)
     {
         Want want = _wants[peer];
         _wants[peer] = want with { RetryAt = now + Handshakes.Backoff(FirstRetry, want.Failures, MaxRetry), Failures = want.Failures + 1 };
     }
 
     /// <summary>Forgets the demands, because a server carries the traffic again.</summary>
-    public void OnServed(DateTimeOffset now)
+    public void OnServed(MonotonicTime now)
     {
         _wants.Clear();
         foreach (PeerIdentity peer in _lan)
@@ -65,8 +65,8 @@ internal sealed class WantedLinks
     }
 
     /// <summary>The wanted members, each with the time of its next offer. The latest demand comes first.</summary>
-    public IEnumerable<(PeerId Peer, DateTimeOffset Due)> All() =>
+    public IEnumerable<(PeerId Peer, MonotonicTime Due)> All() =>
         _wants.OrderByDescending(want => want.Value.Since).Select(want => (want.Key.Id, want.Value.RetryAt));
 
-    private readonly record struct Want(DateTimeOffset Since, DateTimeOffset RetryAt, int Failures);
+    private readonly record struct Want(MonotonicTime Since, MonotonicTime RetryAt, int Failures);
 }

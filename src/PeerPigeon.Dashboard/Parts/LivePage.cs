@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Components;
 namespace PeerPigeon.Dashboard.Parts;
 
 /// <summary>The base class of pages that re-render when their data changes, at most a few times a second.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LivePage : ComponentBase, IDisposable
 {
     // Rendering is throttled to a fiftieth of the time, but still happens about once a second.

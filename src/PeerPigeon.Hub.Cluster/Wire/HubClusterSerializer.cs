@@ -11,8 +11,7 @@ namespace PeerPigeon.Hub.Cluster;
 /// never reused, so that different versions interoperate during a rolling upgrade.
 /// </summary>
 /// <param name="system">The actor system that makes the serializer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HubClusterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class HubClusterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     // The sending process has already validated this JSON against its own limits.
     private static readonly ProtocolLimits Checked = ProtocolLimits.Default with

@@ -6,8 +6,7 @@ using Akka.Serialization;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>Replaces Akka.NET's fallback serializer for arbitrary objects, and refuses to serialize or deserialize anything.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NoSerializer : Serializer
+internal sealed class NoSerializer : Serializer
 {
     /// <param name="system">The actor system that makes the serializer.</param>
     /// <param name="settings">The settings of the replaced serializer; ignored.</param>

@@ -6,8 +6,7 @@ namespace PeerPigeon.Hub;
 /// A web page that shows a hub's state. If one is registered as a service, <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps it.
 /// <c>AddPeerPigeonDashboard()</c> in the package PeerPigeon.Dashboard registers one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHubPage
+internal interface IHubPage
 {
     /// <summary>Maps the page. The host's own endpoints at that path take precedence.</summary>
     /// <param name="endpoints">The host.</param>

@@ -3,8 +3,7 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Hub;
 
 /// <summary>The ban settings in <c>peerpigeon.hub.bans</c>; <c>reference.conf</c> explains each value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BanRules
+internal sealed record BanRules
 {
     /// <summary>Whether flooding clients are banned automatically.</summary>
     public bool Automatic { get; init; } = true;

@@ -6,8 +6,7 @@ namespace PeerPigeon.Hub;
 /// <summary>
 /// Exposes the counters of all hosted hubs in this process as observable .NET metrics. Network names are left out, because some are unlisted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HubMeters
+internal static class HubMeters
 {
     /// <summary>The name of the meter.</summary>
     public const string MeterName = "PeerPigeon.Hub";

@@ -6,39 +6,39 @@ namespace PeerPigeon.Hub;
 /// The base type of the events that a hub publishes on its actor system's event stream. <c>hub --json</c> and dashboards subscribe to them.
 /// </summary>
 /// <param name="At">The time of the event, on the actor system's clock.</param>
-public abstract record HubEvent(DateTimeOffset At);
+internal abstract record HubEvent(DateTimeOffset At);
 
 /// <summary>The hub accepted a client, which now owns its peer id.</summary>
 /// <param name="At">The time of the event.</param>
 /// <param name="PeerId">The id, in the client's spelling.</param>
-public sealed record SessionOpened(DateTimeOffset At, PeerId PeerId) : HubEvent(At);
+internal sealed record SessionOpened(DateTimeOffset At, PeerId PeerId) : HubEvent(At);
 
 /// <summary>A session announced a network, or moved to it.</summary>
 /// <param name="At">The time of the event.</param>
 /// <param name="PeerId">The id, in the client's spelling.</param>
 /// <param name="NetworkName">The network; null when it is unlisted.</param>
-public sealed record SessionEntered(DateTimeOffset At, PeerId PeerId, NetworkName? NetworkName) : HubEvent(At);
+internal sealed record SessionEntered(DateTimeOffset At, PeerId PeerId, NetworkName? NetworkName) : HubEvent(At);
 
 /// <summary>An accepted client has disconnected.</summary>
 /// <param name="At">The time of the event.</param>
 /// <param name="PeerId">The id, in the client's spelling.</param>
 /// <param name="NetworkName">Its network; null if that is unlisted or it had none.</param>
 /// <param name="Reason">The close reason, the client's or the hub's.</param>
-public sealed record SessionClosed(DateTimeOffset At, PeerId PeerId, NetworkName? NetworkName, string Reason) : HubEvent(At);
+internal sealed record SessionClosed(DateTimeOffset At, PeerId PeerId, NetworkName? NetworkName, string Reason) : HubEvent(At);
 
 /// <summary>A client was banned, automatically for flooding or by the hub's operator.</summary>
 /// <param name="At">When the ban began.</param>
 /// <param name="Ban">The ban.</param>
-public sealed record ClientBanned(DateTimeOffset At, HubBan Ban) : HubEvent(At);
+internal sealed record ClientBanned(DateTimeOffset At, HubBan Ban) : HubEvent(At);
 
 /// <summary>Another process of a clustered hub became reachable or unreachable, or was removed.</summary>
 /// <param name="At">When this process detected the change.</param>
 /// <param name="Address">Its address, as <c>HOST:PORT</c>.</param>
 /// <param name="State">Its new state.</param>
-public sealed record HubProcessChanged(DateTimeOffset At, string Address, HubProcessState State) : HubEvent(At);
+internal sealed record HubProcessChanged(DateTimeOffset At, string Address, HubProcessState State) : HubEvent(At);
 
 /// <summary>The state of another process of a clustered hub, as seen from this one.</summary>
-public enum HubProcessState
+internal enum HubProcessState
 {
     /// <summary>The process is up and reachable.</summary>
     Reachable,
@@ -57,4 +57,4 @@ public enum HubProcessState
 /// <param name="At">The time of the event.</param>
 /// <param name="Reason">The reason for the refusal.</param>
 /// <param name="PeerId">The client's id; null if it gave no valid one.</param>
-public sealed record ClientRejected(DateTimeOffset At, Refusal Reason, PeerId? PeerId) : HubEvent(At);
+internal sealed record ClientRejected(DateTimeOffset At, Refusal Reason, PeerId? PeerId) : HubEvent(At);

@@ -4,8 +4,7 @@ namespace PeerPigeon.Hub;
 
 /// <summary>One client's socket, as the hub sees it. Members never block and may be called from any thread.</summary>
 /// <remarks>Kestrel's WebSocket in production, a simulated one in virtual time. It never calls its session from within a member.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHubSocket
+internal interface IHubSocket
 {
     /// <summary>The client's IP address; null when unknown.</summary>
     string? RemoteAddress { get; }
@@ -27,8 +26,7 @@ public interface IHubSocket
 }
 
 /// <summary>Receives the messages and events of one client's socket from its reader. Calls must not overlap.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHubSession
+internal interface IHubSession
 {
     /// <summary>A message arrived, text or binary (1.1.3 takes both as JSON). The bytes are copied before the call returns.</summary>
     /// <returns>Completes when the next message may be read. A caller that does not await it loses the bound on unread messages.</returns>

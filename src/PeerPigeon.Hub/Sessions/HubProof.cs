@@ -9,7 +9,7 @@ namespace PeerPigeon.Hub;
 /// Computes and verifies the <c>hubProof</c> field of announce data, with which a client registers as a hub and is listed at <c>/hubs</c>.
 /// This hub only verifies proofs: it never sends one, and shares no clients with a registered hub.
 /// </summary>
-public static class HubProof
+internal static class HubProof
 {
     /// <summary>HMAC-SHA256 over <c>peerpigeon-hub:{epoch}:{peerId}</c>, base64url without padding.</summary>
     /// <param name="secret">The setting <c>peerpigeon.hub.secret</c>, whose UTF-8 bytes are the HMAC key.</param>

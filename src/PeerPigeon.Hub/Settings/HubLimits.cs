@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>The limits in <c>peerpigeon.hub.limits</c>; <c>reference.conf</c> explains each value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HubLimits
+internal sealed record HubLimits
 {
     /// <summary>Open sessions.</summary>
     public required int Connections { get; init; }

@@ -5,8 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>The validated settings of the section <c>peerpigeon.hub</c>; <c>reference.conf</c> explains each value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HubSettings
+internal sealed record HubSettings
 {
     /// <summary>The hub's name in <c>connected</c>.</summary>
     public required string Name { get; init; }

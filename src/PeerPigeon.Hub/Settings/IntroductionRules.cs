@@ -13,8 +13,7 @@ namespace PeerPigeon.Hub;
 /// <param name="Enough">The rounds end when a session has exchanged signals in both directions with this many peers.</param>
 /// <param name="TopUpLimit">The maximum number of peers introduced in rounds, per announce.</param>
 /// <param name="Contacts">The maximum number of contacts tracked per session.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IntroductionRules(int Sample, int Closest, int TopUp, TimeSpan TopUpInterval, int Enough, int TopUpLimit, int Contacts)
+internal sealed record IntroductionRules(int Sample, int Closest, int TopUp, TimeSpan TopUpInterval, int Enough, int TopUpLimit, int Contacts)
 {
     internal static IntroductionRules From(HoconSettings rules)
     {

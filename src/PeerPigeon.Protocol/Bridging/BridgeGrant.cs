@@ -22,7 +22,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Reader">The bridge's id in <paramref name="From"/>.</param>
 /// <param name="Writer">The bridge's id in <paramref name="To"/>.</param>
 /// <param name="Expires">The expiry time, in whole seconds.</param>
-public sealed record BridgeGrant(NetworkName By, NetworkName From, NetworkName To, PeerId Reader, PeerId Writer, DateTimeOffset Expires)
+internal sealed record BridgeGrant(NetworkName By, NetworkName From, NetworkName To, PeerId Reader, PeerId Writer, DateTimeOffset Expires)
 {
     /// <summary>The maximum length of a grant's text, in characters.</summary>
     public const int MaxLength = ProtocolLimits.MaxTextLength;

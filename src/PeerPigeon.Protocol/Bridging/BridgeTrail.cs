@@ -17,7 +17,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Proven">Whether the first bridge saw the origin's valid signature.</param>
 /// <param name="Bridges">The bridges it passed, in order, each by its id in the destination network. The last is the frame's origin.</param>
 /// <param name="Grant">The grant of the frame's network, as <see cref="BridgeGrant"/> writes it.</param>
-public sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Network, bool Proven, ImmutableArray<PeerId> Bridges, string Grant)
+internal sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Network, bool Proven, ImmutableArray<PeerId> Bridges, string Grant)
 {
     /// <summary>The maximum number of bridges that a message may pass. A longer trail is rejected.</summary>
     public const int MostBridges = 8;

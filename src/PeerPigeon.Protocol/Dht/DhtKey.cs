@@ -13,8 +13,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// Ownership is encoded in the key text, so it survives legacy peers. Their unsigned records are never valid for an owned key.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DhtKey : IEquatable<DhtKey>
+internal sealed class DhtKey : IEquatable<DhtKey>
 {
     /// <summary>Longest name, in UTF-16 units; 1.1.3 has no bound.</summary>
     public const int MaxNameLength = 512;

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-public sealed partial class DhtRecord
+internal sealed partial class DhtRecord
 {
     // The list of numbers is left out where the record would no longer fit into a frame.
     private const int MaxListedBytes = 192 * 1024;

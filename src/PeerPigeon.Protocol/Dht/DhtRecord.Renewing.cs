@@ -2,7 +2,7 @@ namespace PeerPigeon.Protocol;
 
 // A publisher renews its records before they expire, with a later timestamp. A renewal must never count as a new write. Builds that compare only
 // timestamps must still see the next write as later, so its timestamp follows the renewal's and may be later than the actual write time.
-public sealed partial class DhtRecord
+internal sealed partial class DhtRecord
 {
     // Every build keeps and signs the version but drops unknown fields. So a record whose timestamp is later than its write time encodes the write
     // time in the version:

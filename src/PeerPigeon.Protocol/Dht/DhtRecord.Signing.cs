@@ -6,7 +6,7 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-public sealed partial class DhtRecord
+internal sealed partial class DhtRecord
 {
     /// <summary>Identifies the record's content, excluding the signature: the first half of the SHA-256 of <see cref="SignedBytes"/>.</summary>
     public UInt128 Fingerprint => BinaryPrimitives.ReadUInt128BigEndian(Hash);

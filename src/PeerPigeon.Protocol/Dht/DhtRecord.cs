@@ -10,8 +10,7 @@ namespace PeerPigeon.Protocol;
 /// A tombstone's value is <c>{"deleted":true,"deletedAt":MS,"deletedBy":PEER}</c> with the record's own timestamp and publisher,
 /// which 1.1.3's storage reads as nothing, and which therefore survives 1.1.3 replicas too.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class DhtRecord
+internal sealed partial class DhtRecord
 {
     /// <summary>The maximum lifetime of a record and the exact lifetime of a tombstone, which therefore outlives all older records.</summary>
     /// <value>Milliseconds: 24 h, as 1.1.3 counts from <c>timestamp</c>.</value>
@@ -78,9 +77,6 @@ public sealed partial class DhtRecord
 
     /// <summary>The signature over <see cref="SignedBytes"/>, not yet verified; null if unsigned.</summary>
     public FrameSignature? Signature { get; private init; }
-
-    /// <summary>The publisher's SubjectPublicKeyInfo, base64url; null if unsigned.</summary>
-    public string? PublisherKey => Signature?.Key;
 
     /// <summary>Creates an unsigned record.</summary>
     /// <param name="key">The key. A record with a frozen key is labelled frozen.</param>

@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Timestamp">The record's timestamp, in milliseconds since the Unix epoch.</param>
 /// <param name="Publisher">The record's publisher.</param>
 /// <param name="Mark">The fingerprint of content and proof.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, UInt128 Mark)
+internal sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, UInt128 Mark)
 {
     private const int MarkLength = 32;
 

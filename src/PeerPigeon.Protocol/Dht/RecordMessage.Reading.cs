@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-public abstract partial record RecordMessage
+internal abstract partial record RecordMessage
 {
     private static readonly JsonFieldNames Names =
         new("kind", "request", "key", "record", "nearer", "records", "kept", "refused", "entries", "wanted", "lease", "causes", "messages", "after",

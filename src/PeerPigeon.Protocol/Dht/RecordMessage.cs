@@ -17,8 +17,7 @@ namespace PeerPigeon.Protocol;
 /// A response refers to records and entries by their index in the request. An empty digest means that its sender has restarted. Records are unparsed
 /// <see cref="RawJson"/> here; the receiver validates them.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract partial record RecordMessage
+internal abstract partial record RecordMessage
 {
     /// <summary>The maximum number of members in one answer.</summary>
     public const int MaxNearer = 16;

@@ -4,7 +4,6 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What a record's signature proves, from least to most.</summary>
 #pragma warning disable CA1720 // "unsigned" is the right word for a record without a signature
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProofLevel
 {
     /// <summary>The signature is invalid for this record and the attached key.</summary>
@@ -24,7 +23,6 @@ public enum ProofLevel
 /// <param name="Level">What is proven.</param>
 /// <param name="Signer">The id that the signing key proves; null unless the signature holds.</param>
 [StructLayout(LayoutKind.Auto)]
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecordProof(ProofLevel Level, PeerId? Signer)
 {
     /// <summary>No signature.</summary>

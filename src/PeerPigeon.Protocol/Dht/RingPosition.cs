@@ -6,8 +6,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The position of a key or peer on a network's hash ring: the SHA-256 of its UTF-8 text, as a big-endian number.</summary>
 /// <remarks>Positions are ordered numerically and wrap around. Responsibility for keys follows XOR distance: <see cref="Nearer"/>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RingPosition : IComparable<RingPosition>
+internal readonly record struct RingPosition : IComparable<RingPosition>
 {
     // A cache: the same ids recur often, and hashing dominates their cost. Entries are immutable, so threads can share them.
     private static readonly CacheEntry?[] Cache = new CacheEntry?[16384];

@@ -17,7 +17,6 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// A tombstone has no <c>value</c>. <c>space</c>, <c>kind</c> and <c>item</c> are omitted when they have their default values.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentEntry
 {
     /// <summary>Longest item, in UTF-16 units.</summary>
@@ -52,7 +51,7 @@ public sealed class DocumentEntry
     }
 
     /// <summary>Its network and name. The name determines write access.</summary>
-    public DhtKey Key { get; }
+    internal DhtKey Key { get; }
 
     /// <summary>The kind of entry.</summary>
     public DocumentKind Kind { get; private init; }
@@ -96,7 +95,7 @@ public sealed class DocumentEntry
     public PastVersion First => Past.IsEmpty ? new(Writer, Time) : Past[^1];
 
     /// <summary>The signature over <see cref="SignedBytes"/>, not yet verified; null if unsigned.</summary>
-    public FrameSignature? Signature { get; private init; }
+    internal FrameSignature? Signature { get; private init; }
 
     /// <summary>Its storage slot; an entry with the same slot replaces it. Concurrent versions of a document have a slot each.</summary>
     public DocumentSlot Slot => new(Causality is null ? Key.Stored : VersionedKey(Key.Stored, Id), Kind, Item);
@@ -126,7 +125,7 @@ public sealed class DocumentEntry
     /// <param name="parts">The number of parts that hold the value; 0 if it is inline.</param>
     /// <param name="past">The previous versions, newest first.</param>
     /// <exception cref="ArgumentException">An argument is out of range; the message names it.</exception>
-    public static DocumentEntry Create(
+    internal static DocumentEntry Create(
         DhtKey key, RawJson value, PeerId writer, long time, long life = 1, bool isPrivate = false,
         DocumentKind kind = DocumentKind.Document, string item = "", int parts = 0,
         ImmutableArray<PastVersion> past = default)
@@ -142,7 +141,7 @@ public sealed class DocumentEntry
     }
 
     /// <summary>The same entry with a signature over <see cref="SignedBytes"/>.</summary>
-    public DocumentEntry With(FrameSignature? signature) => With(signature, Causality);
+    internal DocumentEntry With(FrameSignature? signature) => With(signature, Causality);
 
     /// <summary>The same content with another signature and causality.</summary>
     internal DocumentEntry With(FrameSignature? signature, Causality? causality) => new(Key, Value, Writer, Time, Life)
@@ -194,7 +193,7 @@ public sealed class DocumentEntry
     }
 
     /// <summary>Reads an entry. The signature is not checked; nothing of <paramref name="json"/> is kept.</summary>
-    public static bool TryRead(RawJson json, [NotNullWhen(true)] out DocumentEntry? entry, out Rejection rejection)
+    internal static bool TryRead(RawJson json, [NotNullWhen(true)] out DocumentEntry? entry, out Rejection rejection)
     {
         entry = null;
         if (json.Kind != RawJsonKind.Object)
@@ -322,5 +321,4 @@ public sealed class DocumentEntry
 /// <param name="Key">The stored key; where there may be concurrent versions, followed by a tab and the version.</param>
 /// <param name="Kind">The kind of entry.</param>
 /// <param name="Item">The item's name within a map, set or counter.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DocumentSlot(string Key, DocumentKind Kind, string Item);

@@ -12,8 +12,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Places">The indexes of the ranges to split.</param>
 /// <param name="Numbers">Hashes, or the numbers of entries.</param>
 /// <param name="Entries">Entries.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DocumentMessage(
+internal sealed record DocumentMessage(
     DocumentStep Step, ImmutableArray<int> Places, ImmutableArray<ulong> Numbers, ImmutableArray<RawJson> Entries)
 {
     /// <summary>Numbers in one message at most.</summary>
@@ -218,8 +217,7 @@ public sealed record DocumentMessage(
 }
 
 /// <summary>A step of the document sync protocol.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DocumentStep
+internal enum DocumentStep
 {
     /// <summary>Asks which of some entries are on the other's disk.</summary>
     Confirm,

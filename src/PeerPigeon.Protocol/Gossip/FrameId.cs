@@ -10,8 +10,7 @@ namespace PeerPigeon.Protocol;
 /// The usual form, 32 lower-case hex characters, is parsed directly. Any other text is reduced to the first 16 bytes of its SHA-256, so a duplicate
 /// cache needs 16 bytes per frame for any input.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
+internal readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
 {
     /// <summary>Length in bytes.</summary>
     public const int ByteLength = 16;

@@ -4,8 +4,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Key">The origin's or publisher's SubjectPublicKeyInfo, base64url.</param>
 /// <param name="Value">ECDSA P-256 with SHA-256 over <see cref="GossipFrame.SignedBytes"/> or
 /// <see cref="DhtRecord.SignedBytes"/>, r and s of 32 bytes each, base64url.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FrameSignature(string Key, string Value)
+internal sealed record FrameSignature(string Key, string Value)
 {
     private static readonly JsonFieldNames Names = new("key", "value", "tree", "leaf", "path");
 

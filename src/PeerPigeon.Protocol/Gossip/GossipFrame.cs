@@ -10,8 +10,7 @@ namespace PeerPigeon.Protocol;
 /// It refers to the bytes it was read from, and forwarding rewrites only <c>ttl</c> and <c>path</c>. The router, not the decoder, checks for
 /// duplicates, foreign networks, exhausted hops and loops.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipFrame
+internal sealed class GossipFrame
 {
     /// <summary>The <c>ttl</c> of a new frame.</summary>
     public const int InitialTtl = 40;
@@ -39,7 +38,7 @@ public sealed class GossipFrame
     public FrameId Id { get; internal init; }
 
     /// <summary>The id as its origin spelled it; 1.1.3 hands it to applications as the message id.</summary>
-    public string IdText => JsonText.ToText(_layout.Id.BodyOf(Utf8.Span), _layout.Id.Escaped);
+    public string IdText => JsonUnescaper.ToText(_layout.Id.BodyOf(Utf8.Span), _layout.Id.Escaped);
 
     /// <summary>The gossip subtype: one of <see cref="Subtypes"/>, or an unknown one, which is still forwarded.</summary>
     public required string Subtype { get; init; }
@@ -323,6 +322,6 @@ public sealed class GossipFrame
     {
         ReadOnlySpan<byte> body = _layout.Id.BodyOf(Utf8.Span);
         var plain = new byte[body.Length];
-        return plain[..JsonText.Unescape(body, plain)];
+        return plain[..JsonUnescaper.Unescape(body, plain)];
     }
 }

@@ -69,7 +69,7 @@ internal static class GossipFrameReader
         if (!slice.Escaped)
             return TryLength("id", body.Length, limits, ref rejection) && Accept(FrameId.FromText(body), out id);
         Span<byte> plain = stackalloc byte[body.Length];
-        plain = plain[..JsonText.Unescape(body, plain)];
+        plain = plain[..JsonUnescaper.Unescape(body, plain)];
         return TryLength("id", plain.Length, limits, ref rejection) && Accept(FrameId.FromText(plain), out id);
     }
 
@@ -81,7 +81,7 @@ internal static class GossipFrameReader
         int known = Subtypes.Known.Find(utf8, slice, hint: 0);
         if (known >= 0)
             return Accept(Subtypes.Known[known], out subtype);
-        subtype = JsonText.ToText(slice.BodyOf(utf8), slice.Escaped);
+        subtype = JsonUnescaper.ToText(slice.BodyOf(utf8), slice.Escaped);
         return TryLength("subtype", System.Text.Encoding.UTF8.GetByteCount(subtype), limits, ref rejection);
     }
 
@@ -108,7 +108,7 @@ internal static class GossipFrameReader
         if (slice.Kind != RawJsonKind.String)
             rejection = new(RejectReason.WrongType, $"to is a JSON {slice.Kind}, not a peer id");
         else if (JsonRules.TryPeer(slice, utf8, out PeerId id)
-            || PeerId.TryParse(JsonText.ToText(slice.BodyOf(utf8), slice.Escaped).AsSpan().Trim(), out id))
+            || PeerId.TryParse(JsonUnescaper.ToText(slice.BodyOf(utf8), slice.Escaped).AsSpan().Trim(), out id))
             to = id;
         else
             rejection = new(RejectReason.BadPeerId, $"to of {slice.Length - 2} bytes is not {PeerId.TextLength} hexadecimal characters");

@@ -4,8 +4,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The content of a <see cref="Subtypes.Ack"/> frame: the reply to the origin of a direct message or route search.</summary>
 /// <remarks>It is only as trustworthy as the frame's signature, which the router checks.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RouteNotice
+internal abstract record RouteNotice
 {
     private static readonly JsonFieldNames Names = new("message", "handed", "search", "found", "keyed");
 

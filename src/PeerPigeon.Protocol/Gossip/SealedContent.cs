@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Share">The sender's encapsulated key (<c>enc</c>).</param>
 /// <param name="Number">The message's sequence number under this encapsulated key.</param>
 /// <param name="Data">The encrypted content with its tag.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long Number, ReadOnlyMemory<byte> Data)
+internal sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long Number, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Characters of a key's name: the first 12 bytes of the SHA-256 of its point, base64url.</summary>
     public const int NameLength = 16;

@@ -14,8 +14,7 @@ namespace PeerPigeon.Protocol;
 /// The leaves are padded to a power of two with 16 zero bytes each. Forging a frame for a leaf is as hard as breaking AES-128. Only the origin could
 /// produce a collision, and it would then have signed both frames.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SignatureTree
+internal sealed class SignatureTree
 {
     /// <summary>Frames that one signature can cover.</summary>
     public const int MostFrames = 256;

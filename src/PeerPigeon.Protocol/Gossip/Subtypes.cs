@@ -4,8 +4,7 @@ namespace PeerPigeon.Protocol;
 /// The gossip subtypes: those of 1.1.3 (docs/internals/wire-protocol.md, "Gossip"), and native ones, which are sent only to peers that declare
 /// support.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Subtypes
+internal static class Subtypes
 {
     /// <summary>A broadcast: a non-blank text.</summary>
     public const string Chat = "chat";

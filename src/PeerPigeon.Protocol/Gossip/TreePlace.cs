@@ -7,8 +7,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>A frame's Merkle inclusion proof in a <see cref="SignatureTree"/>.</summary>
 /// <param name="Leaf">The leaf index, from 0.</param>
 /// <param name="Path">The sibling hashes from the leaf to the root, in base64url.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreePlace(int Leaf, string Path)
+internal sealed record TreePlace(int Leaf, string Path)
 {
     // More levels than current trees have, so that larger future trees are accepted.
     private const int MaxLevels = 16;

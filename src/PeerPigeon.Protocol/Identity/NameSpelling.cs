@@ -7,8 +7,7 @@ namespace PeerPigeon.Protocol;
 /// Detects and displays characters that make a network name look like another. Names are compared exactly, so a lookalike name is a different
 /// network.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NameSpelling
+internal static class NameSpelling
 {
     /// <summary>Describes an invisible or unusually encoded character in the name; null if there is none.</summary>
     public static string? Pitfall(NetworkName name)

@@ -23,7 +23,7 @@ internal static class NetworkNameCache
             return false;
         }
 
-        if (!NetworkName.TryParse(JsonText.ToText(body, escaped), out name, out error))
+        if (!NetworkName.TryParse(JsonUnescaper.ToText(body, escaped), out name, out error))
         {
             error = "network name must have 1 to 64 characters, without control characters or ':'";
             return false;

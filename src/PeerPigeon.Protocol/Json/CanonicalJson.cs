@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Writes canonical JSON (RFC 8785), which is the same for every re-serialisation of a value and can therefore be signed.</summary>
 /// <remarks>Fields in UTF-16 order, numbers as ECMAScript writes them, no white space, the fewest escapes.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CanonicalJson
+internal static class CanonicalJson
 {
     /// <summary>Writes the canonical text.</summary>
     /// <param name="value">Any value that is not absent.</param>
@@ -123,7 +122,7 @@ public static class CanonicalJson
             return true;
         }
 
-        string text = JsonText.ToText(quoted[1..^1], escaped: true);
+        string text = JsonUnescaper.ToText(quoted[1..^1], escaped: true);
         if (!NetworkName.IsWellFormed(text))
         {
             rejection = new(RejectReason.NotUtf8, "a string contains half of a surrogate pair");
@@ -147,6 +146,6 @@ public static class CanonicalJson
             ? x.Name.BodyOf(utf8.Span).SequenceCompareTo(y.Name.BodyOf(utf8.Span))
             : string.CompareOrdinal(Text(x), Text(y));
 
-        private string Text(Field member) => JsonText.ToText(member.Name.BodyOf(utf8.Span), member.Name.Escaped);
+        private string Text(Field member) => JsonUnescaper.ToText(member.Name.BodyOf(utf8.Span), member.Name.Escaped);
     }
 }

@@ -125,7 +125,7 @@ internal static class ExactNumbers
             SortedDictionary<string, JsonSlice> fields = new(StringComparer.Ordinal);
             JsonScanner scanner = value.Scan('{');
             while (scanner.TryNextField(out JsonSlice name, out JsonSlice member))
-                fields[JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = member with { Start = slice.Start + member.Start };
+                fields[JsonUnescaper.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = member with { Start = slice.Start + member.Start };
             foreach (JsonSlice member in fields.Values)
                 Collect(root, member, positions);
         }

@@ -41,7 +41,7 @@ internal sealed class JsonFieldNames
             if (body.Length > _longest * 6)     // no character needs more than six bytes: \uXXXX
                 return -1;
             Span<byte> plain = stackalloc byte[body.Length];
-            return Find(plain[..JsonText.Unescape(body, plain)], hint);
+            return Find(plain[..JsonUnescaper.Unescape(body, plain)], hint);
         }
 
         return Find(body, hint);

@@ -188,7 +188,7 @@ internal ref partial struct JsonFieldReader
             return known[found];
 
         // A UTF-16 unit takes at most six bytes (\uXXXX), so a text that is much too long is not decoded at all.
-        string? text = slice.Length - 2 > 6L * max ? null : JsonText.ToText(slice.BodyOf(_utf8), slice.Escaped);
+        string? text = slice.Length - 2 > 6L * max ? null : JsonUnescaper.ToText(slice.BodyOf(_utf8), slice.Escaped);
         if (text is not null && text.Length <= max)
             return text;
         Refuse(RejectReason.StringTooLong, $"{fieldName} of {slice.Length - 2} bytes exceeds {max} characters");

@@ -22,7 +22,7 @@ internal static class JsonRules
         if (body.Length > PeerId.TextLength * 6)
             return false;
         Span<byte> plain = stackalloc byte[body.Length];
-        return PeerId.TryParse(plain[..JsonText.Unescape(body, plain)], out id);
+        return PeerId.TryParse(plain[..JsonUnescaper.Unescape(body, plain)], out id);
     }
 
     /// <summary>Whether a text holds characters of RFC 4648 §5 only.</summary>

@@ -21,7 +21,7 @@ internal static class JsonTokens
                 while (scanner.TryNextField(out JsonSlice name, out JsonSlice member))
                 {
                     // Json.NET compares a repeated field's value with the former one, which overflows for a decimal and a huge double.
-                    string key = JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped);
+                    string key = JsonUnescaper.ToText(name.BodyOf(value.Utf8.Span), name.Escaped);
                     if (fields.ContainsKey(key))
                         fields[key] = null;
                     fields[key] = Read(value.At(member));

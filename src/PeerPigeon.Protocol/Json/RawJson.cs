@@ -6,7 +6,6 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One JSON value as UTF-8, known to be well-formed and not nested too deeply. The default is no value at all.</summary>
 /// <remarks>The underlying memory must not be modified. Two values are equal when their bytes are.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct RawJson : IEquatable<RawJson>
 {
     internal RawJson(ReadOnlyMemory<byte> validated) => Utf8 = validated;
@@ -18,14 +17,14 @@ public readonly struct RawJson : IEquatable<RawJson>
     public bool IsAbsent => Utf8.IsEmpty;
 
     /// <summary>The kind of the value.</summary>
-    public RawJsonKind Kind => Utf8.IsEmpty ? RawJsonKind.Absent : JsonScanner.KindOf(Utf8.Span[0]);
+    internal RawJsonKind Kind => Utf8.IsEmpty ? RawJsonKind.Absent : JsonScanner.KindOf(Utf8.Span[0]);
 
     /// <summary>Validates untrusted bytes, and keeps a reference to them.</summary>
     /// <param name="utf8">One value, white space around it allowed.</param>
     /// <param name="limits">Its bounds of size and depth.</param>
     /// <param name="value">The value, or nothing.</param>
     /// <param name="rejection">The reason for a failure.</param>
-    public static bool TryParse(ReadOnlyMemory<byte> utf8, ProtocolLimits limits, out RawJson value, out Rejection rejection)
+    internal static bool TryParse(ReadOnlyMemory<byte> utf8, ProtocolLimits limits, out RawJson value, out Rejection rejection)
     {
         ArgumentNullException.ThrowIfNull(limits);
         value = default;
@@ -90,7 +89,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         if (Kind != RawJsonKind.String)
             return false;
         ReadOnlySpan<byte> body = Utf8.Span[1..^1];
-        value = JsonText.ToText(body, escaped: body.Contains((byte)'\\'));
+        value = JsonUnescaper.ToText(body, escaped: body.Contains((byte)'\\'));
         return true;
     }
 
@@ -100,7 +99,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         if (Kind != RawJsonKind.String)
             return false;
         ReadOnlySpan<byte> body = Utf8.Span[1..^1];
-        return body.Contains((byte)'\\') ? JsonText.ToText(body, escaped: true) == ascii : System.Text.Ascii.Equals(body, ascii);
+        return body.Contains((byte)'\\') ? JsonUnescaper.ToText(body, escaped: true) == ascii : System.Text.Ascii.Equals(body, ascii);
     }
 
     /// <summary>Gets a field of an object. For a duplicate field the last one wins, as in JavaScript.</summary>
@@ -114,7 +113,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         JsonScanner scanner = Scan('{');
         while (scanner.TryNextField(out JsonSlice key, out JsonSlice member))
         {
-            if (JsonText.ToText(key.BodyOf(utf8), key.Escaped) == name)
+            if (JsonUnescaper.ToText(key.BodyOf(utf8), key.Escaped) == name)
                 value = At(member);
         }
 

@@ -2,8 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The JSON type of a <see cref="RawJson"/> value, determined by its first byte.</summary>
 #pragma warning disable CA1720 // these are JSON's own names for its types
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RawJsonKind : byte
+internal enum RawJsonKind : byte
 {
     /// <summary>No value at all: JavaScript's undefined.</summary>
     Absent,

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>A decoded text frame from a link. Its kind determines which property is set.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataFrame
+internal sealed class DataFrame
 {
     internal DataFrame(DataFrameKind kind, string type, RawJson raw)
     {
@@ -41,8 +40,7 @@ public sealed class DataFrame
 
 /// <summary>Announces one binary frame.</summary>
 /// <param name="Size">The announced size in bytes, or null if there is none. Version 1.1.3 only logs a mismatch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BinaryHeader(long? Size)
+internal readonly record struct BinaryHeader(long? Size)
 {
     /// <summary>The header of a binary message of this many bytes.</summary>
     public static byte[] Encode(int size)

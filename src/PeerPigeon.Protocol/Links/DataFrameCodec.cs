@@ -4,8 +4,7 @@ using System.Text.Unicode;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Decodes the text frames that arrive on a link. Gossip takes one pass; other types are scanned again for their own fields.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DataFrameCodec
+internal static class DataFrameCodec
 {
     private static readonly JsonFieldNames SignalingNames = new("type", "data", "originalMessage", "fromPeerId", "targetPeerId", "timestamp");
     private static readonly JsonFieldNames BinaryNames = new("type", "size");
@@ -64,7 +63,7 @@ public static class DataFrameCodec
         else
         {
             kind = DataFrameTypes.Find(utf8, slice);
-            type = kind == DataFrameKind.Unknown ? JsonText.ToText(slice.BodyOf(utf8), slice.Escaped) : DataFrameTypes.NameOf(kind);
+            type = kind == DataFrameKind.Unknown ? JsonUnescaper.ToText(slice.BodyOf(utf8), slice.Escaped) : DataFrameTypes.NameOf(kind);
         }
 
         return rejection.Reason == RejectReason.None;

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>The type of a text frame on a link (docs/internals/wire-protocol.md, "Frames on a link").</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DataFrameKind
+internal enum DataFrameKind
 {
     /// <summary>A type that we do not know; 1.1.3 drops it.</summary>
     Unknown,

@@ -5,8 +5,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>The last frame on a link that is closed to make room.</summary>
 /// <param name="From">The evicting peer.</param>
 /// <param name="Reason">The reason; <see cref="CloserPeer"/> in 1.1.3.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EvictionNotice(PeerId From, string Reason)
+internal sealed record EvictionNotice(PeerId From, string Reason)
 {
     /// <summary>The reason that 1.1.3 gives.</summary>
     public const string CloserPeer = "incoming closer peer";

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace PeerPigeon.Protocol;
 
 // Slow members (capability backlog/1).
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     /// <summary>Notifies the receiver that broadcasts are queued for it, because the link is too slow.</summary>
     internal sealed record Behind : LinkControl

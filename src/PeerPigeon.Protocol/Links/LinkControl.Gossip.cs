@@ -10,7 +10,7 @@ namespace PeerPigeon.Protocol;
 //   prune  {"origin":…}                        requests only ids for this origin, whose frames arrive by another path
 //   graft  {"origin":…}                        requests full frames for this origin
 //   sync   {"here":…,"earlier":[…]}            reports the time in this network, and requests the frames missed in it
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     /// <summary>Frames that the sender has.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>

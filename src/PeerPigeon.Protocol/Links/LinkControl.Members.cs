@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Protocol;
 
 // The control frames between neighbours with Capabilities.Quiet.
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     /// <summary>A link has opened or closed somewhere, so beacons resume for a while. The receiver forwards it once.</summary>
     /// <param name="Id">Identifies this flood.</param>

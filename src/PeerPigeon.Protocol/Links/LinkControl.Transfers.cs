@@ -1,7 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 // Streams between native peers (capability streams/1). A transfer is such a stream: unlike one of 1.1.3 it outlives its link.
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     /// <summary>A frame about one transfer.</summary>
     /// <param name="Id">Random, chosen by the sender.</param>

@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     /// <summary>The nearest peers that the sender reaches without the receiver. It replaces the sender's previous zone.</summary>
     /// <param name="Rings">The <see cref="PeerId.Prefix"/> of each peer, grouped by distance. The sender's neighbours come first.</param>

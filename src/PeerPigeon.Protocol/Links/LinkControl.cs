@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Protocol;
 
 /// <summary>A control frame between two native neighbours: <c>{"type":"pigeon","kind":…}</c>. Legacy peers drop it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract partial record LinkControl
+internal abstract partial record LinkControl
 {
     private static readonly JsonFieldNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",

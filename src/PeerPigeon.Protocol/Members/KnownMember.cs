@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Incarnation">The announcement's incarnation.</param>
 /// <param name="Sequence">The announcement's sequence number.</param>
 [StructLayout(LayoutKind.Auto)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequence)
+internal readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequence)
 {
     /// <summary>Members in one <see cref="LinkControl.KnownMembers"/>.</summary>
     public const int MaxCount = 512;
@@ -38,8 +37,7 @@ public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequ
 /// <param name="Frame">The gossip frame, byte for byte as it was received.</param>
 /// <param name="Left">The remaining lease in milliseconds, according to the sender. It can only shorten the lease.</param>
 [StructLayout(LayoutKind.Auto)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HandedAnnouncement(RawJson Frame, long Left)
+internal readonly record struct HandedAnnouncement(RawJson Frame, long Left)
 {
     /// <summary>Announcements in one <see cref="LinkControl.Announcements"/>.</summary>
     public const int MaxCount = 32;

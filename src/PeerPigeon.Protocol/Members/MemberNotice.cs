@@ -13,8 +13,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// The notice with the greater (incarnation, sequence) supersedes another about the same member.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MemberNotice
+internal abstract record MemberNotice
 {
     /// <summary>The longest lease that is accepted.</summary>
     /// <value>Milliseconds: a day.</value>

@@ -36,15 +36,6 @@ internal readonly record struct MonotonicTime : IComparable<MonotonicTime>
 
     public static MonotonicTime Later(MonotonicTime left, MonotonicTime right) => left > right ? left : right;
 
-    /// <summary>Reads a time that a type of <c>PeerPigeon.Core</c> has computed from <see cref="ToCore"/>.</summary>
-    public static MonotonicTime FromCore(DateTimeOffset time) => new(time.UtcTicks);
-
-    /// <inheritdoc cref="FromCore(DateTimeOffset)" />
-    public static MonotonicTime? FromCore(DateTimeOffset? time) => time is { } value ? FromCore(value) : null;
-
-    /// <summary>The form in which the released signatures of <c>PeerPigeon.Core</c> take a monotonic time. It is not a date.</summary>
-    public DateTimeOffset ToCore() => new(_ticks, TimeSpan.Zero);
-
     public int CompareTo(MonotonicTime other) => _ticks.CompareTo(other._ticks);
 
     public override string ToString() => $"{this - Start} after the start";

@@ -7,8 +7,7 @@ namespace PeerPigeon.Protocol;
 /// Data of <c>announce</c>. Legacy peers send only the id, and legacy hubs only their address; the other fields are native extensions.
 /// </summary>
 /// <param name="PeerId">The announced id; null from a legacy hub, which is identified by its socket.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AnnounceData(PeerId? PeerId) : SignalData
+internal sealed record AnnounceData(PeerId? PeerId) : SignalData
 {
     private static readonly JsonFieldNames Names =
         new("peerId", "isHub", "agent", "capabilities", "unlisted", "homeNetwork", "proof", "hubProof", "sighting");

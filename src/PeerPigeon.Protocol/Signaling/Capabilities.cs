@@ -2,8 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The names of the protocol features that a peer or native hub can declare. A feature is used only if it is declared.</summary>
 /// <remarks><see cref="Level"/> implies several of them. They are still declared, because version 0.7.0 reads them.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Capabilities
+internal static class Capabilities
 {
     /// <summary>Takes direct links: <see cref="DirectOffer"/>.</summary>
     public const string Direct = "direct/1";

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>The close reasons that a hub sends when it ends a connection because of its peer id.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CloseReasons
+internal static class CloseReasons
 {
     /// <summary>Another live connection has the id. The text is the same as in 1.1.3's hub.</summary>
     public const string AlreadyConnected = "Peer already connected";

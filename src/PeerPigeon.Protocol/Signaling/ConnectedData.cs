@@ -6,8 +6,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>Data of <c>connected</c>.</summary>
 /// <param name="PeerId">The id under which the hub knows the socket.</param>
 /// <param name="Hub">The hub's own description; null on 1.1.3's.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : SignalData
+internal sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : SignalData
 {
     private static readonly JsonFieldNames Names = new("peerId", "hub");
 
@@ -35,8 +34,7 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
 /// <param name="Version">Product version.</param>
 /// <param name="Epoch">Changes with each restart, so that a client can detect that counts and sessions were reset.</param>
 /// <param name="Capabilities">Its capabilities: <see cref="Protocol.Capabilities"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
+internal sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
 {
     private static readonly JsonFieldNames Names = new("name", "version", "epoch", "capabilities", "uptimeMs");
 

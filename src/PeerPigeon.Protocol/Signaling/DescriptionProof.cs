@@ -15,8 +15,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Network">The network of the link.</param>
 /// <param name="OffererFingerprint">SHA-256 of the offerer's certificate.</param>
 /// <param name="AnswererFingerprint">SHA-256 of the answerer's certificate; empty in an offer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DescriptionProof(
+internal sealed record DescriptionProof(
     string Type,
     string Attempt,
     PeerId From,

@@ -7,8 +7,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Attempt">Names the handshake, chosen by the offerer: a token.</param>
 /// <param name="Token">One-time secret that the answerer presents when it dials one of the URLs.</param>
 /// <param name="Urls">Where the offerer listens; absolute ws or wss, possibly none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Uri> Urls) : SignalData
+internal sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Uri> Urls) : SignalData
 {
     /// <summary>The value of <c>type</c>.</summary>
     public const string TypeName = "direct-offer";
@@ -53,8 +52,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
 /// <summary>Data of an <c>answer</c> to a <see cref="DirectOffer"/>.</summary>
 /// <param name="Attempt">The offer's attempt token.</param>
 /// <param name="Accepted">Whether a link is to be made.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
+internal sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
 {
     /// <summary>The value of <c>type</c>.</summary>
     public const string TypeName = "direct-answer";

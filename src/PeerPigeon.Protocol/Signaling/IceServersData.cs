@@ -4,8 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Data of the hub's reply to <c>ice-servers</c>: the STUN and TURN servers for NAT traversal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IceServersData : SignalData
+internal sealed record IceServersData : SignalData
 {
     /// <summary>The most entries of <see cref="Servers"/>.</summary>
     public const int MaxServers = 8;

@@ -6,8 +6,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="PeerId">The leaving peer.</param>
 /// <param name="Timestamp">Its clock, milliseconds since 1970.</param>
 /// <param name="Reason">The reason; 1.1.3 says <c>peer_disconnect</c> on page unload.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason = null) : SignalData
+internal sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason = null) : SignalData
 {
     private static readonly JsonFieldNames Names = new("peerId", "timestamp", "reason");
 
@@ -35,8 +34,7 @@ public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason =
 /// <param name="IsHub">Whether it was a hub.</param>
 /// <param name="Reason">The close frame's reason, or <c>disconnected</c>.</param>
 /// <param name="Timestamp">The hub's clock, milliseconds since 1970.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerDisconnectedData(PeerId PeerId, bool IsHub = false, string? Reason = null, long? Timestamp = null) : SignalData
+internal sealed record PeerDisconnectedData(PeerId PeerId, bool IsHub = false, string? Reason = null, long? Timestamp = null) : SignalData
 {
     private static readonly JsonFieldNames Names = new("peerId", "isHub", "reason", "timestamp");
 

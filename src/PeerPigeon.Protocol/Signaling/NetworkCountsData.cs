@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 /// </summary>
 /// <param name="Active">Sessions in the network now, the receiver included if it is there.</param>
 /// <param name="Away">Sessions whose home it is and that are in another network, the receiver included if it is away.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NetworkCountsData(int Active, int Away) : SignalData
+internal sealed record NetworkCountsData(int Active, int Away) : SignalData
 {
     private static readonly JsonFieldNames Names = new("active", "away", "ids", "awayIds");
 

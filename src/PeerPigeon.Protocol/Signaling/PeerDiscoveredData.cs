@@ -4,8 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>peer-discovered</c>: a hub's introduction of a peer, with the public fields of its announcement.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
+internal sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
 {
     private static readonly JsonFieldNames Names = new("peerId", "isHub", "agent", "capabilities", "sighting");
 

@@ -5,8 +5,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>challenge</c>, and of <c>connected</c> where a hub asks at once.</summary>
 /// <param name="Nonce">Fresh random token that the proof must sign.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChallengeData(string Nonce) : SignalData
+internal sealed record ChallengeData(string Nonce) : SignalData
 {
     private static readonly JsonFieldNames Names = new("nonce");
 
@@ -24,8 +23,7 @@ public sealed record ChallengeData(string Nonce) : SignalData
 /// <summary>Proof that a peer holds the key behind its id; data of <c>proof</c>, and a field of <c>announce</c>.</summary>
 /// <param name="Key">SubjectPublicKeyInfo, base64url.</param>
 /// <param name="Signature">ECDSA P-256 with SHA-256 over <see cref="SignedBytes"/>, r and s of 32 bytes each, base64url.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyProof(string Key, string Signature) : SignalData
+internal sealed record KeyProof(string Key, string Signature) : SignalData
 {
     private static readonly JsonFieldNames Names = new("key", "signature");
 

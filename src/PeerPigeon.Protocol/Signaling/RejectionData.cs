@@ -8,8 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="CurrentCount">The refusing peer's current number of links.</param>
 /// <param name="MaxPeers">The refusing peer's link limit.</param>
 /// <param name="ShouldInitiate">False on a role conflict, because the refusing peer will make the offer itself.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RejectionData(
+internal sealed record RejectionData(
     string Reason, string? Details = null, int? CurrentCount = null, int? MaxPeers = null, bool? ShouldInitiate = null) : SignalData
 {
     /// <summary>The offer came from the smaller id. It must never be relayed to a 1.1.3 peer, which would close a good connection.</summary>

@@ -12,8 +12,7 @@ namespace PeerPigeon.Protocol;
 /// <remarks>Without a secret, an observer who guesses the network's name can link the peer to it.</remarks>
 /// <param name="Salt">Random, base64url.</param>
 /// <param name="Tag">The HMAC, base64url.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Sighting(string Salt, string Tag) : SignalData
+internal sealed record Sighting(string Salt, string Tag) : SignalData
 {
     /// <summary>Bytes of salt.</summary>
     public const int SaltBytes = 16;

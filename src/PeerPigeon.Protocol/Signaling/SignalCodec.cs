@@ -10,8 +10,7 @@ namespace PeerPigeon.Protocol;
 /// fields}</c>. Names are compared after unescaping, and a duplicate known field is rejected, so that a native hub and a legacy peer cannot read the
 /// same bytes differently.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SignalCodec
+internal static class SignalCodec
 {
     private const string System = "system";
 

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>The base type for the typed content of a signalling message's <c>data</c> field.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SignalData
+internal abstract record SignalData
 {
     private protected SignalData()
     {

@@ -3,8 +3,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>
 /// The types of signalling messages: those of 1.1.3 (docs/internals/wire-protocol.md, "Messages between peer and hub"), and four native ones.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SignalKind
+internal enum SignalKind
 {
     /// <summary>A type that we do not know; its name is kept.</summary>
     Unknown,

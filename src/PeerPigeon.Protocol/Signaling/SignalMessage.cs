@@ -5,8 +5,7 @@ namespace PeerPigeon.Protocol;
 /// Its fields: docs/internals/wire-protocol.md, "Fields of every message". The sender's own values are not trusted: a native hub
 /// overwrites <see cref="From"/> and <see cref="Network"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignalMessage
+internal sealed record SignalMessage
 {
     internal SignalMessage(string type, SignalKind kind)
     {

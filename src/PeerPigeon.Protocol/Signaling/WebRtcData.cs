@@ -7,8 +7,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Type"><c>offer</c> or <c>answer</c>; anything else is refused, a <see cref="DirectOffer"/> among it.</param>
 /// <param name="Sdp">At least ten characters, with <c>v=0</c> among them.</param>
 /// <remarks>The other fields are native extensions; a legacy peer neither sends nor reads them.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SessionDescription(string Type, string Sdp) : SignalData
+internal sealed record SessionDescription(string Type, string Sdp) : SignalData
 {
     /// <summary>The <see cref="Type"/> of an offer.</summary>
     public const string Offer = "offer";
@@ -73,8 +72,7 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
 /// <param name="SdpMid">The media section by its name.</param>
 /// <param name="SdpMLineIndex">The media section by its place.</param>
 /// <param name="UsernameFragment">Which description it belongs to.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IceCandidateData(string Candidate, string? SdpMid = null, int? SdpMLineIndex = null,
+internal sealed record IceCandidateData(string Candidate, string? SdpMid = null, int? SdpMLineIndex = null,
     string? UsernameFragment = null) : SignalData
 {
     /// <summary>Longest candidate line, in UTF-16 units.</summary>

@@ -42,7 +42,7 @@ public sealed class SimulatedPeer : Participant
     public PeerPigeonMesh Mesh { get; private set; } = null!;
 
     /// <summary>The counters of its current run.</summary>
-    public MeshCounters Counters { get; private set; } = null!;
+    internal MeshCounters Counters { get; private set; } = null!;
 
     /// <summary>Messages delivered in runs before this one.</summary>
     public long DeliveredBefore { get; private set; }

@@ -24,8 +24,6 @@ internal sealed partial class PeerNames
 
     public void Assign(PeerId id, string name) => _byShortId[id.ToString()[..ShortIdLength]] = name;
 
-    public string Of(PeerId id) => Replace(id.ToString());
-
     /// <summary>Replaces the full and the abbreviated ids of this world's peers.</summary>
     public string Replace(string text) => Ids.Replace(text, id => _byShortId.GetValueOrDefault(id.Value[..ShortIdLength], id.Value));
 

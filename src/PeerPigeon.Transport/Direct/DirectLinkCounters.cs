@@ -3,8 +3,7 @@ namespace PeerPigeon.Transport;
 /// <summary>
 /// Counters of this process's direct links. Thread-safe. All values are cumulative, except the gauges of open links and half-open connections.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DirectLinkCounters : LinkCounters
+internal sealed class DirectLinkCounters : LinkCounters
 {
     private static readonly int Reasons = Enum.GetValues<DirectRefusal>().Length;
 

@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Options for direct links: the listen address, the advertised URLs, timeouts and limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectLinkOptions
+internal sealed record DirectLinkOptions
 {
     /// <summary>
     /// Where to listen: an http URL with an IP address or <c>localhost</c>; port 0 picks a free port. Null allows outbound connections only.

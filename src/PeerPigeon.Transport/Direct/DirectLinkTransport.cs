@@ -13,8 +13,7 @@ namespace PeerPigeon.Transport;
 /// <see cref="StartAsync"/>. Both ends first send a hello (token, ids, network, and a signature if the id is derived from a key), so a leaked URL is
 /// not enough to open a link.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DirectLinkTransport : ILinkTransport
+internal sealed class DirectLinkTransport : ILinkTransport
 {
     /// <summary>The <see cref="Kind"/> of these links.</summary>
     public const string KindName = "direct";

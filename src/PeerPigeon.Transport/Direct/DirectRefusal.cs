@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Why a direct handshake was refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DirectRefusal
+internal enum DirectRefusal
 {
     /// <summary>The request was not a WebSocket upgrade.</summary>
     NotWebSocket,

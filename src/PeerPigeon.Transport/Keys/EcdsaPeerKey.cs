@@ -6,7 +6,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A P-256 key pair; the peer id is the first 20 bytes of SHA-256 of its SubjectPublicKeyInfo.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaPeerKey : IPeerKey, IDisposable
 {
     private const int CachedSecrets = 1024;

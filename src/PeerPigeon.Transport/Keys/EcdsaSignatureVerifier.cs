@@ -11,7 +11,6 @@ namespace PeerPigeon.Transport;
 /// The cache has two generations of at most half of <c>maxKeys</c> each. A key moves to the young generation when it is used. So unknown
 /// peers cannot grow the cache, and a key in use is not evicted.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaSignatureVerifier : ISignatureVerifier
 {
     // A P-256 SubjectPublicKeyInfo has 91 bytes, or 59 if compressed. Longer texts are rejected without decoding.

@@ -5,8 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A P-256 key pair for end-to-end encryption of messages to a peer. It is separate from the signing key and is rotated regularly.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EncryptionKey : IDisposable
+internal sealed class EncryptionKey : IDisposable
 {
     private EncryptionKey(ECDiffieHellman pair, DateTimeOffset created)
     {

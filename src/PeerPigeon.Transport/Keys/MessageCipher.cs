@@ -12,8 +12,7 @@ namespace PeerPigeon.Transport;
 /// messages can still be decrypted independently, in any order. Local keys are rotated weekly and erased two weeks later; messages encrypted for them
 /// can then no longer be decrypted.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageCipher : IDisposable
+internal sealed class MessageCipher : IDisposable
 {
     /// <summary>How long a key is announced. It can decrypt messages for twice as long after that.</summary>
     public static readonly TimeSpan KeyLifetime = TimeSpan.FromDays(7);

@@ -17,8 +17,7 @@ namespace PeerPigeon.Transport;
 /// </code>
 /// The key commitment is derived from the message key too. It tells the recipient which key was used, and ensures that only that key decrypts.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkCipher : IDisposable
+internal sealed class NetworkCipher : IDisposable
 {
     private const int SaltBytes = 16, CommitmentBytes = 16, KeyBytes = 32, NumberBytes = 8, TagBytes = 16, NonceBytes = 12, ProofBytes = 16;
     private const int HeadBytes = SaltBytes + CommitmentBytes + NumberBytes;

@@ -6,8 +6,7 @@ namespace PeerPigeon.Transport;
 /// <param name="key">The shared network key.</param>
 /// <param name="newRandom">Creates cryptographically secure random sources.</param>
 /// <param name="time">The clock that selects the current message key.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeProvider time) : IDisposable
+internal sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeProvider time) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NetworkName, NetworkCipher> _ciphers = [];

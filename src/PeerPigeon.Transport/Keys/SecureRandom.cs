@@ -7,8 +7,7 @@ namespace PeerPigeon.Transport;
 /// <remarks>
 /// Numbers come from a per-thread buffer, since one call costs more than 64 of them. Bytes are never buffered, so future keys are not in memory.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SecureRandom : Random
+internal sealed class SecureRandom : Random
 {
     private const int BufferLength = 64;
 

@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The hub side of in-memory signaling. A thin adapter connects it to the real hub.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMemoryHub
+internal interface IMemoryHub
 {
     /// <summary>A client has connected.</summary>
     /// <param name="peerId">The query's <c>peerId</c>.</param>
@@ -17,8 +16,7 @@ public interface IMemoryHub
 }
 
 /// <summary>The hub's handler for one client connection. Calls are sequential and in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMemoryHubSession
+internal interface IMemoryHubSession
 {
     /// <summary>Handles a message. The next one is delivered after the returned task completes.</summary>
     ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary);
@@ -31,8 +29,7 @@ public interface IMemoryHubSession
 }
 
 /// <summary>The hub's end of a connection. Never blocks, never calls the session from within.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMemoryHubSocket
+internal interface IMemoryHubSocket
 {
     /// <summary>A synthetic client address, for logs.</summary>
     string? RemoteAddress { get; }

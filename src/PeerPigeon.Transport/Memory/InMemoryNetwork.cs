@@ -63,7 +63,7 @@ public sealed class InMemoryNetwork
     /// <param name="self">The peer.</param>
     /// <param name="namesAttempts">Whether its offers carry an attempt id. Pass false to simulate a 1.1.3 peer, which is recognized by the missing
     /// id.</param>
-    public ILinkTransport CreateTransport(PeerId self, bool namesAttempts = true) => new MemoryTransport(this, self, namesAttempts);
+    internal ILinkTransport CreateTransport(PeerId self, bool namesAttempts = true) => new MemoryTransport(this, self, namesAttempts);
 
     /// <summary>Limits a peer's bandwidth, shared by all of its links. Applies to frames sent from now on.</summary>
     /// <param name="peer">The peer.</param>
@@ -128,7 +128,7 @@ public sealed class InMemoryNetwork
     /// failure after <see cref="InMemoryNetworkOptions.DetectionTime"/>.
     /// </summary>
     /// <exception cref="ArgumentException">The transport was not created by this network.</exception>
-    public void Crash(ILinkTransport transport)
+    internal void Crash(ILinkTransport transport)
     {
         if (transport is not MemoryTransport memory)
             throw new ArgumentException("only a transport made by this network can crash", nameof(transport));

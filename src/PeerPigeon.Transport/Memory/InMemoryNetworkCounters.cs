@@ -1,7 +1,6 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Cumulative counters of an in-memory network's traffic and injected faults. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemoryNetworkCounters
 {
     internal long Sent, Delivered, DeliveredBytes, Lost, Duplicated, Reordered, Partitioned, Full, Unread;

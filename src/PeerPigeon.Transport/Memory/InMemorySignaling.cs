@@ -41,7 +41,7 @@ public sealed class InMemorySignaling : ISignalingConnector
     internal MemoryScheduler MemoryScheduler { get; }
 
     /// <summary>Registers a hub at an address, replacing any existing one. Connections to unregistered addresses are refused.</summary>
-    public void Listen(Uri address, IMemoryHub hub)
+    internal void Listen(Uri address, IMemoryHub hub)
     {
         ArgumentNullException.ThrowIfNull(address);
         ArgumentNullException.ThrowIfNull(hub);
@@ -68,8 +68,9 @@ public sealed class InMemorySignaling : ISignalingConnector
     /// <summary>Simulates the loss of the peer's machine: it receives nothing more, and hubs detect that only by pinging it.</summary>
     public void Vanish(PeerId peer) => ForEachConnection(c => c.Self == peer, c => c.Crash(noticed: false));
 
-    /// <inheritdoc />
-    public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop)
+    Task<ISignalingConnection> ISignalingConnector.ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => ConnectAsync(hub, self, stop);
+
+    internal Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(hub);
         // Continuations run inline on the clock's thread, because the thread pool would break determinism.

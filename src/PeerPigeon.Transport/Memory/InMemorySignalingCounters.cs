@@ -1,7 +1,6 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Cumulative counters of in-memory hub connections. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemorySignalingCounters
 {
     internal long Connected, Refused, Broken, Upward, Downward, Full;

@@ -1,7 +1,6 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Latency, fault rates and limits of in-memory hub connections. Immutable; assign a new instance to change them at run time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InMemorySignalingOptions
 {
     /// <summary>Minimum one-way latency, rounded up to whole milliseconds. Default 5 ms.</summary>

@@ -3,8 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Makes and checks the signatures of documents. Each costs a curve operation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DocumentSignatures
+internal static class DocumentSignatures
 {
     // The causality's signature covers the whole entry, and is the only one that is verified. The format still needs a value beside the key.
     private const string NoSignature = "AA";

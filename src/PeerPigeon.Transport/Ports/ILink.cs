@@ -3,7 +3,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The result of a send. A full queue and a closed link are normal conditions, so they do not throw.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SendOutcome
 {
     /// <summary>Added to the send queue. This does not guarantee delivery, because the link may still break.</summary>
@@ -19,16 +18,14 @@ public enum SendOutcome
 /// <summary>One frame to send: JSON text as UTF-8, or the binary frame that a text header announced.</summary>
 /// <param name="Payload">At most <see cref="ProtocolLimits.MaxFrameBytes"/>. The bytes must not be modified after the send.</param>
 /// <param name="IsBinary">False for text.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBinary);
+internal readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBinary);
 
 /// <summary>One open, ordered, bidirectional channel to a remote peer, in exactly one network.</summary>
 /// <remarks>
 /// Members may be called from any thread. A link never calls its receiver from within one of its own members, so an owner
 /// may use it while handling a callback. The observer that receives it in <see cref="ILinkAttemptObserver.OnOpened"/> owns it and must close it.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILink
+internal interface ILink
 {
     /// <summary>The local peer's id.</summary>
     PeerId Local { get; }

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Receives a link's frames. Calls are sequential, in order and on the link's thread; an implementation must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILinkReceiver
+internal interface ILinkReceiver
 {
     /// <summary>A frame arrived. The receiver owns it from now on and releases it once it is done with it.</summary>
     void OnFrame(InboundFrame frame);
@@ -13,8 +12,7 @@ public interface ILinkReceiver
 }
 
 /// <summary>Implemented by links, to be notified when a received frame is released.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFrameOwner
+internal interface IFrameOwner
 {
     /// <summary>Called once per frame, from any thread.</summary>
     void OnReleased(InboundFrame frame);
@@ -25,8 +23,7 @@ public interface IFrameOwner
 /// drops the frame must release it.
 /// </summary>
 /// <remarks>The payload stays valid and unchanged after release, so slices of it may be kept; release is about flow, not memory.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InboundFrame
+internal sealed class InboundFrame
 {
     private IFrameOwner? _owner;
 

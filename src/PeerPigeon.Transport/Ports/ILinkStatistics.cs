@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Cumulative frame counters that some links provide. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILinkStatistics
+internal interface ILinkStatistics
 {
     /// <summary>Frames received.</summary>
     long FramesIn { get; }

@@ -12,8 +12,7 @@ namespace PeerPigeon.Transport;
 /// <param name="RequireProof">The remote is known to hold the key behind its id (it announced signatures): without a proof it is refused.</param>
 /// <param name="Component">The <c>component</c> field of the offer or answer: the smallest peer id in our connected component; null omits it.</param>
 /// <param name="Need">The <c>need</c> field of an offer: why a peer at its link limit should still accept; null omits it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkHandshake(
+internal sealed record LinkHandshake(
     PeerId Local,
     PeerId Remote,
     NetworkName Network,
@@ -30,8 +29,7 @@ public sealed record LinkHandshake(
 }
 
 /// <summary>Creates links of one kind. Shared by all meshes of a process; thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILinkTransport : IAsyncDisposable
+internal interface ILinkTransport : IAsyncDisposable
 {
     /// <summary>The kind of its links, as in <see cref="ILink.Kind"/>.</summary>
     string Kind { get; }
@@ -49,8 +47,7 @@ public interface ILinkTransport : IAsyncDisposable
 }
 
 /// <summary>One handshake, on either side. It always ends: the link opens, or the handshake fails or times out.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILinkAttempt : IDisposable
+internal interface ILinkAttempt : IDisposable
 {
     /// <summary>
     /// Passes in a signal from the remote peer for this handshake: <see cref="SignalKind.Answer"/> or <see cref="SignalKind.IceCandidate"/>.
@@ -65,8 +62,7 @@ public interface ILinkAttempt : IDisposable
 /// Receives the events of a link attempt. Calls are sequential, on any thread, and never from within <see cref="ILinkTransport.Offer"/>,
 /// <see cref="ILinkTransport.Answer"/>, <see cref="ILinkAttempt.OnSignal"/> or Dispose; an implementation must not block.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILinkAttemptObserver
+internal interface ILinkAttemptObserver
 {
     /// <summary>Send this to the remote through the hub, in the handshake's network.</summary>
     void OnEmit(SignalKind kind, RawJson data);

@@ -4,7 +4,6 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The private key behind a peer's id. Safe for use from any thread; the holder keeps it, links only borrow it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerKey
 {
     /// <summary>The id that this key proves.</summary>
@@ -30,8 +29,7 @@ public interface IPeerKey
 }
 
 /// <summary>Verifies signatures made by an <see cref="IPeerKey"/>. Thread-safe; never throws on untrusted input.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISignatureVerifier
+internal interface ISignatureVerifier
 {
     /// <summary>Whether <paramref name="signature"/> (r, then s) over <paramref name="data"/> was made with the key.</summary>
     /// <param name="publicKey">SubjectPublicKeyInfo, base64url without padding; anything else is false.</param>

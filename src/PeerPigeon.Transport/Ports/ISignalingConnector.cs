@@ -4,8 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Opens client connections to hubs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISignalingConnector
+internal interface ISignalingConnector
 {
     /// <summary>Opens one connection; the caller owns it and closes it.</summary>
     /// <param name="hub">ws, wss, http or https; path and query are kept.</param>
@@ -22,8 +21,7 @@ public interface ISignalingConnector
 }
 
 /// <summary>One open connection to a hub. Members may be called from any thread; the receiver is never called from within one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISignalingConnection
+internal interface ISignalingConnection
 {
     /// <summary>Bytes accepted and not yet handed to the network.</summary>
     long PendingBytes { get; }
@@ -41,8 +39,7 @@ public interface ISignalingConnection
 }
 
 /// <summary>Receives a hub's messages. Calls are sequential and in order; an implementation must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISignalingReceiver
+internal interface ISignalingReceiver
 {
     /// <summary>A message arrived, text or binary: a hub may send JSON either way.</summary>
     /// <param name="utf8">The unvalidated bytes, which remain valid after the call.</param>
@@ -56,8 +53,7 @@ public interface ISignalingReceiver
 }
 
 /// <summary>A hub could not be reached, or refused the connection. The message names the hub, the cause and the bound.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SignalingException : Exception
+internal sealed class SignalingException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public SignalingException()

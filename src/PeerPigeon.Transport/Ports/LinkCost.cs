@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>The size that a frame counts toward a link's limits, in bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinkCost
+internal static class LinkCost
 {
     /// <summary>Added to every payload, so that a flood of tiny frames is bounded by its real memory use.</summary>
     public const int PerFrame = 64;

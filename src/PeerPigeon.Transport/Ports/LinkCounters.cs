@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Counters for the links of one kind in this process. Thread-safe; cumulative unless described as a current value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class LinkCounters
+internal abstract class LinkCounters
 {
     private long _opened;
     private long _closed;

@@ -3,8 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Makes and checks the signatures of records. Each costs a curve operation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordSignatures
+internal static class RecordSignatures
 {
     /// <summary>The record with this key's signature.</summary>
     public static DhtRecord Sign(this IPeerKey key, DhtRecord record)

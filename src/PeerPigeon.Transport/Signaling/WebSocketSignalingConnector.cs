@@ -6,8 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Timeouts and limits of hub connections.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebSocketSignalingOptions
+internal sealed record WebSocketSignalingOptions
 {
     /// <summary>How long connecting may take. Default 10 s, as 1.1.3's client.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
@@ -51,8 +50,7 @@ public sealed record WebSocketSignalingOptions
 /// <summary>
 /// Reaches hubs over WebSockets (docs/internals/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
+internal sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
 {
     private const long RelaySendLimit = 2 << 20;
 

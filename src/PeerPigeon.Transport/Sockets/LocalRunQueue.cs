@@ -14,8 +14,7 @@ namespace PeerPigeon.Transport;
 /// </para>
 /// <para>A work item must not wait for another one, because both may run on the same thread.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LocalRunQueue
+internal sealed class LocalRunQueue
 {
     [ThreadStatic]
     private static TimeSlice? _slice;

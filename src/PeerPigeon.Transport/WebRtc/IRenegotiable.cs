@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>A link whose remote may change the session while it is open: a browser that starts or stops media.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRenegotiable
+internal interface IRenegotiable
 {
     /// <summary>Takes another offer; media is declined, the channel stays as it is.</summary>
     /// <param name="sdp">The remote's new description.</param>

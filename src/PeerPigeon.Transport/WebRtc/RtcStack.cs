@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Transport;
 
 /// <summary>The built-in WebRTC stack, with one UDP socket per local peer.</summary>
-public sealed class RtcStack : IRtcStack
+internal sealed class RtcStack : IRtcStack
 {
     private readonly Dictionary<PeerId, PeerEndpoints> _peers = [];
     private readonly PeerId?[] _portOwners = new PeerId?[FixedPorts];

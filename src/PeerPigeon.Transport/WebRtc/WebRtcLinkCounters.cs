@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Counters of this process's WebRTC links. Thread-safe; cumulative unless described as a current value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WebRtcLinkCounters : LinkCounters
+internal sealed class WebRtcLinkCounters : LinkCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<WebRtcRefusal>().Length];
 

@@ -3,8 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Timeouts and limits of WebRTC links. Sockets, ICE servers and windows are configured on the stack.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebRtcLinkOptions
+internal sealed record WebRtcLinkOptions
 {
     /// <summary>How long an attempt may take, offer to open channel. Default 10 s, after which a legacy peer gives up too.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);

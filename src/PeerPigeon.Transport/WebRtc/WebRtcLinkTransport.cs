@@ -10,8 +10,7 @@ namespace PeerPigeon.Transport;
 /// the fingerprint of its DTLS certificate
 /// (<see cref="DescriptionProof"/>). A legacy peer signs nothing and its link is unproven.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WebRtcLinkTransport : ILinkTransport, IDatagramTransport
+internal sealed class WebRtcLinkTransport : ILinkTransport, IDatagramTransport
 {
     /// <summary>The <see cref="Kind"/> of these links.</summary>
     public const string KindName = "webrtc";

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Why a WebRTC handshake failed, or why a part of it was ignored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WebRtcRefusal
+internal enum WebRtcRefusal
 {
     /// <summary>The offer or answer is malformed, or the stack cannot use its SDP.</summary>
     BadDescription,

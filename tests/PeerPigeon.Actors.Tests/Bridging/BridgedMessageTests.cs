@@ -43,7 +43,7 @@ public sealed class BridgedMessageTests : IDisposable
     [InlineData("", DropReason.BridgedNotGranted)]
     [InlineData("bridge.accept = off", DropReason.BridgedOff)]
     [InlineData("bridge.secrets { team = \"another secret altogether\" }", DropReason.BridgedNotGranted)]
-    public void Refused_bridged_message_is_counted_and_still_forwarded(string settings, DropReason reason)
+    internal void Refused_bridged_message_is_counted_and_still_forwarded(string settings, DropReason reason)
     {
         (MeshBench bench, FakeLink link, FakeLink other) = Start(settings);
 

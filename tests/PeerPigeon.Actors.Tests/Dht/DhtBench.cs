@@ -9,7 +9,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A fixture for the DHT actor of one network, with a fake router and fake membership.</summary>
-public sealed class DhtBench : IDisposable
+internal sealed class DhtBench : IDisposable
 {
     private int _read;
 
@@ -114,7 +114,7 @@ public sealed class DhtBench : IDisposable
 
     public void LinkMember(PeerId peer) => Links.OpenNative(peer, ActorRefs.Nobody, Capabilities.Dht);
 
-    internal FakeLinks Links => field ??= new(table => Actors.Tell(Dht, table));
+    public FakeLinks Links => field ??= new(table => Actors.Tell(Dht, table));
 
     /// <summary>The queries sent to legacy neighbours: key and request id.</summary>
     public IReadOnlyList<(string Key, string Request)> Queries() =>

@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A fake hub that the test controls.</summary>
-public sealed class FakeHub : ISignalingConnector
+internal sealed class FakeHub : ISignalingConnector
 {
     public static Uri Address { get; } = new("ws://hub.test/");
 
@@ -35,7 +35,7 @@ public sealed class FakeHub : ISignalingConnector
 }
 
 /// <summary>One connection to a <see cref="FakeHub"/>.</summary>
-public sealed class FakeHubConnection : ISignalingConnection
+internal sealed class FakeHubConnection : ISignalingConnection
 {
     private ISignalingReceiver? _receiver;
 

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A fake link transport whose handshakes the test completes or fails.</summary>
-public sealed class FakeTransport : ILinkTransport
+internal sealed class FakeTransport : ILinkTransport
 {
     public List<FakeAttempt> Attempts { get; } = [];
 
@@ -37,7 +37,7 @@ public sealed class FakeTransport : ILinkTransport
     }
 }
 
-public sealed class FakeAttempt(LinkHandshake handshake, ILinkAttemptObserver observer, bool isOffer) : ILinkAttempt
+internal sealed class FakeAttempt(LinkHandshake handshake, ILinkAttemptObserver observer, bool isOffer) : ILinkAttempt
 {
     public LinkHandshake Handshake => handshake;
 
@@ -62,7 +62,7 @@ public sealed class FakeAttempt(LinkHandshake handshake, ILinkAttemptObserver ob
 }
 
 /// <summary>A fake link end that records sent frames and lets the test inject received ones.</summary>
-public sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IFrameOwner
+internal sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IFrameOwner
 {
     private ILinkReceiver? _receiver;
 

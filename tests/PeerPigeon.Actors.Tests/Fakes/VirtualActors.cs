@@ -11,7 +11,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A deterministic actor system with the dependencies of one mesh: fakes instead of sockets, and a real key.</summary>
-public sealed class VirtualActors : IDisposable
+internal sealed class VirtualActors : IDisposable
 {
     private readonly ActorSystem _system;
     private readonly EcdsaPeerKey _key = CreateGreatest();
@@ -177,7 +177,7 @@ public sealed class VirtualActors : IDisposable
 }
 
 /// <summary>Records the messages that an actor receives.</summary>
-public sealed class Probe
+internal sealed class Probe
 {
     public IActorRef Ref { get; set; } = ActorRefs.Nobody;
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests.Fallback;
 /// <summary>A fixture with one mesh of network "team", a fake hub and fake links, and helpers to make it fall back and return.</summary>
 public abstract class FallbackBench : IDisposable
 {
-    protected MeshBench Bench { get; } = new();
+    private protected MeshBench Bench { get; } = new();
 
     public void Dispose()
     {
@@ -14,7 +14,7 @@ public abstract class FallbackBench : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected FakeLink FallBack(bool connect = true)
+    private protected FakeLink FallBack(bool connect = true)
     {
         if (connect)
             ConnectToOurHub();
@@ -23,7 +23,7 @@ public abstract class FallbackBench : IDisposable
         return LinkIn("global", Peer(1));
     }
 
-    protected FakeLink ComeHome()
+    private protected FakeLink ComeHome()
     {
         Count(active: [Peer(7)], away: [Bench.Actors.Self]);
         Advance(5.5);
@@ -45,7 +45,7 @@ public abstract class FallbackBench : IDisposable
             SignalMessage.Create(SignalKind.NetworkCounts, counts.ToJson(), fromSystem: true, network: Team))));
     }
 
-    protected FakeLink LinkIn(string network, PeerId peer)
+    private protected FakeLink LinkIn(string network, PeerId peer)
     {
         Bench.OfferBy(peer, network);
         FakeLink link = Bench.Actors.Links.Last.Open();

@@ -26,7 +26,7 @@ internal sealed record Component(Layer Layer, string? Feature = null)
         ],
         [new(Layer.Features, "Documents")] = ["Compatibility/Legacy/LegacyDocument", "Migrations/Compatibility"],
         [new(Layer.Features, "Durable")] = ["Migrations/"],
-        [new(Layer.Features, "Files")] = ["Api/MeshStream", "Compatibility/Legacy/LegacyStreamSender"],
+        [new(Layer.Features, "Files")] = ["Compatibility/Legacy/LegacyStreamSender"],
         [new(Layer.Features, "Messaging")] = ["Api/Messaging/TopicMessage"],
         [new(Layer.Composition)] =
         [

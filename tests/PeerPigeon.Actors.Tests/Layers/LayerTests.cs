@@ -1,28 +1,16 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Enforces the layers of <c>PeerPigeon.Actors</c> (docs/architecture.md).</summary>
 public sealed class LayerTests
 {
-    private static readonly string[] ForcedByReleasedSignatures =
-    [
-        // MeshOptions.Validate applies the checks of the host, and the settings are parsed from MeshOptions.
-        "Api/MeshOptions.cs uses EffectiveMeshOptions of a higher layer",
-        "Api/MeshOptions.cs uses ManagedSetup of a higher layer",
-
-        // Public messages of the overlay carry a MeshStream, which also reads file transfers.
-        "Compatibility/Legacy/IncomingStreams.cs uses MeshStream of a higher layer",
-        "Internal/Overlay/Links/RemotePeerActor.Messages.cs uses MeshStream of a higher layer",
-        "Internal/Overlay/Networks/NetworkProtocol.cs uses MeshStream of a higher layer",
-    ];
-
     [Fact]
     public void No_reference_points_up_and_the_features_form_no_cycle()
     {
         string[] violations = ViolationsIn(ActorsSources.Read());
 
-        string[] unexpected = [.. violations.Except(ForcedByReleasedSignatures, StringComparer.Ordinal)];
-        Assert.True(unexpected.Length == 0, string.Join('\n', unexpected));
-        Assert.Equal(ForcedByReleasedSignatures, violations);
+        Assert.True(violations.Length == 0, string.Join('\n', violations));
     }
 
     [Fact]

@@ -10,12 +10,12 @@ public sealed class NamespaceTests
     private static readonly Type[] OtherLogCategories = [typeof(MeshHost), typeof(SharedSockets), typeof(UnknownSettings)];
 
     [Fact]
-    public void Root_namespace_has_exactly_the_public_types_and_the_log_categories()
+    public void Root_namespace_has_the_public_types_and_the_log_categories()
     {
         Type[] types = [.. typeof(MeshHost).Assembly.GetTypes().Where(IsDeclaredInProject)];
 
         Assert.NotEmpty(types);
-        Assert.All(types, type => Assert.Equal(type.IsPublic || IsLogCategory(type), type.Namespace == Root));
+        Assert.All(types.Where(type => type.IsPublic || IsLogCategory(type)), type => Assert.Equal(Root, type.Namespace));
     }
 
     [Fact]

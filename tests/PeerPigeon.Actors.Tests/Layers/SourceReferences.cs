@@ -37,7 +37,7 @@ internal static class SourceReferences
         }
     }
 
-    // Released messages must stay nested in their class, whatever their layer. Such a class is partial, and its messages are checked instead.
+    // The parts of such a class can be in different layers, so its messages are checked instead.
     private static bool IsMessageContainer(INamedTypeSymbol type) =>
         type is { IsStatic: true, Locations.Length: > 1 } && type.Name.EndsWith("Protocol", StringComparison.Ordinal);
 

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>
 /// A fixture for the members actor of one network, with probes for router, network and mesh. Remote members sign with their own keys.
 /// </summary>
-public sealed class MembersBench : IDisposable
+internal sealed class MembersBench : IDisposable
 {
     private readonly List<EcdsaPeerKey> _keys = [];
     private int _frames;
@@ -34,7 +34,7 @@ public sealed class MembersBench : IDisposable
 
     public IReadOnlyList<MemberNotice> SentNotices => [.. Router.All<NetworkRouterProtocol.Flood>().Select(flood => Read(flood.Content))];
 
-    internal FakeLinks Links => field ??= new(Tell);
+    public FakeLinks Links => field ??= new(Tell);
 
     public EcdsaPeerKey Key()
     {

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>One mesh behind its public API, with a fake hub and fake links.</summary>
-public sealed class MeshBench : IDisposable
+internal sealed class MeshBench : IDisposable
 {
     public MeshBench(string settings = "")
     {

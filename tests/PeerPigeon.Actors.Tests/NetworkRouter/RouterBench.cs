@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A fixture for one router with fake links. It records sent frames, deliveries and messages to the network actor.</summary>
-public sealed class RouterBench : IDisposable, IFrameOwner
+internal sealed class RouterBench : IDisposable, IFrameOwner
 {
     private readonly Dictionary<PeerId, Probe> _links = [];
     private readonly NetworkMemory _memory;

@@ -15,7 +15,7 @@ public sealed class ScoringTests : IDisposable
     [Theory]
     [InlineData("no frame", Misbehaviour.Malformed, 11)]
     [InlineData(null, Misbehaviour.WrongNetwork, 6)]
-    public void Neighbour_that_misbehaves_too_often_is_disconnected_and_temporarily_banned(string? text, Misbehaviour kind, int times)
+    internal void Neighbour_that_misbehaves_too_often_is_disconnected_and_temporarily_banned(string? text, Misbehaviour kind, int times)
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));

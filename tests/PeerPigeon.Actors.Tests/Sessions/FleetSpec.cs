@@ -26,11 +26,11 @@ public abstract class FleetSpec : MessagingSpec
     protected long Forwarded =>
         new[] { RoutingEvent.NeighbourUsed, RoutingEvent.VerifiedUsed, RoutingEvent.HintUsed, RoutingEvent.RouteMissed }.Sum(Total);
 
-    protected long Total(RoutingEvent what) => Total(counters => counters.Routing.Of(what));
+    private protected long Total(RoutingEvent what) => Total(counters => counters.Routing.Of(what));
 
     protected static int LinksOf(TestPeer peer) => peer.Mesh.GetOnDemandLinks().Count;
 
-    protected static MeshCounters CountersOf(TestPeer peer) => (MeshCounters)typeof(MeshView)
+    private protected static MeshCounters CountersOf(TestPeer peer) => (MeshCounters)typeof(MeshView)
         .GetField("_counters", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(((PeerPigeonMesh)peer.Mesh).View)!;
 
     private long Total(Func<MeshCounters, long> count) => World.Peers.Sum(peer => count(CountersOf(peer)));

@@ -11,7 +11,7 @@ public class BridgeAdmissionTests
 
     private static readonly NetworkName A = NetworkName.Parse("a"), B = NetworkName.Parse("b");
 
-    private static readonly BridgeGrant Grant = new(B, A, B, Peer(1), Peer(2), At(60));
+    private static readonly BridgeGrant Grant = new(B, A, B, Peer(1), Peer(2), DateOf(At(60)));
 
     [Theory]
     [InlineData(BridgeAccept.Off, true, true, BridgeAdmittance.Off)]
@@ -19,7 +19,7 @@ public class BridgeAdmissionTests
     [InlineData(BridgeAccept.Granted, false, true, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Granted, true, false, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Any, false, false, BridgeAdmittance.Admitted)]
-    public void Admission_depends_on_the_setting_the_signature_and_the_secret(
+    internal void Admission_depends_on_the_setting_the_signature_and_the_secret(
         BridgeAccept accept, bool verified, bool knowsSecret, BridgeAdmittance expected) =>
         Assert.Equal(expected, Admission(accept, knowsSecret ? Secret : null).Judge(Frame(), verified, Start, out _));
 

@@ -68,7 +68,7 @@ public class BridgePolicyTests
     [InlineData(2, 2, BridgeVerdict.TooFar)]
     [InlineData(8, 7, BridgeVerdict.Relay)]
     [InlineData(8, 8, BridgeVerdict.TooFar)]
-    public void Message_is_dropped_at_the_hop_limit(int hops, int passed, BridgeVerdict expected)
+    internal void Message_is_dropped_at_the_hop_limit(int hops, int passed, BridgeVerdict expected)
     {
         BridgeTrail trail = new(Frame(1), Peer(9), C, Proven: false, [.. Enumerable.Range(20, passed).Select(Peer)], "");
 
@@ -132,10 +132,10 @@ public class BridgePolicyTests
         var secrets = ImmutableSortedDictionary<NetworkName, string>.Empty.Add(A, Secret);
         BridgeGrant[] useless = [Given(B) with { Writer = Peer(8) }, Given(B) with { Reader = Peer(8) }, Given(A)];
 
-        Assert.Equal([B], new BridgeGrants(secrets, [.. useless], TimeSpan.FromHours(1)).Missing(Rules.Routes[0], Start).AsEnumerable());
+        Assert.Equal([B], new BridgeGrants(secrets, [.. useless], TimeSpan.FromHours(1)).Missing(Rules.Routes[0], Date).AsEnumerable());
         Assert.Equal([A], new BridgeGrants(
             ImmutableSortedDictionary<NetworkName, string>.Empty.Add(B, Secret), [Given(A) with { Reader = Peer(8) }],
-            TimeSpan.FromHours(1)).Missing(Rules.Routes[0], Start).AsEnumerable());
+            TimeSpan.FromHours(1)).Missing(Rules.Routes[0], Date).AsEnumerable());
     }
 
     [Fact]
@@ -144,11 +144,11 @@ public class BridgePolicyTests
         BridgePolicy policy = Policy();
         for (var hour = 0; hour < 100; hour++)
         {
-            DateTimeOffset now = Start.AddHours(hour);
+            MonotonicTime now = Start + TimeSpan.FromHours(hour);
             policy.Decide(Said(hour, network: A), now, out (BridgeEnd To, BridgeTrail Trail) relay);
 
             Assert.True(BridgeGrant.TryParse(relay.Trail.Grant, out BridgeGrant? grant));
-            Assert.InRange(grant.Expires - now, TimeSpan.FromHours(11), TimeSpan.FromHours(24));
+            Assert.InRange(grant.Expires - DateOf(now), TimeSpan.FromHours(11), TimeSpan.FromHours(24));
         }
     }
 
@@ -159,7 +159,7 @@ public class BridgePolicyTests
         return new(rules, grants ?? new(secrets, [], TimeSpan.FromHours(24)), Start);
     }
 
-    private static BridgeGrant Given(NetworkName by) => new BridgeGrant(by, A, B, Peer(1), Peer(2), At(60)).Sign(Secret);
+    private static BridgeGrant Given(NetworkName by) => new BridgeGrant(by, A, B, Peer(1), Peer(2), DateOf(At(60))).Sign(Secret);
 
     private static BridgeHeard Said(int frame, NetworkName network) =>
         new(network, Frame(frame), Subtypes.Chat, Peer(9), IsAddressed: false, IsVerified: true, Trail: null);

@@ -5,7 +5,7 @@ namespace PeerPigeon.Core.Tests.Dht;
 public class MemoryRecordStoreTests
 {
     private static readonly NetworkName Work = NetworkName.Parse("work");
-    private static readonly DateTimeOffset Now = Given.Start;
+    private static readonly DateTimeOffset Now = Given.Date;
 
     [Fact]
     public void A_full_store_refuses_a_new_key_and_keeps_what_it_has()
@@ -58,6 +58,6 @@ public class MemoryRecordStoreTests
 
     private static ProvenRecord Record(string label, double at = 0, long lifetime = DhtRecord.LifetimeMs, int size = 1) => new(
         DhtRecord.Create(
-            DhtKey.Plain(Work, label), RawJson.FromString(new('x', size)), Given.Peer(1), Given.At(at).ToUnixTimeMilliseconds(), lifetime: lifetime),
+            DhtKey.Plain(Work, label), RawJson.FromString(new('x', size)), Given.Peer(1), Given.Date.AddSeconds(at).ToUnixTimeMilliseconds(), lifetime: lifetime),
         RecordProof.Unsigned);
 }

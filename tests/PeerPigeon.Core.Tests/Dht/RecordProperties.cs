@@ -9,7 +9,7 @@ public class RecordProperties
     private static readonly DhtKey[] Keys =
         [DhtKey.Plain(Work, "doc"), DhtKey.Owned(Work, Given.Peer(1), "doc"), DhtKey.Owned(Work, Given.Peer(1), "doc", frozen: true)];
 
-    private static readonly DateTimeOffset Now = Given.At(100);
+    private static readonly DateTimeOffset Now = Given.Date.AddSeconds(100);
 
     [Fact]
     public void The_order_of_arrival_does_not_matter() => Given.ForSeeds(400, seed =>
@@ -52,7 +52,7 @@ public class RecordProperties
     public void Store_counters_stay_correct_under_random_operations() => Given.ForSeeds(100, seed =>
     {
         var random = new Random(seed);
-        DateTimeOffset now = Given.At(100);
+        DateTimeOffset now = Given.Date.AddSeconds(100);
         var store = new MemoryRecordStore(new(Work), new(MaxRecords: 20, MaxBytes: 16_000));
         var model = new Dictionary<string, ProvenRecord>();
         for (var step = 0; step < 60; step++)
@@ -116,7 +116,7 @@ public class RecordProperties
     private static ProvenRecord Any(Random random, DhtKey key, long lifetime = DhtRecord.LifetimeMs)
     {
         PeerId publisher = Given.Peer(random.Next(1, 3));
-        long timestamp = Given.At(random.Next(90, 94)).ToUnixTimeMilliseconds();
+        long timestamp = Given.Date.AddSeconds(random.Next(90, 94)).ToUnixTimeMilliseconds();
         int version = random.Next(1, 3);
         DhtRecord record = random.Next(5) == 0
             ? DhtRecord.Tombstone(key, publisher, timestamp, version)

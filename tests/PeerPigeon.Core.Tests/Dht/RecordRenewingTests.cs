@@ -65,13 +65,13 @@ public class RecordRenewingTests
     {
         var store = new MemoryRecordStore(Rules, new());
         foreach (ProvenRecord record in records)
-            store.Put(record, Given.Start);
-        return store.Get(Shared, Given.Start)!;
+            store.Put(record, Given.Date);
+        return store.Get(Shared, Given.Date)!;
     }
 
-    private static RecordVerdict Judge(ProvenRecord incoming, ProvenRecord held) => Rules.Judge(incoming, held, Given.Start);
+    private static RecordVerdict Judge(ProvenRecord incoming, ProvenRecord held) => Rules.Judge(incoming, held, Given.Date);
 
-    private static long Ms(double seconds) => Given.At(seconds).ToUnixTimeMilliseconds();
+    private static long Ms(double seconds) => Given.Date.AddSeconds(seconds).ToUnixTimeMilliseconds();
 
     private static ProvenRecord Signed(DhtRecord record) => new(record, new(ProofLevel.Verified, record.Publisher));
 }

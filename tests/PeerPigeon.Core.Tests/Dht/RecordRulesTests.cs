@@ -10,7 +10,7 @@ public class RecordRulesTests
     private static readonly DhtKey Shared = DhtKey.Plain(Work, "doc");
     private static readonly DhtKey Alices = DhtKey.Owned(Work, Alice, "doc");
     private static readonly DhtKey Law = DhtKey.Owned(Work, Alice, "law", frozen: true);
-    private static readonly DateTimeOffset Now = Given.Start;
+    private static readonly DateTimeOffset Now = Given.Date;
 
     [Fact]
     public void Last_writer_wins_on_a_shared_key_and_the_greater_id_breaks_ties()
@@ -110,7 +110,7 @@ public class RecordRulesTests
 
     private static RecordVerdict Judge(ProvenRecord incoming, ProvenRecord? held) => Rules.Judge(incoming, held, Now);
 
-    private static long Ms(double seconds) => Given.At(seconds).ToUnixTimeMilliseconds();
+    private static long Ms(double seconds) => Given.Date.AddSeconds(seconds).ToUnixTimeMilliseconds();
 
     private static ProvenRecord Unsigned(
         DhtKey key, string value, PeerId publisher, double seconds, long version = 1, long lifetime = DhtRecord.LifetimeMs) =>

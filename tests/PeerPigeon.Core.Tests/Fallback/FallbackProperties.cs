@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core.Tests.Fallback;
 
 /// <summary>Invariants of the fallback policy for any input, checked with a thousand random scenarios per seed.</summary>
@@ -81,15 +83,15 @@ public sealed class FallbackProperties
         var random = new SeededRandom(seed);
         FallbackState state = FallbackState.Start(FallbackScenario.Start);
         FallbackHealth health = FallbackScenario.Alone;
-        DateTimeOffset now = FallbackScenario.Start;
+        MonotonicTime now = FallbackScenario.Start;
         for (var i = 0; i < Steps; i++)
         {
             health = Any(random, health);
-            (state, _, DateTimeOffset? deadline) = FallbackPolicy.Evaluate(state, health, Quick, random, now);
+            (state, _, MonotonicTime? deadline) = FallbackPolicy.Evaluate(state, health, Quick, random, now);
             Assert.Equal(deadline, FallbackPolicy.NextCheck(state, health, Quick));
             Assert.True(deadline is null || deadline > now, "a deadline that has passed makes its caller spin");
 
-            DateTimeOffset before = deadline is { } at ? at - TimeSpan.FromTicks(1) : now + TimeSpan.FromDays(1);
+            MonotonicTime before = deadline is { } at ? at - TimeSpan.FromTicks(1) : now + TimeSpan.FromDays(1);
             // One transition may have made the next one due, which needs a separate evaluation.
             if (PendingMove.Of(state, health, Quick) is not { } next || next.Due > now)
             {

@@ -1,25 +1,26 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests.Fallback;
 
 /// <summary>Runs one peer's fallback policy over time and records its effects. Time advances in steps, like the supervisor's timer.</summary>
 internal sealed class FallbackScenario(FallbackRules? rules = null, Random? random = null)
 {
-    public static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly MonotonicTime Start = MonotonicTime.Start;
 
     private readonly Random _random = random ?? new Median();
-    private DateTimeOffset? _deadline;
+    private MonotonicTime? _deadline;
 
     public FallbackRules Rules { get; } = rules ?? new();
 
     public FallbackState State { get; private set; } = FallbackState.Start(Start);
 
-    public DateTimeOffset Now { get; private set; } = Start;
+    public MonotonicTime Now { get; private set; } = Start;
 
     public FallbackHealth Health { get; set; } = new(
         IsKnown: true, HomePeers: 1, ReturnPeers: 1, MayFallBack: true, HasHomeLink: true, HasGlobalLink: false);
 
-    public List<(DateTimeOffset At, FallbackEffect Effect)> Effects { get; } = [];
+    public List<(MonotonicTime At, FallbackEffect Effect)> Effects { get; } = [];
 
     public IReadOnlyList<string> Names => [.. Effects.Select(entry => entry.Effect.GetType().Name)];
 
@@ -35,7 +36,7 @@ internal sealed class FallbackScenario(FallbackRules? rules = null, Random? rand
     /// <summary>Advances time, and evaluates the policy at each deadline that it requests.</summary>
     public FallbackScenario Wait(double seconds)
     {
-        DateTimeOffset end = Now + TimeSpan.FromSeconds(seconds);
+        MonotonicTime end = Now + TimeSpan.FromSeconds(seconds);
         while (_deadline <= end)
         {
             Now = _deadline.Value;

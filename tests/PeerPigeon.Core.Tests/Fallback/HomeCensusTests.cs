@@ -9,11 +9,11 @@ public sealed class HomeCensusTests
     private static readonly PeerId Old = Given.Peer(99);
     private static readonly PeerId B = Given.Peer(1);
     private static readonly PeerId C = Given.Peer(2);
-    private static readonly DateTimeOffset Start = FallbackScenario.Start;
+    private static readonly MonotonicTime Start = FallbackScenario.Start;
 
     private readonly HomeCensus _census = new(Self, ImmutableSortedSet.Create(Old), new());
 
-    private DateTimeOffset _now = Start;
+    private MonotonicTime _now = Start;
 
     [Fact]
     public void Home_is_unknown_before_the_hub_is_reached() => Assert.False(Count().IsKnown);
@@ -106,7 +106,7 @@ public sealed class HomeCensusTests
             After(20);
             Assert.Equal(0, Count().Return);
             _census.Moved(inHome: false, _now);
-            DateTimeOffset left = _now;
+            MonotonicTime left = _now;
             while (Count().Return == 0)
                 After(1);
             pauses.Add((_now - left).TotalSeconds);
@@ -336,21 +336,21 @@ public sealed class HomeCensusTests
         for (var i = 0; i < 300; i++)
         {
             Happen(random);
-            HomeCensus.Numbers numbers = _census.Count(_now, out DateTimeOffset? nextChange);
+            HomeCensus.Numbers numbers = _census.Count(_now, out MonotonicTime? nextChange);
             Assert.True(nextChange is null || nextChange > _now, "a deadline that has passed makes its caller spin");
 
             // Evaluates the census at each of its deadlines, as its caller does.
-            DateTimeOffset end = _now + TimeSpan.FromSeconds(random.NextDouble() * 40);
+            MonotonicTime end = _now + TimeSpan.FromSeconds(random.NextDouble() * 40);
             while (nextChange <= end)
             {
                 _now = nextChange.Value - TimeSpan.FromTicks(1);
-                Assert.Equal((numbers, nextChange), (_census.Count(_now, out DateTimeOffset? same), same));
+                Assert.Equal((numbers, nextChange), (_census.Count(_now, out MonotonicTime? same), same));
                 _now = nextChange.Value;
                 numbers = _census.Count(_now, out nextChange);
             }
 
             _now = end;
-            Assert.Equal((numbers, nextChange), (_census.Count(_now, out DateTimeOffset? still), still));
+            Assert.Equal((numbers, nextChange), (_census.Count(_now, out MonotonicTime? still), still));
         }
     }
 

@@ -230,8 +230,8 @@ public sealed class LearnedRoutesTests
         const int capacity = 5;
         var random = new SeededRandom((ulong)seed);
         LearnedRoutes routes = New(capacity);
-        List<(int Origin, int Neighbour, DateTimeOffset At)> model = [];
-        DateTimeOffset now = Given.Start;
+        List<(int Origin, int Neighbour, MonotonicTime At)> model = [];
+        MonotonicTime now = Given.Start;
         for (var i = 0; i < 100; i++)
         {
             now += TimeSpan.FromSeconds(random.Next(4));

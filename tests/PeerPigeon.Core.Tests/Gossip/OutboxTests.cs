@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core.Tests;
 
 public sealed class OutboxTests
@@ -54,7 +56,7 @@ public sealed class OutboxTests
         before.TryAdd(1, Given.Start);
         before.TryAdd(2, Given.At(1));
         before.TryAdd(3, Given.At(2));
-        (int item, DateTimeOffset until) = Assert.Single(before.TakeWhere(waiting => waiting == 2));
+        (int item, MonotonicTime until) = Assert.Single(before.TakeWhere(waiting => waiting == 2));
         Assert.Equal((2, Given.At(61)), (item, until));
 
         var after = new Outbox<int>(5, Age);

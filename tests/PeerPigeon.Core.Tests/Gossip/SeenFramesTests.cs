@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core.Tests;
 
 [Trait("Tier", "Commit")]
@@ -56,13 +58,13 @@ public sealed class SeenFramesTests
         const int capacity = 8;
         var random = new SeededRandom((ulong)seed);
         var seen = new SeenFrames(capacity, Window, Given.Start);
-        Dictionary<int, DateTimeOffset> model = [];
-        DateTimeOffset now = Given.Start;
+        Dictionary<int, MonotonicTime> model = [];
+        MonotonicTime now = Given.Start;
         for (var i = 0; i < 200; i++)
         {
             now += TimeSpan.FromSeconds(random.NextDouble() * 3);
             int frame = random.Next(30);
-            bool isKnown = model.TryGetValue(frame, out DateTimeOffset added) && now - added < Window;
+            bool isKnown = model.TryGetValue(frame, out MonotonicTime added) && now - added < Window;
             bool isNew = seen.Add(Given.Frame(frame), now);
             if (isNew)
                 model[frame] = now;

@@ -63,13 +63,13 @@ public sealed class EstimateTests
         MemberRules rules = new MemberRules().Frequent;
         var plan = new AnnouncePlan(rules, new SeededRandom(1));
         plan.Start(Given.At(0));
-        Assert.InRange(plan.Due!.Value, Given.At(0), Given.At(0.5));
+        Assert.InRange((plan.Due!.Value - Given.Start).TotalSeconds, 0, 0.5);
         plan.Announce(members, Given.At(0));
-        Assert.InRange(plan.Due.Value, Given.At(5), Given.At(15));
+        Assert.InRange((plan.Due.Value - Given.Start).TotalSeconds, 5, 15);
 
         TimeSpan lease = plan.Announce(members, Given.At(10));
 
-        Assert.InRange(plan.Due.Value, Given.At(10 + (seconds * 0.8)), Given.At(10 + (seconds * 1.2)));
+        Assert.InRange((plan.Due.Value - Given.Start).TotalSeconds, 10 + (seconds * 0.8), 10 + (seconds * 1.2));
         Assert.Equal(TimeSpan.FromSeconds((seconds * 3.6) + 30), lease);
     }
 
@@ -92,16 +92,16 @@ public sealed class EstimateTests
     {
         AnnouncePlan plan = Speaking();
         plan.Announce(10, Given.At(60));
-        DateTimeOffset? due = plan.Due;
+        MonotonicTime? due = plan.Due;
 
         plan.HeardStranger(10, Given.At(62));
         Assert.Equal(due, plan.Due);
         plan.HeardStranger(10, Given.At(62));
-        Assert.InRange(plan.Due!.Value, Given.At(62), Given.At(64));
+        Assert.InRange((plan.Due!.Value - Given.Start).TotalSeconds, 62, 64);
         plan.Announce(10, plan.Due.Value);
         for (var i = 0; i < 100; i++)
             plan.HeardStranger(10, Given.At(65));
-        Assert.InRange(plan.Due.Value, Given.At(92), Given.At(94));
+        Assert.InRange((plan.Due.Value - Given.Start).TotalSeconds, 92, 94);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class EstimateTests
     {
         AnnouncePlan plan = Speaking();
         plan.Announce(1000, Given.At(60));
-        DateTimeOffset due = plan.Due!.Value;
+        MonotonicTime due = plan.Due!.Value;
 
         for (var i = 0; i < 61; i++)
             plan.HeardStranger(1000, Given.At(62));
@@ -117,7 +117,7 @@ public sealed class EstimateTests
             plan.HeardStranger(1000, Given.At(2000));
         Assert.Equal(due, plan.Due);
         plan.HeardStranger(1000, Given.At(2000));
-        Assert.InRange(plan.Due.Value, Given.At(2000), Given.At(2200));
+        Assert.InRange((plan.Due.Value - Given.Start).TotalSeconds, 2000, 2200);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core.Tests;
 
 public sealed class PeerScoresTests
@@ -63,7 +65,7 @@ public sealed class PeerScoresTests
         for (var step = 0; step < 300; step++)
         {
             at += random.NextDouble() * 20;
-            PeerIdAndTime(random, at, out Protocol.PeerId peer, out DateTimeOffset now);
+            PeerIdAndTime(random, at, out Protocol.PeerId peer, out MonotonicTime now);
             if (random.Next(3) == 0)
                 scores.Credit(peer, random.Next(100), now);
             else
@@ -81,7 +83,7 @@ public sealed class PeerScoresTests
         PeerScores scores = new(Rules);
         for (var second = 0; second < 1200; second++)
         {
-            DateTimeOffset now = Given.At(second);
+            MonotonicTime now = Given.At(second);
             scores.Charge(Given.Peer(1), Misbehaviour.ForgedSignature, isOurs: false, random.Next(1, 50), now);
             scores.Charge(Given.Peer(1), Misbehaviour.BrokenPromise, isOurs: false, random.Next(1, 50), now);
             if (random.Next(10) == 0)
@@ -101,6 +103,6 @@ public sealed class PeerScoresTests
         Assert.Equal(10, Enumerable.Range(0, 1000).Count(_ => budget.TryTake(Given.Peer(1), Given.At(1))));
     }
 
-    private static void PeerIdAndTime(SeededRandom random, double at, out Protocol.PeerId peer, out DateTimeOffset now) =>
+    private static void PeerIdAndTime(SeededRandom random, double at, out Protocol.PeerId peer, out MonotonicTime now) =>
         (peer, now) = (Given.Peer(random.Next(20)), Given.At(at));
 }

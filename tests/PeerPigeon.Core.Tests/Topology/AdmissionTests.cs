@@ -39,7 +39,7 @@ public sealed class AdmissionTests
     [InlineData(LinkNeed.Links)]
     [InlineData(LinkNeed.Merge)]
     [InlineData(LinkNeed.Handover)]
-    public void Peer_that_needs_links_is_accepted_until_the_reserve_is_used_up(LinkNeed need)
+    internal void Peer_that_needs_links_is_accepted_until_the_reserve_is_used_up(LinkNeed need)
     {
         TopologyState state = Full();
         for (var newcomer = 10; newcomer < 10 + Given.Rules.ReserveLinks; newcomer++)

@@ -35,8 +35,8 @@ public sealed class ComponentTests
     {
         PeerId small = PeerId.Parse("00" + new string('5', 38)), great = PeerId.Parse("ff" + new string('5', 38));
 
-        Assert.Equal(Given.At(2), TopologyState.Start(small, Given.Start).Component.BeaconDue(Given.Rules), TimeSpan.FromMilliseconds(10));
-        Assert.Equal(Given.At(6), TopologyState.Start(great, Given.Start).Component.BeaconDue(Given.Rules), TimeSpan.FromMilliseconds(20));
+        Assert.Equal(2, (TopologyState.Start(small, Given.Start).Component.BeaconDue(Given.Rules) - Given.Start).TotalSeconds, 0.01);
+        Assert.Equal(6, (TopologyState.Start(great, Given.Start).Component.BeaconDue(Given.Rules) - Given.Start).TotalSeconds, 0.02);
     }
 
     [Fact]

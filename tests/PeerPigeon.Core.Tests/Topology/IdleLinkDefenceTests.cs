@@ -38,7 +38,7 @@ public sealed class IdleLinkDefenceTests
         TopologyState state = Nobody.Linked(1).Linked(2);
         state = Topology.HeardYield(state, passed: 100, [], ImmutableSortedDictionary<PeerId, int>.Empty.Add(Given.Peer(1), 100), Given.At(20));
 
-        Assert.Equal((0, 100), (state.Links[Given.Peer(1)].Missed, state.Links[Given.Peer(2)].Missed));
+        Assert.Equal((0, 100), (state.Links[Given.Peer(1)].Relay.Missed, state.Links[Given.Peer(2)].Relay.Missed));
     }
 
     [Fact]

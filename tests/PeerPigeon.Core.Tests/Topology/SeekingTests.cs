@@ -106,7 +106,7 @@ public sealed class SeekingTests
         Assert.Equal(1, Offers(state, Given.At(5)));
     }
 
-    private static int Offers(TopologyState state, DateTimeOffset now) =>
+    private static int Offers(TopologyState state, MonotonicTime now) =>
         Topology.Decide(state, Given.Rules, new SeededRandom(1), now).Effects.OfType<TopologyEffect.Offer>().Count(
             offer => offer.Need != LinkNeed.Merge);
 

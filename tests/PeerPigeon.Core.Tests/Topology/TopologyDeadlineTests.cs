@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
@@ -18,10 +19,10 @@ public sealed class TopologyDeadlineTests
             for (var step = 0; step < 60; step++)
             {
                 scenario.Step();
-                DateTimeOffset now = scenario.Now;
+                MonotonicTime now = scenario.Now;
                 TopologyRules rules = Given.Rules with { AutoDiscovery = seed % 4 != 0 };
                 TopologyState state = Topology.Decide(scenario.State, rules, random, now).Next;
-                DateTimeOffset deadline = Topology.NextDeadline(state, rules, now);
+                MonotonicTime deadline = Topology.NextDeadline(state, rules, now);
                 Assert.True(deadline > now, "a deadline that has passed makes its caller spin");
                 if (deadline - now == NextMoment)
                     continue;
@@ -49,7 +50,7 @@ public sealed class TopologyDeadlineTests
         Assert.Equal(lacking.Component.BeaconDue(Given.Rules), Topology.NextDeadline(lacking, Given.Rules, Given.Start));
         lacking = Topology.Discovered(lacking, leader.Links.Keys.Last(), PeerTraits.Ours, Given.Rules, Given.Start);
         Assert.Equal(Given.Start + NextMoment, Topology.NextDeadline(lacking, Given.Rules, Given.Start));
-        Assert.Equal(DateTimeOffset.MinValue, Topology.CalmUntil(lacking, Given.Rules, Given.Start));
+        Assert.Equal(MonotonicTime.MinValue, Topology.CalmUntil(lacking, Given.Rules, Given.Start));
     }
 
     // A peer with enough links fills a free slot only at the deadline.

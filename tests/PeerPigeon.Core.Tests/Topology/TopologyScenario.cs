@@ -5,10 +5,10 @@ namespace PeerPigeon.Core.Tests;
 /// <summary>Applies random events to one peer's topology state, in any order that its network actor could see.</summary>
 internal sealed class TopologyScenario(TopologyRules rules, SeededRandom random)
 {
-    private DateTimeOffset _now = Given.Start;
+    private MonotonicTime _now = Given.Start;
     private int _beacons;
 
-    public DateTimeOffset Now => _now;
+    public MonotonicTime Now => _now;
 
     public TopologyState State { get; private set; } = TopologyState.Start(Given.Peer(20), Given.Start);
 

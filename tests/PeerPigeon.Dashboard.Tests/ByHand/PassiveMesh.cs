@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
+using PeerPigeon.Tests;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
 /// <summary>A passive in-memory peer for the ring diagram: it has an id, links and members, and does nothing.</summary>
-internal sealed class PassiveMesh : IPeerPigeonMesh
+internal sealed class PassiveMesh : IPartialMesh
 {
     private static readonly int[] Steps = [1, 7, 61];      // offsets of its neighbours from its own index
 

@@ -52,7 +52,7 @@ public sealed class VirtualHub : IDisposable
     }
 
     /// <summary>Connects this hub to a legacy hub through a connector.</summary>
-    public void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(LegacyHubActor.Props(hub, Gate, connector, new Random(1)));
+    internal void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(LegacyHubActor.Props(hub, Gate, connector, new Random(1)));
 
     /// <summary>Returns a list that receives the messages of all later dead letters.</summary>
     public List<object> RecordDeadLetters()
@@ -97,7 +97,7 @@ public sealed class VirtualClient : IHubSocket
 
     public string Id { get; }
 
-    public IHubSession Session { get; }
+    internal IHubSession Session { get; }
 
     public List<string> Frames { get; } = [];
 

@@ -8,7 +8,7 @@ public class DhtRecordTests
     private static readonly DhtKey Doc = DhtKey.Plain(Work, "doc");
     private static readonly DhtKey Law = DhtKey.Owned(Work, Golden.PeerA, "law", frozen: true);
 
-    public static IEnumerable<DhtRecord> Samples()
+    internal static IEnumerable<DhtRecord> Samples()
     {
         RawJson value = Golden.Json("""{"b":[1.0,"\u00e9"],"a":null}""");
         yield return DhtRecord.Create(Doc, value, Golden.PeerA, Now);
@@ -137,7 +137,7 @@ public class DhtRecordTests
     [InlineData(
         """{"key":"work:d","value":1,"timestamp":5,"publisher":"P","space":"odd","sig":{"key":"a2V5","value":"c2ln"}}""", RejectReason.BadValue)]
     [InlineData("[]", RejectReason.WrongType)]
-    public void Invalid_record_is_refused(string text, RejectReason reason)
+    internal void Invalid_record_is_refused(string text, RejectReason reason)
     {
         Assert.False(DhtRecord.TryRead(Golden.Json(text.Replace("P", Golden.A, StringComparison.Ordinal)), out _, out Rejection rejection));
         Assert.Equal(reason, rejection.Reason);

@@ -21,7 +21,7 @@ public sealed class DocumentMessageTests
     [Theory]
     [InlineData(27, RawJsonKind.Object)]
     [InlineData(28, RawJsonKind.String)]
-    public void Entry_that_is_too_deep_for_a_frame_travels_as_a_string(int depth, RawJsonKind kind)
+    internal void Entry_that_is_too_deep_for_a_frame_travels_as_a_string(int depth, RawJsonKind kind)
     {
         RawJson entry = Golden.Json($$"""{"value":{{new string('[', depth)}}{{new string(']', depth)}}}""");
 

@@ -5,7 +5,7 @@ public sealed class GossipControlTests
 {
     private static readonly FrameId One = FrameId.FromText("one"), Two = FrameId.FromText("two");
 
-    public static TheoryData<LinkControl, string> Written => new()
+    internal static TheoryData<LinkControl, string> Written => new()
     {
         { new LinkControl.Have([One, Two], [0, 3], [5, 70_000]), $$"""{"type":"pigeon","kind":"have","ids":["{{One}}","{{Two}}"],"hops":[0,3],"ages":[5,70000]}""" },
         { new LinkControl.Want([One], Grafts: false), $$"""{"type":"pigeon","kind":"want","ids":["{{One}}"]}""" },
@@ -20,7 +20,7 @@ public sealed class GossipControlTests
         },
     };
 
-    public static TheoryData<string, RejectReason> Malformed => new()
+    internal static TheoryData<string, RejectReason> Malformed => new()
     {
         { """{"type":"pigeon","kind":"have","ids":"x"}""", RejectReason.WrongType },
         { """{"type":"pigeon","kind":"have","ids":[7]}""", RejectReason.BadValue },
@@ -45,7 +45,7 @@ public sealed class GossipControlTests
     };
 
     [Theory, MemberData(nameof(Written))]
-    public void Control_message_has_the_documented_bytes_and_round_trips(LinkControl control, string text)
+    internal void Control_message_has_the_documented_bytes_and_round_trips(LinkControl control, string text)
     {
         ArgumentNullException.ThrowIfNull(control);
 
@@ -54,7 +54,7 @@ public sealed class GossipControlTests
     }
 
     [Theory, MemberData(nameof(Malformed))]
-    public void Malformed_control_frame_is_rejected_with_its_reason(string text, RejectReason reason)
+    internal void Malformed_control_frame_is_rejected_with_its_reason(string text, RejectReason reason)
     {
         Assert.False(DataFrameCodec.TryDecode(Golden.Utf8(text), ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection));
 

@@ -7,12 +7,12 @@ public sealed class RoutingTests
     private static readonly PeerId Peer = PeerId.Parse(new string('a', 40));
     private static readonly FrameId Id = FrameId.FromText("message");
 
-    public static TheoryData<RouteNotice> Notices =>
+    internal static TheoryData<RouteNotice> Notices =>
         [new RouteNotice.Arrived(Id), new RouteNotice.Handed(Id, Peer), new RouteNotice.Found(Id, Peer)];
 
     [Theory]
     [MemberData(nameof(Notices))]
-    public void Route_notice_round_trips(RouteNotice notice)
+    internal void Route_notice_round_trips(RouteNotice notice)
     {
         Assert.True(RouteNotice.TryRead(notice.Encode(), out RouteNotice? read));
         Assert.Equal(notice, read);

@@ -74,7 +74,7 @@ public class CanonicalJsonTests
     [InlineData("{\"\\udc00\":1}", RejectReason.NotUtf8)]
     [InlineData("{\"a\":1,\"\\u0061\":1}", RejectReason.DuplicateMember)]
     [InlineData("[{\"b\":{\"a\":1,\"x\":0,\"a\":2}}]", RejectReason.DuplicateMember)]
-    public void Value_without_a_canonical_form_is_rejected_and_nothing_is_written(string text, RejectReason reason)
+    internal void Value_without_a_canonical_form_is_rejected_and_nothing_is_written(string text, RejectReason reason)
     {
         var output = new ArrayBufferWriter<byte>();
 

@@ -28,7 +28,7 @@ public sealed class DirectHandshakeTests
     [InlineData("oversize", DirectRefusal.HelloTooLarge)]
     [InlineData("silence", DirectRefusal.HelloTimeout)]
     [InlineData("hang up", DirectRefusal.HungUp)]
-    public async Task Invalid_hello_is_refused_with_its_reason_and_the_legitimate_caller_still_links(string fault, DirectRefusal reason)
+    internal async Task Invalid_hello_is_refused_with_its_reason_and_the_legitimate_caller_still_links(string fault, DirectRefusal reason)
     {
         ManualTime time = new();
         await using var pair = new DirectPair(QuickClose, timeOfB: time);

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Tests;
 
 /// <summary>A fake mesh without actors. A test scripts its behaviour, and it records the calls that it receives.</summary>
-internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
+internal sealed class FakeMesh : IPartialMesh, IMeshDht
 {
     private MeshStatus _status;
     private int _messages;

@@ -16,7 +16,6 @@ public sealed partial class MeshRegistry
     private int _lastNumber;
 
     /// <summary>Creates an empty registry that belongs to no host, and cannot open rooms.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public MeshRegistry()
     {
     }

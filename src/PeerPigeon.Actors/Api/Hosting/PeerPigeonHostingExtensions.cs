@@ -147,5 +147,4 @@ public static class PeerPigeonHostingExtensions
 }
 
 /// <summary>The key of <see cref="MeshSupervisor"/> in the actor registry.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MeshesKey;
+internal sealed class MeshesKey;

@@ -3,7 +3,6 @@ namespace PeerPigeon.Actors;
 /// <summary>A topic whose durable messages have reached this peer, and are not getting through.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Reason">Why it is blocked. A topic is listed once for each reason.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlockedTopic(string Topic, BlockedReason Reason)
 {
     /// <summary>How many of its messages this peer knows of. More may wait at their senders.</summary>
@@ -17,7 +16,6 @@ public sealed record BlockedTopic(string Topic, BlockedReason Reason)
 }
 
 /// <summary>Why a topic is blocked.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BlockedReason
 {
     /// <summary>No handler or subscription takes its durable messages.</summary>

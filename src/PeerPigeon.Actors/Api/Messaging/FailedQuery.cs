@@ -3,7 +3,6 @@ using PeerPigeon.Actors.Internal.Base.Serialization;
 namespace PeerPigeon.Actors;
 
 /// <summary>Selects among the durable messages that are dead, rejected or expired, and whose content is kept.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FailedQuery
 {
     /// <inheritdoc cref="QueueQuery.To" />

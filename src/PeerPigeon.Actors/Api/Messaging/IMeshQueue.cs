@@ -16,7 +16,7 @@ public interface IMeshQueue
 
     /// <summary>Reads the value and the headers of a message that is waiting or has failed.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.BadContent"/>: it is damaged.</exception>
-    Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) => throw NotSupported();
+    Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default);
 
     /// <summary>Counts the messages of each addressee, and those that this peer stores for other senders.</summary>
     Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
@@ -33,7 +33,7 @@ public interface IMeshQueue
     /// <summary>At its addressee, rejects a message that keeps failing, as its handler could. Later messages of its topic then run.</summary>
     /// <remarks><see cref="QueueQuery.From"/> lists such messages. The content is kept, so that it can be retried or purged.</remarks>
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: no such message keeps failing here.</exception>
-    Task RejectAsync(string messageId, CancellationToken cancellationToken = default) => throw NotSupported();
+    Task RejectAsync(string messageId, CancellationToken cancellationToken = default);
 
     /// <summary>Enqueues a dead, rejected or expired message again, behind the waiting ones. Its attempts and lifetime start again.</summary>
     /// <remarks>It keeps its id. If its addressee has been removed from a managed network, it goes to the member that has the name now.</remarks>
@@ -49,8 +49,7 @@ public interface IMeshQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were retried.</returns>
     /// <exception cref="MeshException">Some could not be retried, for a reason of <see cref="RetryAsync"/>. The others were.</exception>
-    Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
-        throw NotSupported();
+    Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes one dead, rejected or expired message.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it has not failed.</exception>
@@ -66,14 +65,14 @@ public interface IMeshQueue
     /// <param name="query">Selects them. The default is all.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were deleted.</returns>
-    Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) => throw NotSupported();
+    Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default);
 
     /// <summary>Delivers the incoming messages that are encrypted for a machine that this member of a managed network has replaced.</summary>
     /// <param name="oldKey">That machine's <see cref="PeerState.Key"/>. It is not stored.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were decrypted.</returns>
     /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: this member has not replaced the owner of the key.</exception>
-    Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default) => throw NotSupported();
+    Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Waits until the members that are present have stored the registrations of this peer's handlers with a
@@ -84,7 +83,7 @@ public interface IMeshQueue
     /// <see cref="MeshErrors.Forbidden"/>: this member may not subscribe to all topics of a pattern; <see cref="MeshErrors.TooLarge"/>: the network
     /// has too many registrations.
     /// </exception>
-    Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default) => throw NotSupported();
+    Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a subscriber, or one of its topics, in the whole network. Its waiting and failed events are discarded.</summary>
     /// <remarks>It completes when this peer has stored the deletion. Each publisher follows when it learns of it.</remarks>
@@ -96,10 +95,7 @@ public interface IMeshQueue
     /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: a running replica still handles such a topic;
     /// <see cref="MeshErrors.Forbidden"/>: this member is no admin, and may not subscribe to it.
     /// </exception>
-    Task<IReadOnlyList<string>> DeleteSubscriberAsync(string subscriber, string? topic = null, CancellationToken cancellationToken = default) =>
-        throw NotSupported();
-
-    private static NotSupportedException NotSupported() => new("this implementation of IMeshQueue does not have that operation");
+    Task<IReadOnlyList<string>> DeleteSubscriberAsync(string subscriber, string? topic = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The state of a durable message, as its sender knows it.</summary>
@@ -231,7 +227,6 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 /// <param name="Incoming">The messages that wait for this peer's handlers, by sender.</param>
 /// <param name="Custody">The messages that this peer keeps for other members, by addressee.</param>
 /// <param name="MaxBytes">The limit for each of the three: <c>storage.queue-bytes</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QueueUsage(
     IReadOnlyList<QueueDepth> Outgoing, IReadOnlyList<QueueDepth> Incoming, IReadOnlyList<QueueDepth> Custody, long MaxBytes)
 {
@@ -256,7 +251,6 @@ public sealed record QueueUsage(
 /// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, including those that it remembered then.</remarks>
 /// <param name="Member">As <see cref="QueuedMessage.Addressee"/>.</param>
 /// <param name="Id">The member's id; null for a work queue.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QueueDepth(string Member, PeerId? Id)
 {
     /// <summary>The number of waiting messages.</summary>

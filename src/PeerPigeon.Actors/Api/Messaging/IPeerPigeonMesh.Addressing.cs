@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 public partial interface IPeerPigeonMesh
 {
     /// <summary>The members, invitations and policy, if the home network is managed.</summary>
-    MeshRoster Roster => throw NoMessaging();
+    MeshRoster Roster { get; }
 
     /// <summary>
     /// Prefer <see cref="AskAsync{TReply}(To, string, object?, CancellationToken)"/>, unless you need browser peers. Sends any value as JSON to a

@@ -3,7 +3,7 @@ namespace PeerPigeon.Actors;
 public partial interface IPeerPigeonMesh
 {
     /// <summary>Lists, cancels and retries the durable messages of this peer.</summary>
-    IMeshQueue Queue => throw NoMessaging();
+    IMeshQueue Queue { get; }
 
     /// <summary>Sends a durable message to a member of the home network, which may be absent. Both sides need a state directory.</summary>
     /// <remarks>
@@ -31,8 +31,7 @@ public partial interface IPeerPigeonMesh
     /// </code>
     /// </example>
     Task<EnqueuedMessage> EnqueueAsync<T>(
-        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw NoMessaging();
+        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Enqueues durable messages in one commit and in their order: all of them, or none, also after a crash.</summary>
     /// <remarks>
@@ -44,8 +43,7 @@ public partial interface IPeerPigeonMesh
     /// <returns>One result for each message, in the same order.</returns>
     /// <exception cref="MeshException">As <see cref="EnqueueAsync"/>. <see cref="MeshException.BatchIndex"/> identifies the message.</exception>
     /// <exception cref="ArgumentException">A message is null, is for <see cref="To.All"/>, or has an invalid expiry.</exception>
-    Task<IReadOnlyList<EnqueuedMessage>> EnqueueBatchAsync(IEnumerable<MeshPubSub.Enqueue> messages, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement EnqueueBatchAsync; a decorator must forward it to its mesh");
+    Task<IReadOnlyList<EnqueuedMessage>> EnqueueBatchAsync(IEnumerable<MeshPubSub.Enqueue> messages, CancellationToken cancellationToken = default);
 
     /// <summary>Sends a durable message to every other member of a selection, including those that are absent.</summary>
     /// <remarks>
@@ -64,8 +62,7 @@ public partial interface IPeerPigeonMesh
     /// that matches has a handler of the topic, but no state directory.
     /// </exception>
     Task<EnqueuedMessage> EnqueueAllAsync<T>(
-        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw NoMessaging();
+        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Waits until the addressee has handled a durable message of this peer. It also works after a restart.</summary>
     /// <remarks>With several addressees, it waits for the outcome at each, and fails unless all have handled the message.</remarks>
@@ -75,5 +72,5 @@ public partial interface IPeerPigeonMesh
     /// <see cref="MeshErrors.NetworkChanged"/>: the message belongs to a former home network, where it may still be delivered;
     /// <see cref="MeshErrors.NotFound"/>: the id is unknown, or the message expired, or as work finished, more than seven days ago.
     /// </exception>
-    Task WaitForReceiptAsync(string messageId, CancellationToken cancellationToken = default) => throw NoMessaging();
+    Task WaitForReceiptAsync(string messageId, CancellationToken cancellationToken = default);
 }

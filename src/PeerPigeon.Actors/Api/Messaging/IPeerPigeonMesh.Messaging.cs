@@ -14,7 +14,7 @@ public partial interface IPeerPigeonMesh
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.UnknownPeer"/>, <see cref="MeshErrors.AmbiguousName"/>, <see cref="MeshErrors.HomeAway"/>.
     /// </exception>
-    Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken = default) => throw NoMessaging();
+    Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken = default);
 
     /// <summary>Sends a value to every current subscriber of a topic in the home network, including those of this peer.</summary>
     /// <remarks>Completes when the message is queued. It waits only while even the fastest subscriber is behind; monitors do not count.</remarks>
@@ -34,7 +34,7 @@ public partial interface IPeerPigeonMesh
         PublishAsync(topic, value, CallOptions.Default, cancellationToken);
 
     /// <inheritdoc cref="PublishAsync{T}(string, T, CancellationToken)" />
-    Task PublishAsync<T>(string topic, T value, CallOptions options, CancellationToken cancellationToken = default) => throw NoMessaging();
+    Task PublishAsync<T>(string topic, T value, CallOptions options, CancellationToken cancellationToken = default);
 
     /// <summary>Receives the messages of a topic, from the start of the enumeration until it is disposed or the mesh stops.</summary>
     /// <remarks>
@@ -53,8 +53,7 @@ public partial interface IPeerPigeonMesh
         SubscribeAsync<T>(topic, ReceiveOptions.Default, cancellationToken);
 
     /// <inheritdoc cref="SubscribeAsync{T}(string, CancellationToken)" />
-    IAsyncEnumerable<TopicMessage<T>> SubscribeAsync<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken = default) =>
-        throw NoMessaging();
+    IAsyncEnumerable<TopicMessage<T>> SubscribeAsync<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken = default);
 
     /// <summary>Waits until the members of the home network know the subscriptions and handlers that this peer has now.</summary>
     /// <remarks>
@@ -68,7 +67,7 @@ public partial interface IPeerPigeonMesh
     Task WaitUntilKnownAsync(CancellationToken cancellationToken = default) => WaitUntilKnownAsync(To.All, cancellationToken);
 
     /// <inheritdoc cref="WaitUntilKnownAsync(CancellationToken)" />
-    Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken = default) => throw NoMessaging();
+    Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken = default);
 
     /// <summary>Answers the requests on a topic. Disposing the result stops that, and waits for the requests that are running.</summary>
     /// <param name="topic">A topic or a pattern. An exact topic takes precedence over patterns, and an earlier pattern over a later one.</param>
@@ -89,8 +88,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Answers the requests on a topic, with a handler that also receives the caller, the exact topic and the remaining time.</summary>
     /// <inheritdoc cref="Handle{TRequest, TReply}(string, Func{TRequest, CancellationToken, Task{TReply}}, ReceiveOptions?)" />
     IAsyncDisposable Handle<TRequest, TReply>(
-        string topic, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler, ReceiveOptions? options = null) =>
-        throw NoMessaging();
+        string topic, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler, ReceiveOptions? options = null);
 
     /// <summary>Handles the durable messages on a topic in batches, for example with one database transaction for each.</summary>
     /// <remarks>
@@ -104,7 +102,7 @@ public partial interface IPeerPigeonMesh
     /// <returns>Disposing it removes the handler, and waits for the batches that are running.</returns>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadTopic"/>; <see cref="MeshErrors.Conflict"/> if the topic has a handler.</exception>
     IAsyncDisposable HandleBatch<T>(
-        string topic, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler, ReceiveOptions? options = null) => throw NoMessaging();
+        string topic, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler, ReceiveOptions? options = null);
 
     /// <summary>Sends a request to one member and returns its reply. A request runs at most once in each handler's process.</summary>
     /// <param name="to">A name or an id selects that member. <see cref="To.Any"/> and a tag select the least loaded handler, with failover.</param>
@@ -130,7 +128,7 @@ public partial interface IPeerPigeonMesh
 
     /// <summary>Like <see cref="AskAsync{TReply}(To, string, object?, CancellationToken)"/>, but also returns which member replied.</summary>
     Task<MemberReply<TReply>> AskOneAsync<TReply>(
-        To to, string topic, object? request, CallOptions? options = null, CancellationToken cancellationToken = default) => throw NoMessaging();
+        To to, string topic, object? request, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Sends a request to every matching member that handles the topic, and yields one outcome for each as it becomes known.</summary>
     /// <remarks>
@@ -142,7 +140,5 @@ public partial interface IPeerPigeonMesh
 
     /// <inheritdoc cref="AskAllAsync{TReply}(To, string, object?, CancellationToken)" />
     IAsyncEnumerable<MemberReply<TReply>> AskAllAsync<TReply>(
-        To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken = default) => throw NoMessaging();
-
-    private static NotSupportedException NoMessaging() => new("this implementation of the mesh has no topics or requests");
+        To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken = default);
 }

@@ -13,7 +13,7 @@ public partial interface IPeerPigeonMesh
     /// </param>
     /// <returns>Withdraws the service and aborts its streams when it is disposed.</returns>
     /// <exception cref="MeshException">The name is invalid, in use or forbidden, or the home network is "global".</exception>
-    IAsyncDisposable Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler) => throw NoMessaging();
+    IAsyncDisposable Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler);
 
     /// <summary>Opens a byte stream to a service. Dispose it when you are done.</summary>
     /// <param name="to">One member, or several. Of those that offer the service, the healthy one with the fewest streams is tried first.</param>
@@ -30,5 +30,5 @@ public partial interface IPeerPigeonMesh
     /// await download.CopyToAsync(file, stop);
     /// </code>
     /// </example>
-    Task<ServiceStream> OpenAsync(To to, string service, CancellationToken cancellationToken = default) => throw NoMessaging();
+    Task<ServiceStream> OpenAsync(To to, string service, CancellationToken cancellationToken = default);
 }

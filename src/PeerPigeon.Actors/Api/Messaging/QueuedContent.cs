@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors;
 /// <summary>The content of a durable message, as its sender has stored it.</summary>
 /// <param name="payload">The serialized value.</param>
 /// <param name="defaultSerializer">The serializer of the mesh.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class QueuedContent(ReadOnlyMemory<byte> payload, PayloadSerializer defaultSerializer)
 {
     /// <summary>The serialized value.</summary>

@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors;
 /// <summary>A durable subscriber, and the events that this peer keeps for it. Each publisher has its own backlog.</summary>
 /// <param name="Name">Its <see cref="ReceiveOptions.Subscriber"/>.</param>
 /// <param name="Topics">The topics and patterns for which it is registered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SubscriberStatus(string Name, IReadOnlyList<string> Topics)
 {
     /// <summary>The members that run it now. A leaf knows only those to which it sends events.</summary>

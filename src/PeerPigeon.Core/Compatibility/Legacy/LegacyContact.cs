@@ -28,7 +28,7 @@ internal static class LegacyContact
     }
 
     public static TopologyState Seek(
-        TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+        TopologyState state, TopologyRules rules, Random random, MonotonicTime now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (!rules.OffersToJavaScript || state.UsedSlots >= rules.MaxLinksWithReserve)
             return state;

@@ -2,8 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>A legacy (1.1.3) DHT message between neighbours (docs/internals/wire-protocol.md, "Records of the DHT").</summary>
 /// <remarks><c>{"type":"dht","messageType":…,"data":…,"from":…,"timestamp":…}</c></remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record DhtMessage
+internal abstract record DhtMessage
 {
     /// <summary>The maximum length of a request id, in UTF-16 units; 1.1.3's are short, and may be empty.</summary>
     public const int MaxRequestLength = ProtocolLimits.MaxNameLength;

@@ -6,8 +6,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The frames of a stream to one neighbour (docs/internals/wire-protocol.md, "Streams").</summary>
 /// <param name="StreamId">Chosen by the sender; opaque.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record StreamFrame(string StreamId)
+internal abstract record StreamFrame(string StreamId)
 {
     /// <summary>Smallest and largest chunk that 1.1.3 sends, in bytes.</summary>
     public const int MinChunkBytes = 4096, MaxChunkBytes = 65_536;

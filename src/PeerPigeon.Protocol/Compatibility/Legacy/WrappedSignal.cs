@@ -1,8 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>A signalling message for a neighbour, sent on the link itself.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WrappedSignal
+internal static class WrappedSignal
 {
     /// <summary>
     /// The answer to a renegotiation:

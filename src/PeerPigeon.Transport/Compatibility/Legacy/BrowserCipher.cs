@@ -10,8 +10,7 @@ namespace PeerPigeon.Transport;
 /// </remarks>
 /// <param name="keys">This peer's keys.</param>
 /// <param name="random">A cryptographically secure random source.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BrowserCipher(MessageCipher keys, Random random)
+internal sealed class BrowserCipher(MessageCipher keys, Random random)
 {
     /// <summary>The key that others are to encrypt with.</summary>
     public string PublicKeyAt(DateTimeOffset now) => LegacyKeyFormat.Of(Base64Url.DecodeFromChars(keys.KeyAt(now).PublicKey));

@@ -18,8 +18,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Ports">The external dependencies.</param>
 /// <param name="Settings">The settings of the actors.</param>
 /// <param name="Counters">The metrics counters.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Settings, MeshCounters Counters)
+internal sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Settings, MeshCounters Counters)
 {
     /// <summary>Ids that this peer used before. They are not counted as other peers.</summary>
     public ImmutableSortedSet<PeerId> FormerIds { get; init; } = [];
@@ -94,10 +93,6 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         .. Ports.Managed is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Roster],
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
     ]);
-
-    /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
-    /// <param name="now">The clock of the actor system.</param>
-    public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
 
     /// <summary>The clock of this mesh, for one of its actors.</summary>
     internal MeshClock ClockOf(IActorContext actor) => new(actor.System.Scheduler, Ports.WallClock);

@@ -12,8 +12,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The external dependencies of a mesh: sockets and a CSPRNG in production, and fakes derived from one seed in a simulation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshPorts
+internal sealed record MeshPorts
 {
     /// <summary>Opens hub connections.</summary>
     public required ISignalingConnector Signaling { get; init; }

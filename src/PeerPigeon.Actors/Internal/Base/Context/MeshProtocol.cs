@@ -3,8 +3,7 @@ using Akka.Event;
 namespace PeerPigeon.Actors;
 
 /// <summary>The commands and replies of the <see cref="MeshActor"/>, the only actor that the public API sends to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class MeshProtocol
+internal static partial class MeshProtocol
 {
     /// <summary>A command to the mesh; answered with <see cref="Done"/>, the router's reply, or <see cref="Refused"/>.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -5,17 +5,14 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>The DHT counters of one mesh, summed over its networks since it started. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DhtCounters
+internal sealed class DhtCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<RecordVerdict>().Length];
     private long _held;
     private int _shardsShortOfMemory;
     private long _lookups;
-    private long _found;
     private long _hops;
     private long _requests;
-    private long _milliseconds;
     private long _repaired;
     private long _replicated;
     private long _handedOver;
@@ -36,17 +33,11 @@ public sealed class DhtCounters
     /// <summary>Completed lookups.</summary>
     public long Lookups => Interlocked.Read(ref _lookups);
 
-    /// <summary>Lookups that found a record or a tombstone.</summary>
-    public long Found => Interlocked.Read(ref _found);
-
     /// <summary>The total hops of all lookups.</summary>
     public long LookupHops => Interlocked.Read(ref _hops);
 
     /// <summary>The total number of members that lookups queried.</summary>
     public long LookupRequests => Interlocked.Read(ref _requests);
-
-    /// <summary>The total duration of all lookups, in milliseconds.</summary>
-    public long LookupMilliseconds => Interlocked.Read(ref _milliseconds);
 
     /// <summary>Records sent because a lookup showed that a holder lacked them.</summary>
     public long Repaired => Interlocked.Read(ref _repaired);
@@ -87,13 +78,11 @@ public sealed class DhtCounters
         Interlocked.Add(ref all[shard], more);
     }
 
-    internal void CountLookup(bool found, int hops, int asked, TimeSpan took)
+    internal void CountLookup(int hops, int asked, TimeSpan took)
     {
         Interlocked.Increment(ref _lookups);
-        Interlocked.Add(ref _found, found ? 1 : 0);
         Interlocked.Add(ref _hops, hops);
         Interlocked.Add(ref _requests, asked);
-        Interlocked.Add(ref _milliseconds, (long)took.TotalMilliseconds);
         MeshHistograms.LookupDuration.Record(took.TotalSeconds);
         MeshHistograms.LookupHops.Record(hops);
     }

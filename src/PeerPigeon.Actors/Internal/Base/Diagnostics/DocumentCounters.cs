@@ -3,8 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>Counters for the documents of one mesh.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DocumentCounters
+internal sealed class DocumentCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<RecordVerdict>().Length];
     private long _held;

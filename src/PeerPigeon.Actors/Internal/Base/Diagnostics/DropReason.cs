@@ -1,8 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>The reason why an incoming or outgoing frame, signal or event was dropped.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DropReason
+internal enum DropReason
 {
     /// <summary>The frame names another network than its link.</summary>
     WrongNetwork,

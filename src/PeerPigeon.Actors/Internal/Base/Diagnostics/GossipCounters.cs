@@ -3,8 +3,7 @@ using PeerPigeon.Actors.Internal.Base.Diagnostics;
 namespace PeerPigeon.Actors;
 
 /// <summary>The gossip counters of one mesh. Written by its actors, read from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipCounters
+internal sealed class GossipCounters
 {
 
     private readonly Tally _sent = new();

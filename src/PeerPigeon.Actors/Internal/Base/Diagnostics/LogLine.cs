@@ -9,8 +9,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Id">Its number and name, unique among <see cref="MeshLog.All"/>.</param>
 /// <param name="Level">The log level.</param>
 /// <param name="Template">The message template, with a named placeholder for each argument.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogLine(EventId Id, LogLevel Level, string Template)
+internal sealed record LogLine(EventId Id, LogLevel Level, string Template)
 {
     /// <summary>The context properties that carry <see cref="Id"/>. Akka.NET passes them to every logger, and they need no placeholder.</summary>
     internal const string IdProperty = "EventId", NameProperty = "EventName";

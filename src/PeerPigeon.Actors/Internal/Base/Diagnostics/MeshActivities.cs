@@ -6,8 +6,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Creates the library's trace spans, all from the source <see cref="SourceName"/>. No spans are created without a listener.</summary>
 /// <remarks>Spans: <c>peerpigeon.join</c>, <c>.hub.connect</c>, <c>.fallback</c>, <c>.return</c>, <c>.publish</c>, <c>.direct</c>, <c>.dht.put</c>,
 /// <c>.dht.get</c>, <c>.dht.delete</c>, <c>.topic.publish</c>, <c>.ask</c>, <c>.enqueue</c>, <c>.outbox</c>, <c>.process</c>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshActivities
+internal static class MeshActivities
 {
     /// <summary>The name of the source.</summary>
     public const string SourceName = "PeerPigeon";

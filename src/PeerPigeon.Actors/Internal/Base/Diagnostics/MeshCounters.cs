@@ -4,8 +4,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>The counters of one mesh. Written by its actors, read from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MeshCounters
+internal sealed class MeshCounters
 {
     private readonly long[] _drops = new long[Enum.GetValues<DropReason>().Length];
     private long _delivered;

@@ -5,8 +5,7 @@ using LogLevel = Akka.Event.LogLevel;
 namespace PeerPigeon.Actors;
 
 /// <summary>All events that meshes and bridges log at level information or above. Event ids are never reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshLog
+internal static class MeshLog
 {
     /// <summary>A handler of the application threw; the mesh keeps running.</summary>
     /// <remarks>Fix the handler; the event includes its exception.</remarks>

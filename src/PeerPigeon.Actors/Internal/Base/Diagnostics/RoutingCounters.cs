@@ -3,8 +3,7 @@ using PeerPigeon.Actors.Internal.Base.Diagnostics;
 namespace PeerPigeon.Actors;
 
 /// <summary>The events that routers count for direct messages and routed frames.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RoutingEvent
+internal enum RoutingEvent
 {
     /// <summary>A direct message was accepted and sent.</summary>
     DirectSent,
@@ -65,8 +64,7 @@ public enum RoutingEvent
 }
 
 /// <summary>Counts of <see cref="RoutingEvent"/>. Written by routers, read from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RoutingCounters
+internal sealed class RoutingCounters
 {
     private readonly long[] _counts = new long[Enum.GetValues<RoutingEvent>().Length];
 

@@ -6,7 +6,6 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// The base class of mesh actors. If a message handler throws, the caller gets an error reply before the supervisor restarts the actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class GuardedActor : UntypedActor
 {
     private protected GuardedActor()

@@ -15,7 +15,6 @@ namespace PeerPigeon.Actors;
 /// Work runs sequentially, in the order of its due times. As with the default scheduler, a long action delays the rest, and work that is still
 /// pending runs when the actor system terminates.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);

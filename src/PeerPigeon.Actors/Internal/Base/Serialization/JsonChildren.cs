@@ -39,7 +39,7 @@ internal ref struct JsonChildren
         OrderedDictionary<string, RawJson> fields = new(StringComparer.Ordinal);
         JsonScanner scanner = json.Scan('{');
         while (scanner.TryNextField(out JsonSlice name, out JsonSlice value))
-            fields[JsonText.ToText(name.BodyOf(json.Utf8.Span), name.Escaped)] = json.At(value);
+            fields[JsonUnescaper.ToText(name.BodyOf(json.Utf8.Span), name.Escaped)] = json.At(value);
         return fields;
     }
 
@@ -116,7 +116,7 @@ internal ref struct JsonChildren
         if (isEscaped)
         {
             var plain = new byte[name.Length];
-            name = plain.AsSpan(0, JsonText.Unescape(name, plain));
+            name = plain.AsSpan(0, JsonUnescaper.Unescape(name, plain));
         }
 
         ulong hash = 14695981039346656037;

@@ -95,7 +95,7 @@ internal sealed class PayloadReader(RawJson json) : JsonReader
         switch (scalar.Kind)
         {
             case RawJsonKind.String when utf8[_end..].TrimStart(" \t\r\n"u8) is [(byte)':', ..]:
-                SetToken(JsonToken.PropertyName, JsonText.ToText(Literal[1..^1], _isEscaped));
+                SetToken(JsonToken.PropertyName, JsonUnescaper.ToText(Literal[1..^1], _isEscaped));
                 break;
             case RawJsonKind.String or RawJsonKind.Number:
                 SetToken(scalar.Kind == RawJsonKind.String ? JsonToken.String : Literal.ContainsAny(".eE"u8) ? JsonToken.Float : JsonToken.Integer);
@@ -119,7 +119,7 @@ internal sealed class PayloadReader(RawJson json) : JsonReader
 
     private object Decode()
     {
-        object value = TokenType == JsonToken.String ? JsonText.ToText(Literal[1..^1], _isEscaped) : DecodeNumber();
+        object value = TokenType == JsonToken.String ? JsonUnescaper.ToText(Literal[1..^1], _isEscaped) : DecodeNumber();
         Replace(TokenType, value);
         return value;
     }

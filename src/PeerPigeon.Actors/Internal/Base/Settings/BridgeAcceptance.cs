@@ -8,8 +8,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The settings for which bridged messages a mesh accepts: <c>peerpigeon.bridge.accept</c> and <c>.secrets</c>.</summary>
 /// <remarks>Not a record, because the generated <c>ToString</c> would reveal the secrets.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeAcceptance
+internal sealed class BridgeAcceptance
 {
     private readonly int _remembered;
     private readonly TimeSpan _rememberedFor;
@@ -30,7 +29,7 @@ public sealed class BridgeAcceptance
     internal static BridgeAcceptance Read(SettingsReader read) => new(read);
 
     internal BridgeAdmission Admission(PeerId self, MonotonicTime now) =>
-        new(Accept, Secrets, self, new SeenFrames(_remembered, _rememberedFor, now.ToCore()));
+        new(Accept, Secrets, self, new SeenFrames(_remembered, _rememberedFor, now));
 
     private static ImmutableSortedDictionary<NetworkName, string> ReadSecrets(SettingsReader read)
     {

@@ -8,8 +8,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The settings of a host's bridges: <c>peerpigeon.bridge</c>.</summary>
 /// <remarks>Not a record, because the generated <c>ToString</c> would reveal the secrets.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeSettings
+internal sealed class BridgeSettings
 {
     private static readonly ImmutableSortedSet<string> Carried = [Subtypes.Chat, Subtypes.Encrypted];
 

@@ -5,8 +5,7 @@ using PeerPigeon.Storage;
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.dht</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DhtSettings
+internal sealed record DhtSettings
 {
     /// <summary>
     /// The number of members that hold a record besides its publisher. It must be the same on every member, so it is not configurable.

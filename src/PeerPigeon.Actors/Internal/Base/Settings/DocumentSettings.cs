@@ -8,8 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.storage</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DocumentSettings
+internal sealed record DocumentSettings
 {
     /// <summary>The defaults from <c>reference.conf</c>.</summary>
     public static DocumentSettings Default { get; } = Read(SettingsReader.Of(HoconConfig.Parse("")));

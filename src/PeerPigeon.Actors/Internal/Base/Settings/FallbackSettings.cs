@@ -8,8 +8,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Rules">The thresholds and delays.</param>
 /// <param name="CarryOver">Whether queued messages move to the new network even if they were sent without that option.</param>
 /// <param name="Sightings">Whether members of home may recognise the peer in the global network where no hub counts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FallbackSettings(FallbackRules Rules, bool CarryOver, bool Sightings)
+internal sealed record FallbackSettings(FallbackRules Rules, bool CarryOver, bool Sightings)
 {
     internal static FallbackSettings Read(SettingsReader read)
     {

@@ -6,8 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.link</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkSettings(TimeSpan ProbeTimeout, int PendingHeaders, long QueueBytes, TimeSpan DrainInterval, TimeSpan LeaveTimeout)
+internal sealed record LinkSettings(TimeSpan ProbeTimeout, int PendingHeaders, long QueueBytes, TimeSpan DrainInterval, TimeSpan LeaveTimeout)
 {
     /// <summary>Bytes of broadcasts that may wait for slow neighbours.</summary>
     internal long BacklogBytes { get; init; } = 64 << 20;

@@ -4,8 +4,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings for membership and failure detection: <c>peerpigeon.members</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembersSettings
+internal sealed record MembersSettings
 {
     /// <summary>The table sizes, announcement intervals and timeouts.</summary>
     public required MemberRules Rules { get; init; }

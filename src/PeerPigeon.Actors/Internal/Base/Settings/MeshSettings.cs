@@ -7,8 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The settings of a mesh: <c>peerpigeon.*</c>, parsed once.</summary>
 /// <remarks>Each setting is documented in <c>reference.conf</c>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshSettings(
+internal sealed record MeshSettings(
     TopologyRules Topology, TopologyTimes TopologyTimes, RouterSettings Router,
     LinkSettings Link, SignalingSettings Signaling, FallbackSettings Fallback)
 {
@@ -189,20 +188,17 @@ public sealed record MeshSettings(
 }
 
 /// <summary>When the topology is re-evaluated: <c>peerpigeon.topology.tick</c> and <c>.gather</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopologyTimes(TimeSpan Tick, TimeSpan Gather);
+internal sealed record TopologyTimes(TimeSpan Tick, TimeSpan Gather);
 
 /// <summary>The settings under <c>peerpigeon.signaling</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignalingSettings(ReconnectPolicy Reconnect, TimeSpan AnnounceAfter, TimeSpan SettleAfterClose)
+internal sealed record SignalingSettings(ReconnectPolicy Reconnect, TimeSpan AnnounceAfter, TimeSpan SettleAfterClose)
 {
     /// <summary>How often a mesh on a secondary hub checks whether its first hub is back.</summary>
     public TimeSpan PreferEvery { get; init; } = TimeSpan.FromMinutes(1);
 }
 
 /// <summary>The settings under <c>peerpigeon.router</c>, <c>.outbox</c>, <c>.direct-message</c> and <c>.publications</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RouterSettings
+internal sealed record RouterSettings
 {
     /// <summary>Frame ids per generation.</summary>
     public required int SeenCapacity { get; init; }

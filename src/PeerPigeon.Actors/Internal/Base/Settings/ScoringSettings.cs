@@ -10,8 +10,7 @@ namespace PeerPigeon.Actors;
 /// <param name="FrameBurst">The burst size for those frames.</param>
 /// <param name="ChecksPerSecond">Signatures checked per second for one neighbour, before frames are forwarded.</param>
 /// <param name="ChecksInTotal">The same for all neighbours of a network.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScoringSettings(ScoringRules Rules, int FramesPerSecond, int FrameBurst, int ChecksPerSecond, int ChecksInTotal)
+internal sealed record ScoringSettings(ScoringRules Rules, int FramesPerSecond, int FrameBurst, int ChecksPerSecond, int ChecksInTotal)
 {
     private static readonly string[] Kinds = ["malformed", "wrong-network", "forged-signature", "broken-promise"];
 

@@ -8,14 +8,12 @@ namespace PeerPigeon.Actors;
 /// <summary>A network that this directory's peer was in.</summary>
 /// <param name="Name">The home network.</param>
 /// <param name="LastUsed">When the network was last chosen, or a hub accepted the peer there.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PreferredNetwork(NetworkName Name, DateTimeOffset LastUsed);
+internal sealed record PreferredNetwork(NetworkName Name, DateTimeOffset LastUsed);
 
 /// <summary>
 /// The preferences saved in a state directory besides the key. Each list is ordered newest first and drops its oldest items at its limit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerPreferences
+internal sealed record PeerPreferences
 {
     /// <summary>Ids remembered besides the one in use.</summary>
     public const int MostFormerIds = 16;

@@ -16,7 +16,6 @@ namespace PeerPigeon.Actors;
 /// (<see cref="PeerPreferences"/>), which may be lost without losing the key. <c>lock</c> is held while the directory is in use; the
 /// system releases it when the process ends, however it ends.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerState : IDisposable, IPreferenceStore
 {
     internal const string KeyFileName = "peer.json", PreferencesFileName = "preferences.json", LockFileName = "lock";
@@ -37,7 +36,9 @@ public sealed class PeerState : IDisposable, IPreferenceStore
     public EcdsaPeerKey Key { get; }
 
     /// <summary>The preferences, as read or last written.</summary>
-    public PeerPreferences Preferences { get; private set; } = PeerPreferences.Empty;
+    internal PeerPreferences Preferences { get; private set; } = PeerPreferences.Empty;
+
+    PeerPreferences IPreferenceStore.Preferences => Preferences;
 
     /// <summary>A warning if a file was damaged or missing when the directory was opened; otherwise null.</summary>
     public string? Warning { get; private set; }
@@ -92,16 +93,18 @@ public sealed class PeerState : IDisposable, IPreferenceStore
     }
 
     /// <summary>Ids that are this peer's own besides the one in use: earlier ones, and the key's.</summary>
-    public ImmutableSortedSet<PeerId> FormerIds(PeerId self) => Preferences.FormerIds(self, Key.Id);
+    internal ImmutableSortedSet<PeerId> FormerIds(PeerId self) => Preferences.FormerIds(self, Key.Id);
 
     /// <summary>Writes the preferences durably.</summary>
     /// <remarks>Blocks on the disk. If it fails, the file has the earlier content.</remarks>
-    public void Save(PeerPreferences preferences)
+    internal void Save(PeerPreferences preferences)
     {
         ArgumentNullException.ThrowIfNull(preferences);
         StateFiles.Write(_preferencesFile, preferences.Encode().Span, replace: true);
         Preferences = preferences;
     }
+
+    void IPreferenceStore.Save(PeerPreferences preferences) => Save(preferences);
 
     /// <inheritdoc />
     public void Dispose()

@@ -18,8 +18,7 @@ namespace PeerPigeon.Actors;
 /// <see cref="PeerDiscovery"/> finds peers, <see cref="NetworkLinks"/> decides which links to open and close, and <see cref="RemotePeerEvents"/>
 /// handles what happens on them. The actor itself passes commands to its children, and changes the <see cref="NetworkPhase"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkActor : GuardedActor, IWithTimers
+internal sealed class NetworkActor : GuardedActor, IWithTimers
 {
     private const string LeaveTimer = "leave";
 

@@ -11,8 +11,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Starts, stops and supervises one <see cref="NetworkActor"/> for each network that the mesh is in, and forwards commands to them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworksActor : GuardedActor, IWithTimers
+internal sealed class NetworksActor : GuardedActor, IWithTimers
 {
     /// <summary>A network whose actor fails twice within this time is not joined again at once.</summary>
     private static readonly TimeSpan RepeatedFaultWindow = TimeSpan.FromSeconds(10);
@@ -31,11 +30,6 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     private IActorRef? _leaver;
     private HubAvailability _hub = new(IsGone: false);
     private SpareHubs _spares = SpareHubs.None;
-
-    /// <summary>Starts in no network.</summary>
-    public NetworksActor(MeshContext mesh, IActorRef signaling) : this(mesh, signaling, new NetworkMemories())
-    {
-    }
 
     private NetworksActor(MeshContext mesh, IActorRef signaling, NetworkMemories memories)
     {
@@ -75,9 +69,6 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
-
-    /// <summary>Creates the <c>Props</c> for this actor.</summary>
-    public static Props Props(MeshContext mesh, IActorRef signaling) => Props(mesh, signaling, new NetworkMemories());
 
     internal static Props Props(MeshContext mesh, IActorRef signaling, NetworkMemories memories) =>
         ActorFactory<NetworksActor>.Props(() => new NetworksActor(mesh, signaling, memories));

@@ -10,8 +10,7 @@ namespace PeerPigeon.Actors;
 /// <param name="End">Its network and its id there.</param>
 /// <param name="Mesh">Its actor.</param>
 /// <param name="View">Raises the messages that the mesh receives.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
+internal sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 {
     /// <summary>Creates the side for a mesh once it has started, from its home network and its id.</summary>
     public static async Task<BridgeSide> OfAsync(PeerPigeonMesh mesh)
@@ -28,8 +27,7 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 /// <see cref="BridgePolicy"/> makes all decisions. The other mesh republishes a forwarded message under its own id. The actor stops when either mesh
 /// stops.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeActor : UntypedActor
+internal sealed class BridgeActor : UntypedActor
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
@@ -57,7 +55,7 @@ public sealed class BridgeActor : UntypedActor
         _counters = counters;
         _maxPending = settings.Pending;
         (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, _clock.UtcNow);
-        _policy = new(rules, grants, _clock.Now.ToCore());
+        _policy = new(rules, grants, _clock.Now);
     }
 
     /// <inheritdoc />

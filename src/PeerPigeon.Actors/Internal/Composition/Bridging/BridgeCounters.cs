@@ -3,8 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>The counters of one bridge. Written by its actor, read from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BridgeCounters
+internal sealed class BridgeCounters
 {
     private readonly long[] _verdicts = new long[Enum.GetValues<BridgeVerdict>().Length];
     private long _failed;

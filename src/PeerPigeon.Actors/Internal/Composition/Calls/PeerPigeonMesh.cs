@@ -5,6 +5,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Base.Streams;
 using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
@@ -39,8 +40,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     /// <summary>Creates a mesh whose actor has not started yet.</summary>
     /// <param name="view">The view to which the actor publishes its state.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public PeerPigeonMesh(MeshView view) : this(view, preferenceWriter: null)
+    internal PeerPigeonMesh(MeshView view) : this(view, preferenceWriter: null)
     {
     }
 
@@ -176,11 +176,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Sets the mesh's actor once it has started.</summary>
     /// <param name="actor">The mesh's actor.</param>
     /// <param name="mostInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Attach(IActorRef actor, int mostInFlight) => _calls.Attach(actor, mostInFlight);
 
     /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Fail(Exception reason) => _calls.Fail(reason);
 
     /// <summary>The first step of a shutdown: withdraws the request handlers, and waits for the running ones.</summary>

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Protocol;

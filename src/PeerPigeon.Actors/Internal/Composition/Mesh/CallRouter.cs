@@ -29,8 +29,6 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
 
         try
         {
-            if (call is SendDirect direct)
-                call = new SendJson(direct.To, ApplicationJson.Write(direct.Content), direct.Options);
             return TryRouteIn(CallNetworks.NetworkOf(call, context.Status), call, caller);
         }
         catch (MeshException error)

@@ -11,8 +11,7 @@ namespace PeerPigeon.Actors;
 /// The root actor of one local peer. It supervises the peer's other actors (<see cref="MeshChildren"/>), passes the API's calls to them
 /// (<see cref="CallRouter"/>), and turns their events into the peer's status.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MeshActor : GuardedActor, IWithUnboundedStash
+internal sealed class MeshActor : GuardedActor, IWithUnboundedStash
 {
     private readonly MeshActorContext _context;
     private readonly MeshChildren _children;
@@ -24,14 +23,6 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private Phase _phase;
     private long _fallbackChoice;      // the number of the latest Allow that was sent to the fallback supervisor
     private bool _isRestarting;
-
-    /// <summary>Starts disconnected.</summary>
-    /// <param name="mesh">The identity and settings of the local peer.</param>
-    /// <param name="view">Exposes the status and raises the events.</param>
-    /// <param name="unlisted">Whether hubs leave its home network out of their lists.</param>
-    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new RetainedMeshState())
-    {
-    }
 
     private MeshActor(MeshContext mesh, MeshView view, bool unlisted, RetainedMeshState retained)
     {

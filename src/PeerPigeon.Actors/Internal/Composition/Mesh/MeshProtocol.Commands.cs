@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 // The commands. Their base type and the common replies are in the base layer, because every actor answers calls.
-public static partial class MeshProtocol
+internal static partial class MeshProtocol
 {
     /// <summary>Connects to this hub, or to the configured one, and stays connected.</summary>
     public sealed record ConnectMesh(Uri? Hub) : ICommand;
@@ -39,9 +39,6 @@ public static partial class MeshProtocol
     /// <param name="Content">The original content.</param>
     /// <param name="Trail">The message's origin and the bridges that it passed.</param>
     public sealed record TellOn(NetworkName To, string Subtype, RawJson Content, BridgeTrail Trail) : ICommand;
-
-    /// <summary>Send a value to one peer.</summary>
-    public sealed record SendDirect(PeerId To, JToken Content, SendOptions Options) : ICommand;
 
     /// <summary>Sends an already serialized value to one peer.</summary>
     internal sealed record SendJson(PeerId To, RawJson Content, SendOptions Options) : ICommand;

@@ -4,8 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 namespace PeerPigeon.Actors;
 
 /// <summary>Starts and supervises every mesh of an actor system, under <c>/system/pigeon/{peerId}</c> in a host.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MeshSupervisor : UntypedActor
+internal sealed class MeshSupervisor : UntypedActor
 {
     /// <inheritdoc />
     protected override void PreStart() => Context.ActorOf(LostCallsActor.Props(), "lost-calls");

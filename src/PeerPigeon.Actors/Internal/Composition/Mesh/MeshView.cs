@@ -21,8 +21,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The externally visible state and events of a mesh. The mesh actor writes the state, and any thread may read it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MeshView
+internal sealed class MeshView
 {
     private volatile MeshCounters? _counters;
     private ImmutableArray<MessageFeed> _feeds = [];

@@ -78,7 +78,7 @@ internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorCl
             return record with { OfflineSince = null, OfflineReason = null };
         return before is { IsOnline: false } ? record : record with
         {
-            OfflineSince = clock.ToUtc(MonotonicTime.FromCore(until)).ToUnixTimeMilliseconds(),
+            OfflineSince = clock.ToUtc(until).ToUnixTimeMilliseconds(),
             OfflineReason = view.Status is { Connected: false, ConnectedCount: 0, IsLanOnly: false } ? CutOff
                 : record.NodeType == NodeType.Leaf && hasLostServers ? NoServer
                 : Silent,

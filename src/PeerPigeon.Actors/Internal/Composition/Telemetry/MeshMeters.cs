@@ -13,8 +13,7 @@ namespace PeerPigeon.Actors;
 /// exception, and cost nothing without a listener. Meshes with the same home network share a series; beyond <see cref="MaxNetworks"/> networks the
 /// rest share <see cref="OtherNetworks"/>. The peers of <c>pigeon sim</c> are not reported.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshMeters
+internal static class MeshMeters
 {
     /// <summary>The maximum number of home networks with their own time series.</summary>
     public const int MaxNetworks = 32;

@@ -6,12 +6,10 @@ namespace PeerPigeon.Actors;
 /// <summary>The result of a liveness probe of a mesh's actors.</summary>
 /// <param name="IsAlive">Whether all probed actors answered.</param>
 /// <param name="Detail">Which one did not, or in which state the mesh is.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshVitality(bool IsAlive, string Detail);
+internal sealed record MeshVitality(bool IsAlive, string Detail);
 
 /// <summary>Probes the liveness of a mesh's actors for health checks. It has no side effects.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshProbe
+internal static class MeshProbe
 {
     // A stuck actor does not answer, and neither do its children, because the probe passes through it.
     private static readonly string[] Parts = ["signaling", "fallback", "global-router", "networks"];

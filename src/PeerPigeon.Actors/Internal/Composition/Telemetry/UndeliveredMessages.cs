@@ -7,8 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Counts dead letters and dropped and unhandled messages across all actor systems of the process. Mailboxes are unbounded, so none overflows.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UndeliveredMessages : IExtension
+internal sealed class UndeliveredMessages : IExtension
 {
     /// <summary>The name of the meter.</summary>
     public const string MeterName = $"{MeshMeters.Prefix}Actors";

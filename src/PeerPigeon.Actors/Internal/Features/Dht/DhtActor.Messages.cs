@@ -7,8 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The messages that the DHT actor of a network receives, and its replies.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class DhtProtocol
+internal static partial class DhtProtocol
 {
     /// <summary>
     /// A command from the application. Each command documents its reply; a failure is answered with <see cref="MeshProtocol.Refused"/>.

@@ -20,8 +20,7 @@ namespace PeerPigeon.Actors;
 /// It is a child of its network's actor and never looks up, stores, serves or mentions a key of another network. Lookups and writes continue through
 /// callbacks, which run on this actor when a response arrives or a timeout expires.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DhtActor : GuardedActor, IWithTimers
+internal sealed class DhtActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;

@@ -53,7 +53,7 @@ internal sealed class DhtLookups(
     public void End()
     {
         foreach (DhtSearch search in _searches)
-            mesh.Counters.Dht.CountLookup(found: false, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
+            mesh.Counters.Dht.CountLookup(search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
     }
 
     private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, LookupReach reach, bool isInBackground)
@@ -133,7 +133,7 @@ internal sealed class DhtLookups(
         search.IsCompleted = true;
         _searches.Remove(search);
         _inBackground -= search.IsInBackground ? 1 : 0;
-        mesh.Counters.Dht.CountLookup(search.Best is not null, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
+        mesh.Counters.Dht.CountLookup(search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
         if (search.Best is { } best)
             Repair(search, best);
         search.Done(search);

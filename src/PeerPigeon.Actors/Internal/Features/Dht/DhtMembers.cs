@@ -56,10 +56,6 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
         return found is not null;
     }
 
-    /// <summary>Whether a peer is known to support a capability.</summary>
-    public bool Supports(PeerId peer, string capability) =>
-        TryCapabilities(peer, out ImmutableArray<string> capabilities) && capabilities.Contains(capability);
-
     /// <summary>Recomputes the holders, after members or links have changed.</summary>
     public void RecomputeHolders()
     {

@@ -102,7 +102,7 @@ internal sealed class DhtRequests : IDhtWork
             if (request.Tries == 1)
             {
                 _inTime--;
-                _window.Late(now.ToCore());
+                _window.Late(now);
             }
 
             if (request.Tries < _settings.Tries)
@@ -125,7 +125,7 @@ internal sealed class DhtRequests : IDhtWork
     private void Defer(Request request, RecordMessage.Busy busy)
     {
         MonotonicTime now = _clock.Now;
-        _window.Late(now.ToCore());
+        _window.Late(now);
         _deferred.Add((now + TimeSpan.FromMilliseconds(Math.Min(busy.After, _settings.LookupTimeout.TotalMilliseconds)), request));
     }
 

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-public static partial class NetworkProtocol
+internal static partial class NetworkProtocol
 {
     /// <summary>Forwards a command to the network's DHT, keeping the sender.</summary>
     public sealed record ToDht(NetworkName Network, DhtProtocol.ICommand Command) : ICommand, IAwaitsReply;

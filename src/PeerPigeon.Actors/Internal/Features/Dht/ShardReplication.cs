@@ -28,13 +28,13 @@ internal sealed class ShardReplication(ShardRecords records)
     {
         // Tracking the holders of records that are not loaded would take the memory that leaving them on disk saves.
         if (records.IsLoaded(held))
-            records.Replication.Offered(holder, DhtShards.VersionOf(held), _clock.Now.ToCore());
+            records.Replication.Offered(holder, DhtShards.VersionOf(held), _clock.Now);
     }
 
     public void OnHeldBy(HeldBy held)
     {
         foreach (RecordVersion version in held.Versions)
-            records.Replication.Held(held.Peer, version, _clock.Now.ToCore());
+            records.Replication.Held(held.Peer, version, _clock.Now);
     }
 
     public Compared Compare(Compare compare)
@@ -90,7 +90,7 @@ internal sealed class ShardReplication(ShardRecords records)
 
     private void Replicate(ProvenRecord[] scanned, Holders holders)
     {
-        ReplicationPlan plan = records.Replication.Plan(scanned.Select(DhtShards.VersionOf), holders, _clock.Now.ToCore());
+        ReplicationPlan plan = records.Replication.Plan(scanned.Select(DhtShards.VersionOf), holders, _clock.Now);
         SortedSet<string> handedOver = new(plan.Drop, StringComparer.Ordinal);
         foreach (ProvenRecord held in scanned.Where(held => handedOver.Contains(held.Record.StoredKey)))
         {

@@ -109,9 +109,6 @@ internal sealed class DocumentTable
         return isWanted;
     }
 
-    /// <summary>Whether to request a missing entry from another member.</summary>
-    public bool Wants(ulong number) => !_unwanted.Contains(number);
-
     /// <summary>
     /// Loads a version from an earlier run. Parts are kept until <see cref="EndRestore"/>, because another version may refer to them.
     /// </summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-public static partial class MeshProtocol
+internal static partial class MeshProtocol
 {
     /// <summary>Runs a document storage command.</summary>
     internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand

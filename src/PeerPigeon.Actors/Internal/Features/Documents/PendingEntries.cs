@@ -41,9 +41,6 @@ internal sealed class PendingEntries
         BranchOf(head)[head] = LastWrite;
     }
 
-    /// <summary>The pending versions in a branch, up to a write number.</summary>
-    public IEnumerable<EntryHead> In(int branch, long upTo) => _pending[branch].Where(entry => entry.Value <= upTo).Select(entry => entry.Key);
-
     /// <summary>The pending versions that were written after one write, up to another.</summary>
     public IEnumerable<EntryHead> Between(long after, long upTo) =>
         _pending.SelectMany(branch => branch).Where(entry => entry.Value > after && entry.Value <= upTo).Select(entry => entry.Key);

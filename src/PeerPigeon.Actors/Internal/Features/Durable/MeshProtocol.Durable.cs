@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-public static partial class MeshProtocol
+internal static partial class MeshProtocol
 {
     /// <summary>Runs a command about durable messages.</summary>
     internal sealed record UseQueues(DurableProtocol.IQueueCommand Command) : ICommand

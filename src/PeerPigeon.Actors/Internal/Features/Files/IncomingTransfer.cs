@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Streams;
 using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Streams;
 using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Actors.Internal.Overlay.OnDemand;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Akka.Actor;
 using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Streams;
 using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;

@@ -7,8 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// The commands and events of the <see cref="FallbackSupervisorActor"/>. The mesh also passes hub and network events on to that actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class FallbackProtocol
+internal static partial class FallbackProtocol
 {
     /// <summary>A command to the fallback supervisor.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -15,7 +15,6 @@ namespace PeerPigeon.Actors;
 /// the resulting effects (docs/internals/flows.md, "A fallback, from decision to switch").
 /// </summary>
 /// <remarks>No other actor makes routers escalate or return home. It has no children.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
@@ -34,16 +33,6 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private Assessed? _reported;
     private MonotonicTime? _due;
     private DateTimeOffset _startDate;
-
-    /// <summary>Creates the actor, which monitors no network yet.</summary>
-    /// <param name="mesh">The identity and settings of the local peer.</param>
-    /// <param name="networks">The networks of the mesh.</param>
-    /// <param name="signaling">Its hub connection.</param>
-    /// <param name="globalRouter">The actor to which the home router passes messages during a fallback.</param>
-    public FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
-        : this(mesh, networks, signaling, globalRouter, new FallbackMemory())
-    {
-    }
 
     private FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter, FallbackMemory memory)
     {
@@ -89,7 +78,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private NetworkName Home => _memory.Watched?.Home ?? NetworkName.Global;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
-    public static Props Props(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
+    internal static Props Props(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
     {
         FallbackMemory memory = new();
         return ActorFactory<FallbackSupervisorActor>.Props(() => new FallbackSupervisorActor(mesh, networks, signaling, globalRouter, memory));
@@ -102,7 +91,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         base.PostRestart(reason);
         if (_memory.Watched is { } watched)
         {
-            _state = FallbackState.Start(_clock.Now.ToCore());
+            _state = FallbackState.Start(_clock.Now);
             Assessed assessed = Assess(_facts.Count(_clock.Now, out _), check: null);
             if (_memory.IsInGlobal)
                 ReturnHome(LinkReasons.InternalFault, assessed);
@@ -129,7 +118,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     {
         _memory.Reset();
         _facts = new(_mesh, Home, _memory, _clock.Now);
-        _state = FallbackState.Start(_clock.Now.ToCore());
+        _state = FallbackState.Start(_clock.Now);
         _reported = null;
     }
 
@@ -172,8 +161,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         MonotonicTime now = _clock.Now;
         HomeCensus.Numbers numbers = _facts.Count(now, out MonotonicTime? nextChange);
         FallbackHealth health = _facts.Health(numbers, watched.Allowed);
-        (FallbackState next, var effects, DateTimeOffset? due) = FallbackPolicy.Evaluate(_state, health, Rules, _random, now.ToCore());
-        MonotonicTime? deadline = MonotonicTime.FromCore(due);
+        (FallbackState next, var effects, MonotonicTime? deadline) = FallbackPolicy.Evaluate(_state, health, Rules, _random, now);
         bool wasInGlobal = _state.IsInGlobal;
         if (next.Phase != _state.Phase)
             MeshLog.FallbackChanged.To(_log, watched.Home, _state.Phase, next.Phase, numbers.Home, numbers.IsKnown ? "" : " or more");
@@ -186,7 +174,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     }
 
     private Assessed Assess(HomeCensus.Numbers numbers, MonotonicTime? check) => new(
-        new FallbackStatus(_state!.Phase, numbers.IsKnown ? numbers.Home : null, DateOf(MonotonicTime.FromCore(_state.Since)), DateOf(check))
+        new FallbackStatus(_state!.Phase, numbers.IsKnown ? numbers.Home : null, DateOf(_state.Since), DateOf(check))
         {
             UnreachableHomePeers = _facts.CountUnreachable(_clock.Now),
         },

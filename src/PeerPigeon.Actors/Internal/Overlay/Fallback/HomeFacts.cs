@@ -30,23 +30,22 @@ internal sealed class HomeFacts
         TimeSpan wait = mesh.Settings.NodeType == NodeType.Leaf ? Uplinks.MaxWait : TimeSpan.Zero;
         _census = new(mesh.Self, mesh.FormerIds, _rules with { ReachTimeout = _rules.ReachTimeout + wait });
         foreach (PeerId peer in memory.HomeLinks.Entries.Keys)
-            _census.Linked(peer, now.ToCore());
+            _census.Linked(peer, now);
     }
 
     /// <summary>The hub's count of peers in the home network; null if the hub does not count, or knows only newcomers.</summary>
     public int? HubCount => _isAtMember ? null : _census.HubCount;
 
-    /// <inheritdoc cref="HomeCensus.Count(DateTimeOffset, out DateTimeOffset?)" />
+    /// <inheritdoc cref="HomeCensus.Count(MonotonicTime, out MonotonicTime?)" />
     /// <remarks>A member's hub knows only that member and newcomers. It can show that home has peers, but not that it is empty.</remarks>
     public HomeCensus.Numbers Count(MonotonicTime now, out MonotonicTime? nextChange)
     {
-        HomeCensus.Numbers numbers = _census.Count(now.ToCore(), out DateTimeOffset? changesAt);
-        nextChange = MonotonicTime.FromCore(changesAt);
+        HomeCensus.Numbers numbers = _census.Count(now, out nextChange);
         return _isAtMember && numbers.Home < _rules.Threshold ? numbers with { IsKnown = false } : numbers;
     }
 
     /// <inheritdoc cref="HomeCensus.CountUnreachable" />
-    public int CountUnreachable(MonotonicTime now) => _census.CountUnreachable(now.ToCore());
+    public int CountUnreachable(MonotonicTime now) => _census.CountUnreachable(now);
 
     /// <summary>Builds the input of the fallback policy.</summary>
     /// <remarks>A peer in fallback that has enough links at home can return even while no hub reports a count.</remarks>
@@ -57,14 +56,14 @@ internal sealed class HomeFacts
     public void On(SignalingProtocol.HubJoined joined, MonotonicTime now)
     {
         _isAtMember = joined.IsMember;
-        _census.SignalingGained(joined.Description?.Capabilities.Contains(Capabilities.Counts) ?? false, joined.Network == _home, now.ToCore());
+        _census.SignalingGained(joined.Description?.Capabilities.Contains(Capabilities.Counts) ?? false, joined.Network == _home, now);
     }
 
-    public void On(SignalingProtocol.HubMoved moved, MonotonicTime now) => _census.Moved(moved.Network == _home, now.ToCore());
+    public void On(SignalingProtocol.HubMoved moved, MonotonicTime now) => _census.Moved(moved.Network == _home, now);
 
-    public void On(NetworkProtocol.PeersCounted counted, MonotonicTime now) => _census.SetWaitingForServer(counted.WaitsWithLeaves, now.ToCore());
+    public void On(NetworkProtocol.PeersCounted counted, MonotonicTime now) => _census.SetWaitingForServer(counted.WaitsWithLeaves, now);
 
-    public void OnHubLost(MonotonicTime now) => _census.SignalingLost(now.ToCore());
+    public void OnHubLost(MonotonicTime now) => _census.SignalingLost(now);
 
     /// <summary>Handles a signal from the hub, or from a peer through the hub.</summary>
     /// <returns>Whether it concerns home.</returns>
@@ -80,9 +79,6 @@ internal sealed class HomeFacts
         return true;
     }
 
-    /// <summary>The latest snapshot of a network.</summary>
-    public LinkTable LinksOf(NetworkName network) => (network == _home ? _memory.HomeLinks : _memory.GlobalLinks) with { Network = network };
-
     /// <summary>The links of a network changed.</summary>
     /// <param name="links">The new snapshot.</param>
     /// <param name="isAway">Whether our hub session is in the global network. In that case this peer left home, not the neighbour.</param>
@@ -93,9 +89,9 @@ internal sealed class HomeFacts
             foreach (LinkChange change in links.ChangesSince(_memory.HomeLinks))
             {
                 if (change is LinkChange.Opened)
-                    _census.Linked(change.Entry.Peer, now.ToCore());
+                    _census.Linked(change.Entry.Peer, now);
                 if (change is LinkChange.Closed)
-                    _census.Unlinked(change.Entry.Peer, now.ToCore());
+                    _census.Unlinked(change.Entry.Peer, now);
                 if (change is LinkChange.Closed { Closure.Reason: LinkReasons.LeftNetwork } && !isAway)
                     _census.Gone(change.Entry.Peer);      // the peer announced that it left
             }
@@ -111,7 +107,7 @@ internal sealed class HomeFacts
         switch (message.Kind)
         {
             case SignalKind.NetworkCounts when message.FromSystem && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _):
-                _census.Counted(_mesh.ManagedIn(_home)?.WithoutRemoved(counts) ?? counts, now.ToCore());
+                _census.Counted(_mesh.ManagedIn(_home)?.WithoutRemoved(counts) ?? counts, now);
                 break;
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
                 if (!found.IsHub)
@@ -132,7 +128,7 @@ internal sealed class HomeFacts
     private void OnSeen(PeerId peer, MonotonicTime now)
     {
         if (_mesh.ManagedIn(_home)?.Roster.RemovalOf(peer) is null)
-            _census.Seen(peer, now.ToCore());
+            _census.Seen(peer, now);
     }
 
     // If the hub does not count, the sighting in an announcement identifies a peer of our home network that also fell back.
@@ -140,6 +136,6 @@ internal sealed class HomeFacts
     {
         if (PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _)
             && found.Sighting is { } sighting && sighting.IsOf(_home, _mesh.NetworkSecret, found.PeerId))
-            _census.Sighted(found.PeerId, now.ToCore());
+            _census.Sighted(found.PeerId, now);
     }
 }

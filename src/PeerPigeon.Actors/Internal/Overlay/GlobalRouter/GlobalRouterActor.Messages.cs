@@ -5,8 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The messages of <see cref="GlobalRouterActor"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GlobalRouterProtocol
+internal static class GlobalRouterProtocol
 {
     /// <summary>A command to the global router.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -14,19 +14,11 @@ namespace PeerPigeon.Actors;
 /// This actor also sends the command to leave the global network. The command thus follows the last escalated publication on the same path, and no
 /// publication arrives after the network has closed.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GlobalRouterActor : GuardedActor
 {
     private readonly MeshContext _mesh;
     private readonly IActorRef _networks;
     private readonly StrongBox<NetworkName> _home;
-
-    /// <summary>Creates the actor.</summary>
-    /// <param name="mesh">The local peer's identity, settings and counters.</param>
-    /// <param name="networks">The actor that owns the mesh's networks.</param>
-    public GlobalRouterActor(MeshContext mesh, IActorRef networks) : this(mesh, networks, new StrongBox<NetworkName>(NetworkName.Global))
-    {
-    }
 
     private GlobalRouterActor(MeshContext mesh, IActorRef networks, StrongBox<NetworkName> home)
     {
@@ -49,7 +41,7 @@ public sealed class GlobalRouterActor : GuardedActor
     }
 
     /// <summary>Creates the actor's <see cref="Akka.Actor.Props"/>.</summary>
-    public static Props Props(MeshContext mesh, IActorRef networks)
+    internal static Props Props(MeshContext mesh, IActorRef networks)
     {
         StrongBox<NetworkName> home = new(NetworkName.Global);      // survives a restart, so later publications still reach home
         return ActorFactory<GlobalRouterActor>.Props(() => new GlobalRouterActor(mesh, networks, home));

@@ -11,8 +11,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The commands that <see cref="RemotePeerActor"/> receives, and the events that it sends to its network actor.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemotePeerProtocol
+internal static class RemotePeerProtocol
 {
     /// <summary>A command to the actor.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -17,7 +17,6 @@ namespace PeerPigeon.Actors;
 /// Two attempts can exist at once: a peer that lost its end of the link sends a new offer, and the new link replaces the old one when it opens. The
 /// traffic of the open link is handled by <see cref="ReceivedFrames"/>, <see cref="SentFrames"/> and <see cref="LinkStreams"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemotePeerActor : GuardedActor, IWithTimers
 {
     private readonly RemotePeerContext _context;
@@ -34,7 +33,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private LinkEntry? _listedOnDemand;
 
     /// <summary>Creates the actor without a handshake or a link.</summary>
-    public RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
+    internal RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
     {
     }
 
@@ -77,7 +76,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Creates the actor's <see cref="Akka.Actor.Props"/>.</summary>
-    public static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) =>
+    internal static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) =>
         ActorFactory<RemotePeerActor>.Props(() => new RemotePeerActor(mesh, network, peer, router));
 
     /// <summary>Creates the props of an actor that passes incoming transfers to a <see cref="StreamsActor"/>.</summary>

@@ -40,7 +40,7 @@ internal sealed class Contradictions(MemberList members, LinkQueues queues, Rand
 
     private void Flood(ImmutableArray<KnownMember> listed)
     {
-        foreach (MemberNotice.Suspect suspicion in members.View.Contradict(listed, clock.Now.ToCore()))
+        foreach (MemberNotice.Suspect suspicion in members.View.Contradict(listed, clock.Now))
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
     }
 

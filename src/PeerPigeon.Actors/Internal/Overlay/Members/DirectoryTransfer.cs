@@ -67,8 +67,8 @@ internal sealed class DirectoryTransfer(IActorRef link, MemberList members, IAct
         {
             PeerId id = _queue.Dequeue();
             _queued.Remove(id);
-            if (members.View.Find(id) is { } member && member.IsSound(now.ToCore()))
-                due.Add(MemberExchange.HandOn(member, now.ToCore()));
+            if (members.View.Find(id) is { } member && member.IsSound(now))
+                due.Add(MemberExchange.HandOn(member, now));
         }
 
         Send(due);

@@ -103,7 +103,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
             if (isObsolete || (isServed && hasNeighbours))
                 continue;
 
-            members.View.Suspect(notice, mesh.Self, now.ToCore());
+            members.View.Suspect(notice, mesh.Self, now);
             if (!hasNeighbours)
             {
                 if (!isServed && _unreported.Count < MaxUnreported)

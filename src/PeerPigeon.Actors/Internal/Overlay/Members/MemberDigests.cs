@@ -56,12 +56,12 @@ internal sealed class MemberDigests(
         else
             contradictions.Send(listed);
 
-        ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now.ToCore());
+        ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now);
         link.Transfer.Stop();
         link.Transfer.Send(own.LackedBy(digest) is { } announcement ? missing.Insert(0, announcement) : missing);
-        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, now.ToCore()) : [];
+        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, now) : [];
         link.Transfer.Enqueue(
-            directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now.ToCore()))).Select(member => member.Announcement.Id),
+            directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now))).Select(member => member.Announcement.Id),
             new LinkControl.MembersEnd(members.Directory == DirectoryState.Complete, members.Estimate));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     public MemberView View { get; private set; } = new(mesh.Self, mesh.Settings.Members.Rules, random);
 
     /// <summary>How many members the network has.</summary>
-    public int Estimate => Math.Max(View.Estimate(clock.Now.ToCore()), _reportedEstimate);
+    public int Estimate => Math.Max(View.Estimate(clock.Now), _reportedEstimate);
 
     /// <summary>Whether the members that are reachable now have been received.</summary>
     public DirectoryState Directory
@@ -74,8 +74,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         MonotonicTime end = clock.Now + _settings.Rules.Frequent.LeaseFor(Estimate);
         foreach (MemberEntry member in View.Entries.Where(member => !member.IsLinked))
         {
-            member.Unconfirm(clock.Now.ToCore());
-            member.LimitLease(end.ToCore());
+            member.Unconfirm(clock.Now);
+            member.LimitLease(end);
         }
 
         Invalidate();
@@ -91,7 +91,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
             if (isPartial && !member.IsInDirectory)
                 View.Evict(member);
             else
-                View.Suspect(member, clock.Now.ToCore());
+                View.Suspect(member, clock.Now);
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class MemberNotices(
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
 
     private readonly MembersSettings _settings = mesh.Settings.Members;
-    private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now.ToCore());
+    private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now);
     private readonly SuspicionLimits _suspicions = new(mesh.Settings.Members.SuspicionsPerMinute);
     // The verification budget shared by all senders that are not membership neighbours.
     private readonly RateLimit _others = new(mesh.Settings.Members.VerificationsPerSecond, mesh.Settings.Members.VerificationBurst);
@@ -167,9 +167,9 @@ internal sealed class MemberNotices(
             return;
         if (announcement.IsProven && profiles.Read(announcement.Notice.Profile, announcement.Id) is { } profile)
             announcement = announcement with { Profile = managed?.Access.Prove(announcement.Id, profile) ?? profile };
-        bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now.ToCore());
+        bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now);
         bool wasConfirmed = members.View.Find(announcement.Id) is { IsConfirmed: true };
-        MemberVerdict verdict = members.View.Alive(announcement, left, now.ToCore());
+        MemberVerdict verdict = members.View.Alive(announcement, left, now);
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(announcement.Id);
         if (announcement.IsProven && announcement.Notice.EncryptionKey is { } key)
@@ -258,7 +258,7 @@ internal sealed class MemberNotices(
 
     private void Suspect(MemberNotice.Suspect suspect, GossipFrame frame, MonotonicTime now)
     {
-        SuspicionVerdict verdict = suspect.HasLeftHub ? takeovers.Receive(suspect) : members.View.Suspect(suspect, frame.From, now.ToCore());
+        SuspicionVerdict verdict = suspect.HasLeftHub ? takeovers.Receive(suspect) : members.View.Suspect(suspect, frame.From, now);
         if (verdict == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
         if (verdict is SuspicionVerdict.Linked or SuspicionVerdict.Noted)

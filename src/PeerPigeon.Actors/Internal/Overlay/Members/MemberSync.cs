@@ -222,7 +222,7 @@ internal sealed class MemberSync(
     {
         MonotonicTime now = clock.Now;
         List<(RingPosition Position, KnownMember Version, bool IsInDirectory)> all =
-            [.. members.View.Entries.Where(member => member.IsSound(now.ToCore()))
+            [.. members.View.Entries.Where(member => member.IsSound(now))
                 .Select(member => (member.Position, member.Known, member.IsInDirectory))];
         if (own.Known is { } self && own.IsProven)
             all.Add((RingPosition.OfPeer(self.Id), self, own.HasProfile));

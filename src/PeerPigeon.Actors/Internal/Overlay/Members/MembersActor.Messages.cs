@@ -9,8 +9,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The messages that the <see cref="MembersActor"/> receives and sends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class MembersProtocol
+internal static partial class MembersProtocol
 {
     /// <summary>Sends the member list to <paramref name="Listener"/> now and after every change.</summary>
     public sealed record Subscribe(IActorRef Listener) : IDeadLetterSuppression;

@@ -21,8 +21,7 @@ namespace PeerPigeon.Actors;
 /// <see cref="MemberView"/> holds the members, and <see cref="AnnouncePlan"/> decides when to announce. The router floods notices; neighbours also
 /// exchange announcements, each with its origin's signature. Only verified notices are trusted, and each neighbour has a verification budget.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MembersActor : UntypedActor, IWithTimers
+internal sealed class MembersActor : UntypedActor, IWithTimers
 {
     // Refutations can take minutes to cross a congested network, and every false verdict causes further floods.
     private const int CongestedFactor = 20;
@@ -139,7 +138,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private IActorRef? Sessions => _mesh.ReceiverOf(UnicastKind.Session);
 
-    private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now.ToCore());
+    private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now);
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application) =>
@@ -298,7 +297,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
         // Among hundreds of leaves some link is always lost, which does not indicate a fault of this peer's line.
         if (down.IsLost && link.Role != LinkRole.Leaf)
-            _health.Worsen(_clock.Now.ToCore());
+            _health.Worsen(_clock.Now);
 
         // A leaf gets no floods, so the goodbye is its uplink's leave notice. A server's leaves are not among its witnesses.
         if (link.Role == LinkRole.Uplink && down.Reason == LinkReasons.LeftNetwork && !_own.IsAway)
@@ -356,7 +355,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private void OnNewLeader(PeerId leader)
     {
         // A listed leader has succeeded one that is gone, or has just joined, or the member lists of two components have already merged.
-        if (leader.SameBytes(_mesh.Self) || _members.View.Find(leader)?.IsSound(_clock.Now.ToCore()) == true)
+        if (leader.SameBytes(_mesh.Self) || _members.View.Find(leader)?.IsSound(_clock.Now) == true)
             return;
 
         // On a congested line, late beacons look like one merge after another.
@@ -383,7 +382,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     {
         _own.AnnounceIfDue();
         _lost.Check(hasNeighbours: _neighbours.Count > 0, isServed: !_own.HoldsRecords);
-        ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now.ToCore());
+        ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now);
         _lost.OnEnded(gone);
         OnGone(gone);
     }

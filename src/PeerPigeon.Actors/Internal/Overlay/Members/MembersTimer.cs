@@ -15,7 +15,7 @@ internal sealed class MembersTimer(
     /// <summary>Reschedules the timer if a deadline moved earlier. Leases only grow, so most notices leave the timer unchanged.</summary>
     public void Arm()
     {
-        MonotonicTime? nextEnd = MonotonicTime.FromCore(members.View.NextEnd(timeoutFactor()));
+        MonotonicTime? nextEnd = members.View.NextEnd(timeoutFactor());
         MonotonicTime? earliest = MonotonicTime.Earlier(own.NextDeadline, MonotonicTime.Earlier(lost.NextDeadline, nextEnd));
 
         // The timeouts shrink again when the congestion ends.

@@ -111,7 +111,7 @@ internal sealed class NameTakeovers(
     private bool HasSuccessor(MemberEntry member)
     {
         string? name = member.Announcement.Profile?.Name;
-        DateTimeOffset now = clock.Now.ToCore();
+        MonotonicTime now = clock.Now;
         return members.View.Entries.Where(other => other.IsSound(now)).Select(other => other.Announcement.Profile?.Name)
             .Append(own.Name).Contains(name, Labels.NameComparer);
     }

@@ -33,7 +33,7 @@ internal sealed class OwnPresence(
     public bool IsAway { get; private set; } = true;
 
     /// <summary>When the next announcement is due; null if none is scheduled.</summary>
-    public MonotonicTime? NextDeadline => MonotonicTime.FromCore(_plan.Due);
+    public MonotonicTime? NextDeadline => _plan.Due;
 
     /// <summary>This peer's own entry in a digest; null if it has no announcement.</summary>
     public KnownMember? Known => _frame.IsAbsent ? null : _framed;
@@ -77,13 +77,13 @@ internal sealed class OwnPresence(
         if (IsAway)
             StartIncarnation(clock.UnixTime);
         IsAway = false;
-        _plan.Start(clock.Now.ToCore());
+        _plan.Start(clock.Now);
         _changedAt = clock.Now;
         clock.Once("outdated", CheckInterval, AnnounceIfOutdated);
 
         // The random delay spreads the floods of many members that start together.
         if (members.IsSmall)
-            Announce(_plan.Announce(members.Estimate, clock.Now.ToCore()), clock.Now);
+            Announce(_plan.Announce(members.Estimate, clock.Now), clock.Now);
     }
 
     /// <summary>Floods an announcement if one is due.</summary>
@@ -92,11 +92,11 @@ internal sealed class OwnPresence(
         MonotonicTime now = clock.Now;
         if (!(NextDeadline <= now))
             return;
-        Announce(_plan.Announce(members.Estimate, now.ToCore()), now);
+        Announce(_plan.Announce(members.Estimate, now), now);
     }
 
     /// <inheritdoc cref="AnnouncePlan.AnnounceWithin" />
-    public void AnnounceWithin(TimeSpan period) => _plan.AnnounceWithin(period, clock.Now.ToCore());
+    public void AnnounceWithin(TimeSpan period) => _plan.AnnounceWithin(period, clock.Now);
 
     /// <summary>
     /// Handles a member that has joined or left. A partial view cannot be repaired from a neighbour's, so the members near it on the ring announce
@@ -196,7 +196,7 @@ internal sealed class OwnPresence(
     public void Pause() => _plan.Stop();
 
     /// <summary>Our component may have merged with another one, whose members do not know this peer.</summary>
-    public void MayHaveMerged() => _plan.MayHaveMerged(members.Estimate, clock.Now.ToCore());
+    public void MayHaveMerged() => _plan.MayHaveMerged(members.Estimate, clock.Now);
 
     /// <summary>
     /// Handles the first announcement received from a member. If it has announced itself before, it comes from another component and may not know
@@ -207,7 +207,7 @@ internal sealed class OwnPresence(
     public void OnNewMember(long announcements, int estimate)
     {
         if (announcements > InitialAnnouncements && _sequence >= InitialAnnouncements)
-            _plan.HeardStranger(estimate, clock.Now.ToCore());
+            _plan.HeardStranger(estimate, clock.Now);
     }
 
     /// <summary>Whether a notice with our id has an earlier incarnation.</summary>
@@ -222,7 +222,7 @@ internal sealed class OwnPresence(
         if (IsAway || (notice.Incarnation == _incarnation && notice.Sequence <= _sequence))
             return false;
         StartIncarnation(notice.Incarnation + 1);
-        _plan.Refute(isOld: false, clock.Now.ToCore());
+        _plan.Refute(isOld: false, clock.Now);
         return true;
     }
 
@@ -234,8 +234,8 @@ internal sealed class OwnPresence(
         MonotonicTime now = clock.Now;
         bool isOld = Version.IsNewerThan(new KnownMember(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
         if (!isOld)
-            health.Worsen(now.ToCore());
-        _plan.Refute(isOld, now.ToCore());
+            health.Worsen(now);
+        _plan.Refute(isOld, now);
     }
 
     private void StartIncarnation(long incarnation)

@@ -49,8 +49,8 @@ internal sealed class RollCalls(
             return;
         foreach (MemberEntry member in members.View.Entries)
         {
-            if (member.AnnouncedAt < now.ToCore() - Overtaking)
-                member.LimitLease((now + (within > period ? within : period) + Delay).ToCore());
+            if (member.AnnouncedAt < now - Overtaking)
+                member.LimitLease((now + (within > period ? within : period) + Delay));
         }
 
         Started?.Invoke(frame);

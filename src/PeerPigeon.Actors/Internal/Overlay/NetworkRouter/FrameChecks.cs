@@ -51,7 +51,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     {
         if (signature.Status != FrameStanding.Unchecked)
             return false;
-        bool within = _budget.TryTake(via, now.ToCore());
+        bool within = _budget.TryTake(via, now);
         mesh.Counters.CountCheck(within);
         return within && signature.Verify() == FrameStanding.Forged;
     }
@@ -60,7 +60,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     // origin's clock was ahead and has since been corrected. In a burst, the ids of recent frames are evicted too.
     private bool IsReplay(GossipFrame frame, MonotonicTime now) =>
         memory.Frames.IsForgotten(frame.From, frame.Timestamp)
-        && clock.UnixTime - frame.Timestamp > Math.Min(Fresh.TotalMilliseconds, (now.ToCore() - memory.Frames.CompleteSince).TotalMilliseconds)
+        && clock.UnixTime - frame.Timestamp > Math.Min(Fresh.TotalMilliseconds, (now - memory.Frames.CompleteSince).TotalMilliseconds)
         && !IsAnnouncement(frame);
 
     // Its incarnation shows whether it is new. It must get through, because it reveals that the origin has restarted with an earlier clock.

@@ -1,8 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>The verification status of a frame's signature.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FrameStanding
+internal enum FrameStanding
 {
     /// <summary>The frame has a signature that has not been verified yet.</summary>
     Unchecked,

@@ -6,8 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Verifies that a gossip frame was signed by its origin.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FrameVerification
+internal static class FrameVerification
 {
     private const int SignatureBytes = 64;
 

@@ -151,7 +151,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
     /// <summary>Whether the neighbour was a member when the frame was published. A leaf offers its uplinks only its own frames.</summary>
     public bool Needs(KeptFrame frame)
     {
-        bool wasMember = Since.ToCore() <= frame.AcceptedAt;
+        bool wasMember = Since <= frame.AcceptedAt;
         bool isOffered = peer != frame.Origin && (Role != LinkRole.Uplink || frame.Hops == 0);
         return wasMember && isOffered && Receives(frame.Subtype);
     }
@@ -200,7 +200,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, MonotonicTime opene
         var old = false;
         foreach (KeptFrame frame in _pending)
         {
-            double age = (now.ToCore() - frame.AcceptedAt).TotalMilliseconds;
+            double age = (now - frame.AcceptedAt).TotalMilliseconds;
             old |= age >= 1000;
             ids.Add(frame.Id);
             hops.Add(frame.Hops);

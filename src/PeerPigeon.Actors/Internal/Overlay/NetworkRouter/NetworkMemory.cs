@@ -8,8 +8,7 @@ namespace PeerPigeon.Actors;
 /// The state of one network that outlives its routers, mainly the ids of seen frames, so that nothing is delivered twice after the peer rejoins.
 /// </summary>
 /// <remarks>One router at a time uses it.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkMemory
+internal sealed class NetworkMemory
 {
     /// <summary>Creates an empty memory.</summary>
     /// <param name="settings">Its limits.</param>
@@ -21,8 +20,8 @@ public sealed class NetworkMemory
     internal NetworkMemory(RouterSettings settings, MonotonicTime now)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        Frames = new(settings.SeenCapacity, settings.SeenWindow, now.ToCore(), settings.ForgottenOrigins);
-        Direct = new(settings.SeenCapacity / 16, settings.SeenWindow, now.ToCore());
+        Frames = new(settings.SeenCapacity, settings.SeenWindow, now, settings.ForgottenOrigins);
+        Direct = new(settings.SeenCapacity / 16, settings.SeenWindow, now);
     }
 
     /// <summary>The ids of frames already seen.</summary>
@@ -44,7 +43,7 @@ public sealed class NetworkMemory
     internal void Remember(FrameId frame, GossipCounters counts, MonotonicTime at)
     {
         long forgotten = Frames.ForgottenEarly;
-        Frames.Add(frame, at.ToCore());
+        Frames.Add(frame, at);
         counts.CountSeenForgotten(Frames.ForgottenEarly - forgotten);
     }
 }

@@ -7,8 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The messages that <see cref="NetworkRouterActor"/> receives and sends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class NetworkRouterProtocol
+internal static partial class NetworkRouterProtocol
 {
     /// <summary>A command to the router.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -11,8 +11,7 @@ namespace PeerPigeon.Actors;
 /// to this peer. During a fallback, it <b>escalates</b> this peer's publications to the <see cref="GlobalRouterActor"/>.
 /// </summary>
 /// <remarks>A publication here is a broadcast or a direct message. Topics and requests travel in sessions, and are never escalated.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkRouterActor : GuardedActor, IWithTimers
+internal sealed class NetworkRouterActor : GuardedActor, IWithTimers
 {
     private readonly RouterContext _context;
     private readonly FrameFilter _filter;

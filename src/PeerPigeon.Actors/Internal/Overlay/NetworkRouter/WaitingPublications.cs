@@ -23,7 +23,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
         MonotonicTime? until = clock.Now + (command.WaitsUntil - clock.UtcNow);
         if (!command.Options.WaitForLink)
             replyTo.Tell(new PublishFailed(MeshErrors.OutboxExpired, $"no link is open in network '{network}', and WaitForLink is false"));
-        else if (!_outbox.TryAdd((command, replyTo), clock.Now.ToCore(), until?.ToCore()))
+        else if (!_outbox.TryAdd((command, replyTo), clock.Now, until))
         {
             replyTo.Tell(new PublishFailed(
                 MeshErrors.OutboxFull,
@@ -44,8 +44,8 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
                 waiting.Command.Options, isBridged: waiting.Command is PublishBroadcast { Bridge: not null }, network, mesh.Settings.Fallback))
             .Select(taken => (taken.Item.Command switch
             {
-                PublishBroadcast broadcast => broadcast with { WaitsUntil = clock.ToUtc(MonotonicTime.FromCore(taken.Until)) },
-                PublishDirect direct => direct with { WaitsUntil = clock.ToUtc(MonotonicTime.FromCore(taken.Until)) },
+                PublishBroadcast broadcast => broadcast with { WaitsUntil = clock.ToUtc(taken.Until) },
+                PublishDirect direct => direct with { WaitsUntil = clock.ToUtc(taken.Until) },
                 _ => taken.Item.Command,
             }, taken.Item.Asker));
 
@@ -58,7 +58,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
 
     private void Expire()
     {
-        while (_outbox.TryTakeExpired(clock.Now.ToCore(), out (IPublication Command, IActorRef Asker) waiting))
+        while (_outbox.TryTakeExpired(clock.Now, out (IPublication Command, IActorRef Asker) waiting))
         {
             waiting.Asker.Tell(new PublishFailed(
                 MeshErrors.OutboxExpired,

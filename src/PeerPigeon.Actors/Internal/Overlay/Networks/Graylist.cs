@@ -20,7 +20,7 @@ internal sealed class Graylist(
     /// <summary>Whether no peer is graylisted. Otherwise <see cref="ReleaseRecovered"/> must be called periodically.</summary>
     public bool IsEmpty => _graylisted.Count == 0;
 
-    public void Credit(ScoringProtocol.DeservedWell report) => _scores.Credit(report.Peer, report.Frames, clock.Now.ToCore());
+    public void Credit(ScoringProtocol.DeservedWell report) => _scores.Credit(report.Peer, report.Frames, clock.Now);
 
     /// <returns>Whether the neighbour is graylisted from now on.</returns>
     public bool Charge(ScoringProtocol.Misbehaved report)
@@ -28,7 +28,7 @@ internal sealed class Graylist(
         RemotePeer? remote = peers.Find(report.Peer);
         bool isLinked = topology.IsLinked(report.Peer);
         mesh.Counters.CountMisbehaviour(report.Kind, report.Times);
-        switch (_scores.Charge(report.Peer, report.Kind, remote is { IsNative: true }, report.Times, clock.Now.ToCore()))
+        switch (_scores.Charge(report.Peer, report.Kind, remote is { IsNative: true }, report.Times, clock.Now))
         {
             case Standing.Silenced when isLinked && _graylisted.Add(report.Peer):
                 router.Tell(new ScoringProtocol.Silence(report.Peer, IsSilenced: true));
@@ -48,7 +48,7 @@ internal sealed class Graylist(
     {
         if (IsEmpty)
             return;
-        foreach (PeerId peer in _graylisted.Where(peer => _scores.Of(peer, clock.Now.ToCore()) == Standing.Good).ToArray())
+        foreach (PeerId peer in _graylisted.Where(peer => _scores.Of(peer, clock.Now) == Standing.Good).ToArray())
         {
             _graylisted.Remove(peer);
             router.Tell(new ScoringProtocol.Silence(peer, IsSilenced: false));
@@ -58,7 +58,7 @@ internal sealed class Graylist(
     /// <summary>Graylists the peer again if its score requires it, so that reconnecting does not reset a penalty.</summary>
     public void OnLinked(PeerId peer)
     {
-        if (_scores.Of(peer, clock.Now.ToCore()) == Standing.Silenced && _graylisted.Add(peer))
+        if (_scores.Of(peer, clock.Now) == Standing.Silenced && _graylisted.Add(peer))
             router.Tell(new ScoringProtocol.Silence(peer, IsSilenced: true));
     }
 

@@ -132,7 +132,7 @@ internal sealed class NetworkLinks
     private void Probe(PeerId peer)
     {
         bool isEstablished = Topology.State.Links.TryGetValue(peer, out OpenLink? link)
-            && _context.Clock.Now - MonotonicTime.FromCore(link.OpenedAt) >= NewLinkPeriod;
+            && _context.Clock.Now - link.OpenedAt >= NewLinkPeriod;
         FindLinked(peer)?.Probe(allowsSlowLine: !isEstablished);
     }
 }

@@ -9,8 +9,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>The commands of the <see cref="NetworksActor"/> and <see cref="NetworkActor"/>, and the events that they send to the mesh.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class NetworkProtocol
+internal static partial class NetworkProtocol
 {
     /// <summary>A command to a network.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -32,7 +32,7 @@ internal sealed class NetworkTopology
     private readonly bool _isServer;
     private HashSet<PeerIdentity> _members = [];
     private bool _listsServer;
-    private DateTimeOffset _directPathUntil;
+    private MonotonicTime _directPathUntil;
     private Uplinks? _uplinks;      // null unless this peer is a leaf
 
     /// <summary>Starts with no known peers.</summary>
@@ -46,8 +46,8 @@ internal sealed class NetworkTopology
         _isServer = type == NodeType.Server;
         _waitingRules = _passiveRules with { MaxPeers = Math.Max(rules.MaxPeers, MaxWantedLinks) };
         _leaves = new(type == NodeType.Server ? rules.ServerLeaves : rules.MemberLeaves, rules.AttemptTimeout);
-        _uplinks = type == NodeType.Leaf ? new(rules, clock.Now.ToCore()) : null;
-        State = TopologyState.Start(self, clock.Now.ToCore());
+        _uplinks = type == NodeType.Leaf ? new(rules, clock.Now) : null;
+        State = TopologyState.Start(self, clock.Now);
     }
 
     /// <summary>The overlay.</summary>
@@ -104,17 +104,17 @@ internal sealed class NetworkTopology
     public bool IsEmpty => !Links.Any() && !Attempts.Any();
 
     /// <summary>The link count that is advertised to neighbours.</summary>
-    public int AdvertisedLinks => Topology.LinksToTell(State, Rules, CoreNow);
+    public int AdvertisedLinks => Topology.LinksToTell(State, Rules, Now);
 
     /// <summary>When the next decision is due if no event arrives.</summary>
-    public MonotonicTime NextDeadline => MonotonicTime.FromCore(new[]
+    public MonotonicTime NextDeadline => new[]
     {
-        Topology.NextDeadline(State, Rules, CoreNow), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
-        Wanted().Min(want => (DateTimeOffset?)want.Due),
-    }.Min()!.Value);
+        Topology.NextDeadline(State, Rules, Now), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
+        Wanted().Min(want => (MonotonicTime?)want.Due),
+    }.Min()!.Value;
 
     // All other times in this class belong to the topology types of PeerPigeon.Core.
-    private DateTimeOffset CoreNow => _clock.Now.ToCore();
+    private MonotonicTime Now => _clock.Now;
 
     // An offer that cannot be delivered would only delay the next one, and report its peer as unreachable.
     // Without a hub, a server that answers at its address is also the only way back from a fallback.
@@ -126,7 +126,7 @@ internal sealed class NetworkTopology
                 return false;
             if (!SignalsOnlyOverLinks)
                 return !IsPassive;
-            bool hasDirectPath = CoreNow < _directPathUntil;
+            bool hasDirectPath = Now < _directPathUntil;
             return hasDirectPath || (!IsPassive && Links.Any());
         }
     }
@@ -156,14 +156,14 @@ internal sealed class NetworkTopology
     /// <summary>Forgets all peers.</summary>
     public void Reset()
     {
-        State = TopologyState.Start(_self, CoreNow);
-        _uplinks = _uplinks is null ? null : new(_rules, CoreNow);
+        State = TopologyState.Start(_self, Now);
+        _uplinks = _uplinks is null ? null : new(_rules, Now);
     }
 
     /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
     public ImmutableArray<TopologyEffect> Decide(Func<PeerId, bool> isRelayed)
     {
-        DateTimeOffset now = CoreNow;
+        MonotonicTime now = Now;
         if (_uplinks is null)
             return [.. _leaves.Expire(now), .. Apply(Topology.Decide(State, Rules, _random, now)), .. OfferWanted(now)];
 
@@ -195,7 +195,7 @@ internal sealed class NetworkTopology
     public void Want(IEnumerable<PeerId> members)
     {
         foreach (PeerId member in members.Where(member => !_members.Contains(member)).Take(MaxWantedLinks))
-            _wanted.Add(member, CoreNow);
+            _wanted.Add(member, Now);
     }
 
     /// <summary>Two of the leaves that the hub has introduced to this leaf.</summary>
@@ -203,7 +203,7 @@ internal sealed class NetworkTopology
         _uplinks is null || _members.Count >= 2 ? [] : OtherLeaves.OrderBy(leaf => leaf.GetHashCode() ^ _self.GetHashCode()).Take(2);
 
     /// <inheritdoc cref="WantedLinks.OnLan" />
-    public void OnLan(PeerId peer, bool isPresent) => _wanted.OnLan(peer, isPresent, CoreNow);
+    public void OnLan(PeerId peer, bool isPresent) => _wanted.OnLan(peer, isPresent, Now);
 
     /// <summary>A new session at the regular hub has begun.</summary>
     public void OnHubJoined()
@@ -214,11 +214,11 @@ internal sealed class NetworkTopology
     /// <summary>Records a server that can be reached without a hub.</summary>
     public void OnServerAnswered(PeerId server)
     {
-        _directPathUntil = CoreNow + DirectPathLifetime;
+        _directPathUntil = Now + DirectPathLifetime;
         _uplinks?.Add(server, isServer: true);
-        _uplinks?.OnPresent(server, CoreNow);
+        _uplinks?.OnPresent(server, Now);
         if (_uplinks is null)
-            State = Topology.Discovered(State, server, PeerTraits.Ours, Rules, CoreNow);
+            State = Topology.Discovered(State, server, PeerTraits.Ours, Rules, Now);
     }
 
     /// <summary>Records whether a peer counts as a server, after a change of the roster.</summary>
@@ -234,22 +234,22 @@ internal sealed class NetworkTopology
     /// <summary>Returns whether a wake notice is due, and records it as sent.</summary>
     public bool TryTakeWake()
     {
-        if (!(Beacons.WakeDue(State, _rules) <= CoreNow))
+        if (!(Beacons.WakeDue(State, _rules) <= Now))
             return false;
         OnWake();
         return true;
     }
 
-    public void OnWake() => State = Beacons.OnWake(State, _rules, CoreNow);
+    public void OnWake() => State = Beacons.OnWake(State, _rules, Now);
 
     /// <summary>Offers a link to a peer that may belong to another component.</summary>
-    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, CoreNow)) : [];
+    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, Now)) : [];
 
     /// <summary>Seeks a link to a member whose broadcasts the neighbours lack too.</summary>
     public ImmutableArray<TopologyEffect> CatchUpWith(PeerId origin)
     {
         bool mayBeMember = _members.Contains(origin) || State.IsViewPartial;
-        return mayBeMember && !HasLinkOrHandshake(origin) ? Apply(LinkSeeking.CatchUpWith(State, origin, Rules, CoreNow)) : [];
+        return mayBeMember && !HasLinkOrHandshake(origin) ? Apply(LinkSeeking.CatchUpWith(State, origin, Rules, Now)) : [];
     }
 
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
@@ -257,9 +257,9 @@ internal sealed class NetworkTopology
         bool isNative = capabilities.Contains(Capabilities.Topology);
         if (canLink && isNative && !capabilities.Contains(Capabilities.Leaf))
             _uplinks?.Add(peer, capabilities.Contains(Capabilities.Server));
-        _uplinks?.OnPresent(peer, CoreNow);
-        _wanted.OnPresent(peer, CoreNow);
-        State = Topology.Discovered(State, peer, new PeerTraits(isNative, canLink), Rules, CoreNow);
+        _uplinks?.OnPresent(peer, Now);
+        _wanted.OnPresent(peer, Now);
+        State = Topology.Discovered(State, peer, new PeerTraits(isNative, canLink), Rules, Now);
         ForgetIfLeaf(peer);
     }
 
@@ -279,12 +279,12 @@ internal sealed class NetworkTopology
         _members = [.. present.Select(member => member.Id)];
         _listsServer = present.Any(member => member.Capabilities.Contains(Capabilities.Server));
         if (_listsServer && !listedServer)
-            _wanted.OnServed(CoreNow);
+            _wanted.OnServed(Now);
         State = KnownPeers.OnMembers(State, peer => reachable.GetValueOrDefault(peer, changed.IsPartial ? null : false), changed.IsPartial);
     }
 
     /// <summary>Records a server of the member list as a candidate for an uplink.</summary>
-    public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, CoreNow);
+    public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, Now);
 
     public void SuggestUplink(PeerId peer)
     {
@@ -292,13 +292,13 @@ internal sealed class NetworkTopology
         if (_uplinks?.IsServer(peer) != false)
             return;
         _uplinks.Add(peer, isServer: null);
-        _uplinks.OnPresent(peer, CoreNow);
+        _uplinks.OnPresent(peer, Now);
     }
 
     /// <returns>The effects. The first one is the decision on the offer.</returns>
     public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints)
     {
-        DateTimeOffset now = CoreNow;
+        MonotonicTime now = Now;
         if (_uplinks?.IsAttempt(peer) == true)
             return [new TopologyEffect.Ignore(peer, LinkReasons.Glare)];
         if (_uplinks is not null && !LeafAccepts(_uplinks, hints.Need))
@@ -331,8 +331,8 @@ internal sealed class NetworkTopology
     public LinkRole Opened(PeerId peer)
     {
         // The hub may never have introduced a wanted member, and only a peer that is known to be native is sent a hello.
-        if (_wanted.OnOpened(peer, CoreNow))
-            State = Topology.Discovered(State, peer, PeerTraits.Ours, Rules, CoreNow, isIntroduced: false);
+        if (_wanted.OnOpened(peer, Now))
+            State = Topology.Discovered(State, peer, PeerTraits.Ours, Rules, Now, isIntroduced: false);
         if (_leaves.OnOpened(peer))
         {
             ForgetIfLeaf(peer);
@@ -341,14 +341,14 @@ internal sealed class NetworkTopology
 
         if (_uplinks?.IsAttempt(peer) == true)
         {
-            _uplinks.OnOpened(peer, CoreNow);
+            _uplinks.OnOpened(peer, Now);
             return LinkRole.Uplink;
         }
 
         // A spare link within the component leaves its leader and its spanning tree as they are.
         bool isFurtherLink = !State.Links.IsEmpty && State.Links.Count < _rules.MaxPeers;
-        bool isSpare = isFurtherLink && State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Component.IsQuiet(_rules, CoreNow);
-        State = Topology.Opened(State, peer, CoreNow);
+        bool isSpare = isFurtherLink && State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Component.IsQuiet(_rules, Now);
+        State = Topology.Opened(State, peer, Now);
         if (State.Links[peer].IsOurs && !isSpare)
             OnNativeLink();
         return LinkRole.Peer;
@@ -357,8 +357,8 @@ internal sealed class NetworkTopology
     public void Lost(PeerId peer, bool onPurpose)
     {
         _leaves.OnClosed(peer);
-        _uplinks?.OnClosed(peer, isLost: !onPurpose, CoreNow);
-        State = Topology.Lost(State, peer, onPurpose, Rules, CoreNow);
+        _uplinks?.OnClosed(peer, isLost: !onPurpose, Now);
+        State = Topology.Lost(State, peer, onPurpose, Rules, Now);
         ForgetIfLeaf(peer);
     }
 
@@ -381,9 +381,9 @@ internal sealed class NetworkTopology
         foreach (PeerId uplink in tryInstead.Where(other => reason == LinkReasons.Leaf && !other.SameBytes(_self)))
             _uplinks?.Add(uplink, isServer: null);
         if (_uplinks?.IsAttempt(peer) == true)
-            _uplinks.OnFailed(peer, reason, _random, CoreNow);
+            _uplinks.OnFailed(peer, reason, _random, Now);
         else
-            State = Topology.Failed(State, peer, reason, tryInstead, Rules, CoreNow);
+            State = Topology.Failed(State, peer, reason, tryInstead, Rules, Now);
         foreach (PeerId other in tryInstead)
             ForgetIfLeaf(other);
     }
@@ -399,27 +399,27 @@ internal sealed class NetworkTopology
 
     public void HandedOver(PeerId peer, ImmutableArray<PeerId> peers)
     {
-        State = Topology.HandedOver(State, peer, peers, Rules, CoreNow);
+        State = Topology.HandedOver(State, peer, peers, Rules, Now);
         foreach (PeerId other in peers)
             ForgetIfLeaf(other);
     }
 
-    public void Ban(PeerId peer, DateTimeOffset until) => State = Topology.Shun(State, peer, until, Rules, CoreNow);
+    public void Ban(PeerId peer, MonotonicTime until) => State = Topology.Shun(State, peer, until, Rules, Now);
 
     /// <returns>Whether the component has another leader now.</returns>
     public bool OnBeacon(NetworkRouterProtocol.BeaconHeard received)
     {
         PeerId before = State.Component.Leader;
-        State = Topology.HeardBeacon(State, received.Leader, received.Id, received.Via, Rules, CoreNow);
+        State = Topology.HeardBeacon(State, received.Leader, received.Id, received.Via, Rules, Now);
         return State.Component.Leader != before;
     }
 
     public void OnDuplicateBeacon(NetworkRouterProtocol.BeaconRepeated repeated) =>
         State = Topology.HeardBeaconAgain(State, repeated.Id, repeated.Via);
 
-    public void SentBeacon(FrameId beacon) => State = Topology.SentBeacon(State, beacon, Rules, CoreNow);
+    public void SentBeacon(FrameId beacon) => State = Topology.SentBeacon(State, beacon, Rules, Now);
 
-    public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, CoreNow);
+    public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, Now);
 
     private bool HasHandshake(PeerId peer) => State.Attempts.ContainsKey(peer) || _leaves.IsAttempt(peer) || _uplinks?.IsAttempt(peer) == true;
 
@@ -432,7 +432,7 @@ internal sealed class NetworkTopology
     }
 
     // A leaf with an uplink leaves this to that member.
-    private IEnumerable<(PeerId Peer, DateTimeOffset Due)> Wanted()
+    private IEnumerable<(PeerId Peer, MonotonicTime Due)> Wanted()
     {
         if (_wanted.IsEmpty || _uplinks?.Links.Count > 0)
             return [];
@@ -448,7 +448,7 @@ internal sealed class NetworkTopology
         return !_wanted.IsInLan(wanted) || _uplinks?.IsStandalone == true;
     }
 
-    private ImmutableArray<TopologyEffect> OfferWanted(DateTimeOffset now)
+    private ImmutableArray<TopologyEffect> OfferWanted(MonotonicTime now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         foreach ((PeerId peer, _) in Wanted().Where(want => want.Due <= now).ToArray())
@@ -463,11 +463,11 @@ internal sealed class NetworkTopology
         return effects.DrainToImmutable();
     }
 
-    private PeerId? FindReplaceable(DateTimeOffset now) => _uplinks is null ? null : State.Links
+    private PeerId? FindReplaceable(MonotonicTime now) => _uplinks is null ? null : State.Links
         .Where(link => now - link.Value.OpenedAt >= MinWantedLinkAge && !_wanted.IsInLan(link.Key))
         .OrderBy(link => link.Value.OpenedAt).Select(link => (PeerId?)link.Key).FirstOrDefault();
 
-    private void OnNativeLink() => State = State with { Component = Beacons.OnChange(State.Component, _rules, CoreNow) };
+    private void OnNativeLink() => State = State with { Component = Beacons.OnChange(State.Component, _rules, Now) };
 
     // An offer for the overlay would replace the link to a leaf that this peer serves.
     private void ForgetIfLeaf(PeerId peer)

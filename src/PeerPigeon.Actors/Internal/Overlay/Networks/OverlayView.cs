@@ -117,5 +117,5 @@ internal sealed class OverlayView(MeshStatus initial)
     }
 
     private static DateTimeOffset? LastSeenOf(MemberFact member, IMeshClock? clock) =>
-        member.SeenUntil is { } until ? clock?.ToUtc(MonotonicTime.FromCore(until)) : clock?.UtcNow;
+        member.SeenUntil is { } until ? clock?.ToUtc(until) : clock?.UtcNow;
 }

@@ -121,7 +121,7 @@ internal sealed class RemotePeerEvents(NetworkActorContext context, NetworkLinks
         RemotePeer remote = _peers.GetOrAdd(hello.Peer);
         if (context.Mesh.RefusesAsOutdated(hello.Peer, hello.Capabilities, hello.Agent))
         {
-            _topology.Ban(hello.Peer, (context.Clock.Now + OutdatedPause).ToCore());
+            _topology.Ban(hello.Peer, context.Clock.Now + OutdatedPause);
             remote.Actor.Tell(new LeaveLink());
             return;
         }

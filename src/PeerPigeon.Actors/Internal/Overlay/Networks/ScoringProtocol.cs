@@ -6,8 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The peer scoring messages: reports about neighbours to the network actor, which owns the scores, and its decisions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ScoringProtocol
+internal static class ScoringProtocol
 {
     /// <summary>Reports a neighbour's misbehaviour. Sent by the router, a remote peer actor or any other actor that detects it.</summary>
     /// <param name="Peer">The neighbour that delivered the frame, not the frame's origin.</param>

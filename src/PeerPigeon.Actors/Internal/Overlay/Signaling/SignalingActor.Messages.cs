@@ -6,8 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The commands of the <see cref="SignalingActor"/>, and the events that it sends to the mesh.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class SignalingProtocol
+internal static partial class SignalingProtocol
 {
     /// <summary>A command to the signaling actor.</summary>
     public interface ICommand : IDeadLetterSuppression;

@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <content>Moves to the earliest hub of the list that is up. Hubs do not know each other, so peers meet only if all choose the same one.</content>
-public sealed partial class SignalingActor
+internal sealed partial class SignalingActor
 {
     // Leaves that start meanwhile wait for a server at the better hub, and an admin waits for the effect of a new list.
     private static readonly TimeSpan FirstUrgentProbe = TimeSpan.FromSeconds(2);

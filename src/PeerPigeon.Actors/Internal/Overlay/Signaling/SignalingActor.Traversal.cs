@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <content>Passes the hub's STUN servers and relay on to the links, and replaces a connection that a change of address has killed.</content>
-public sealed partial class SignalingActor
+internal sealed partial class SignalingActor
 {
     private const string PongTimer = "pong";
 

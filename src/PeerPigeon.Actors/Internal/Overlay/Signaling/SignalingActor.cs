@@ -21,8 +21,7 @@ namespace PeerPigeon.Actors;
 /// further delay, and reconnects. Skipping a step leaves the peer unreachable (docs/internals/wire-protocol.md, "Defects of 1.1.3's hub").
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SignalingActor : GuardedActor, IWithTimers
+internal sealed partial class SignalingActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
@@ -41,11 +40,6 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private HubChoice? _hubs;
     private CancellationTokenSource? _probing;      // cancels the probe of a better hub
     private bool _isMoving;
-
-    /// <summary>Starts disconnected.</summary>
-    public SignalingActor(MeshContext mesh) : this(mesh, new HubMemory(), new StrongBox<Connect?>(null))
-    {
-    }
 
     private SignalingActor(MeshContext mesh, HubMemory memory, StrongBox<Connect?> wanted)
     {

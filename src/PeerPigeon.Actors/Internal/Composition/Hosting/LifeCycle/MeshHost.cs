@@ -7,6 +7,7 @@ using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Hosting;

@@ -36,8 +36,6 @@ internal sealed class BlockedOwners
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
 
-    public bool Blocks(PeerId owner) => _notes.ContainsKey(owner);
-
     public bool Blocks(EntryHead head) => _notes.Count > 0 && head.Owner is { } owner && _notes.ContainsKey(owner);
 
     /// <summary>Blocks an owner and drops its documents, or unblocks it. Replies with <see cref="Total"/>: the number of dropped documents.</summary>

@@ -109,9 +109,6 @@ internal sealed class EntryHead
         ? string.Concat(Name.AsSpan(0, OwnerPrefixLength), label)
         : Description.Label;
 
-    /// <summary>Identifies it in a comparison of causal entries. The number lies in the same hash tree leaf as its place.</summary>
-    public ulong Number => Causality is null ? Place : InLeafOf(Place, Id);
-
     /// <summary>The hybrid logical clock. An entry without causality has its time.</summary>
     public long Clock => Causality?.Clock ?? Math.Min(Time, Causality.MaxClock >> (Causality.LogicalBits + 1)) << Causality.LogicalBits;
 

@@ -7,8 +7,6 @@ internal sealed class DepthCounter
 {
     private readonly Dictionary<PeerIdentity, Depth> _members = [];
 
-    public IEnumerable<PeerId> Members => _members.Keys.Select(member => member.Id);
-
     /// <summary>Counts a message that was added or, with a negative size, removed.</summary>
     public void Count(PeerId member, int size)
     {

@@ -29,9 +29,6 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
     public DeliveryTerms Terms =>
         (IsStrict ? DeliveryTerms.Strict : DeliveryTerms.None) | (TimeLimit is null ? DeliveryTerms.None : DeliveryTerms.TimeLimit);
 
-    /// <summary>The sender's key. It is stored as a reserved header.</summary>
-    public string? DeduplicationKey => MessageMetadata.KeyOf(Payload);
-
     /// <returns>Null if it is absent or malformed.</returns>
     public static MessageContent? Read(ReadOnlyMemory<byte> bytes)
     {

@@ -150,7 +150,7 @@ internal sealed class Backlog(
         long limit = mesh.Settings.Link.BacklogBytes + backpressure.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
         // A frame older than the deduplication window could be delivered twice.
         MonotonicTime expired = clock.Now - mesh.Settings.Router.SeenWindow;
-        while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired.ToCore()))
+        while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired))
             Skip(slowest, oldest);
     }
 
@@ -159,7 +159,7 @@ internal sealed class Backlog(
         Neighbour? slowest = null;
         foreach (Neighbour neighbour in neighbours.All)
         {
-            if (neighbour.Backlog.Oldest?.AcceptedAt < (slowest?.Backlog.Oldest?.AcceptedAt ?? DateTimeOffset.MaxValue))
+            if (neighbour.Backlog.Oldest?.AcceptedAt < (slowest?.Backlog.Oldest?.AcceptedAt ?? MonotonicTime.MaxValue))
                 slowest = neighbour;
         }
 

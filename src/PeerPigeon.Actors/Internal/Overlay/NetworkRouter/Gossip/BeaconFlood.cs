@@ -38,9 +38,9 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <summary>Floods a beacon that names this peer as the leader.</summary>
     public FrameId Send(MonotonicTime now)
     {
-        _leaders.Heard(mesh.Self, now.ToCore());
+        _leaders.Heard(mesh.Self, now);
         GossipFrame frame = frames.Make(Subtypes.Beacon, RawJson.From(new JObject()));
-        _branches.Begin(frame.Id, now.ToCore());
+        _branches.Begin(frame.Id, now);
         Flood(frame, frame.Utf8, via: null);
         return frame.Id;
     }
@@ -49,9 +49,9 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <returns>False if a better leader is known; the beacon must then not be forwarded.</returns>
     public bool TryAccept(GossipFrame frame, PeerId via, MonotonicTime now)
     {
-        if (neighbours.Find(via) is { Role: not LinkRole.Peer } || !_leaders.Heard(frame.From, now.ToCore()))
+        if (neighbours.Find(via) is { Role: not LinkRole.Peer } || !_leaders.Heard(frame.From, now))
             return false;
-        _branches.Begin(frame.Id, now.ToCore());
+        _branches.Begin(frame.Id, now);
         network.Tell(new BeaconHeard(frame.From, frame.Id, via));
         return true;
     }
@@ -73,7 +73,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     }
 
     /// <summary>The links that are not needed to reach every member.</summary>
-    public LinkSet Redundant(MonotonicTime now) => _branches.Redundant(now.ToCore());
+    public LinkSet Redundant(MonotonicTime now) => _branches.Redundant(now);
 
     /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _branches.Forget(slot);

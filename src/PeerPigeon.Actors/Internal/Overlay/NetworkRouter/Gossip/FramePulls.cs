@@ -24,7 +24,7 @@ internal sealed class FramePulls(
     private static readonly TimeSpan Leniency = TimeSpan.FromMinutes(1);
 
     private readonly MissingFrames _missing = new(rules);
-    private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now.ToCore());
+    private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
     private MonotonicTime _lenientUntil;
     private TimeSpan _lateness;      // how long full frames arrive after their ids
     private MonotonicTime _learnedAt;
@@ -47,7 +47,7 @@ internal sealed class FramePulls(
         if (now - acceptedAt >= rules.HistoryAge / 2 && neighbours.InSlot(slot) is { } link)
             link.BusyAt = now;      // so old a frame may leave its history before it is requested
         long overflows = _missing.Overflows;
-        _missing.Heard(id, slot, hops, acceptedAt.ToCore(), timeout, now.ToCore());
+        _missing.Heard(id, slot, hops, acceptedAt, timeout, now);
         counts.CountOverflows(_missing.Overflows - overflows);
         if (_missing.Overflows > overflows)
             ResyncLater(now);
@@ -58,13 +58,13 @@ internal sealed class FramePulls(
     /// <returns>What was known of the frame from earlier advertisements.</returns>
     public MissedFrame OnReceived(GossipFrame frame, MonotonicTime now)
     {
-        MissedFrame missed = _missing.Take(frame.Id, now.ToCore());
+        MissedFrame missed = _missing.Take(frame.Id, now);
         // Announcements are seconds old on idle links too: their ids wait for a round.
         if (!missed.From.IsEmpty && !missed.WasPulled && !IdAdvertiser.CanWait(frame.Subtype))
-            UpdateLateness(now.ToCore() - missed.AcceptedAt, now);
+            UpdateLateness(now - missed.AcceptedAt, now);
         // Requested frames do arrive, but late: this peer reads slowly, which is no fault of its neighbours.
         if (!IdAdvertiser.CanWait(frame.Subtype)
-            && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now.ToCore() - missed.AcceptedAt >= rules.LateAfter / 2))
+            && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now - missed.AcceptedAt >= rules.LateAfter / 2))
             _lenientUntil = now + Leniency;
         return missed;
     }
@@ -160,7 +160,7 @@ internal sealed class FramePulls(
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
         bool isSaturated = IsLocalConnectionSaturated(now);
-        foreach (Pull pull in _missing.Due(now.ToCore(), broken))
+        foreach (Pull pull in _missing.Due(now, broken))
         {
             // The frame waits in a backlog. Another copy would only add to it.
             if (isSaturated || neighbours.InSlot(pull.Slot)?.IsSlow(now) == true)
@@ -181,7 +181,7 @@ internal sealed class FramePulls(
             }
 
             ids.Add(pull.Id);
-            _requested.Add(pull.Id, now.ToCore());
+            _requested.Add(pull.Id, now);
         }
 
         foreach (((int slot, bool grafts), ImmutableArray<FrameId>.Builder ids) in wanted)
@@ -202,6 +202,6 @@ internal sealed class FramePulls(
         }
 
         if (_missing.NextDue is { } next)
-            ScheduleCheck(MonotonicTime.FromCore(next), now);
+            ScheduleCheck(next, now);
     }
 }

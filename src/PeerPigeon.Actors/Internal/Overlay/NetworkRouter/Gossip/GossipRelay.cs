@@ -104,7 +104,7 @@ internal sealed class GossipRelay
     public void Publish(GossipFrame frame)
     {
         MonotonicTime now = _clock.Now;
-        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now.ToCore(), now.ToCore());
+        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now, now);
         _missed.Add(frame, now);
         BypassSilentMember(frame, now);
         FloodJoinOrLeave(frame);
@@ -147,13 +147,13 @@ internal sealed class GossipRelay
         int slot = from?.Slot ?? LinkSet.None;
         int hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.OnReceived(frame, now);
-        NumberedBroadcast? beforeGap = _missed.Add(frame, MonotonicTime.FromCore(awaited.AcceptedAt));
+        NumberedBroadcast? beforeGap = _missed.Add(frame, awaited.AcceptedAt);
         if (beforeGap is { } last && from is not null)
             _splits.OnGap(from, last.Origin, last.Number + 1, last.SentAt);
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
             _counts.CountRepair();
-        bool late = now.ToCore() - awaited.AcceptedAt >= _rules.LateAfter;
+        bool late = now - awaited.AcceptedAt >= _rules.LateAfter;
         if (!late)
             _trees.Came(frame.From, slot, awaited.WasPulled);
         if (!frame.CanForward)
@@ -162,7 +162,7 @@ internal sealed class GossipRelay
         // A leaf keeps the frame only to choose between its uplinks.
         bool isForwarded = from?.Role != LinkRole.Uplink;
 
-        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.EncodeForward(_mesh.Self), awaited.AcceptedAt, now.ToCore())
+        var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.EncodeForward(_mesh.Self), awaited.AcceptedAt, now)
         {
             Via = slot,
             Hops = hops,
@@ -273,7 +273,7 @@ internal sealed class GossipRelay
                 if (!have.Hops.IsEmpty && isTimely && kept.Origin != _mesh.Self)
                     SwitchToShorterPath(kept, link.Slot, have.Hops[i]);
             }
-            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt.ToCore() >= _seen.CompleteSince)
+            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt >= _seen.CompleteSince)
                 _pulls.OnAdvertised(id, link.Slot, have.Hops.IsEmpty ? null : have.Hops[i], acceptedAt, _rules.GraftAfter, now);
         }
     }
@@ -298,7 +298,7 @@ internal sealed class GossipRelay
         {
             if (_kept.Find(id) is not { IsForged: false } kept)
                 continue;
-            if (link.Since.ToCore() > kept.AcceptedAt || !link.Receives(kept.Subtype))
+            if (link.Since > kept.AcceptedAt || !link.Receives(kept.Subtype))
             {
                 _counts.CountPullRefused();
                 continue;
@@ -374,7 +374,7 @@ internal sealed class GossipRelay
     {
         string? capability = Subtypes.CapabilityFor(kept.Subtype);
         LinkSet lazy = LazyFor(kept, capability, via, now);
-        bool isLate = now.ToCore() - kept.AcceptedAt >= _rules.LateAfter;
+        bool isLate = now - kept.AcceptedAt >= _rules.LateAfter;
         bool canWait = IdAdvertiser.CanWait(kept.Subtype);
         if (kept.Utf8.Length >= _rules.LargeFrame && via is not null)
             SendDontWant(kept, via, capability);
@@ -383,7 +383,7 @@ internal sealed class GossipRelay
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
-            if (!link.Receives(kept.Subtype) || (isLate && link.Since.ToCore() > kept.AcceptedAt))
+            if (!link.Receives(kept.Subtype) || (isLate && link.Since > kept.AcceptedAt))
                 continue;
 
             bool isOrigin = link.Peer == kept.Origin;

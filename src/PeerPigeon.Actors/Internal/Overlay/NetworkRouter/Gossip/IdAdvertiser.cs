@@ -190,7 +190,7 @@ internal sealed class IdAdvertiser(
         TimeSpan max = pause * (rules.Repeats + 1);
         foreach (KeptFrame frame in history.Newest)
         {
-            TimeSpan age = now.ToCore() - frame.KeptAt;
+            TimeSpan age = now - frame.KeptAt;
             if (age > max)
                 break;
             if (CanWait(frame.Subtype) != canWait)

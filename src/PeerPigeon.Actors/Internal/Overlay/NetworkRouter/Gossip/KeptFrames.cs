@@ -50,16 +50,16 @@ internal sealed class KeptFrames
 
     public void Expire(MonotonicTime now)
     {
-        Messages.Expire(now.ToCore());
-        Services.Expire(now.ToCore());
-        _unconfirmed.Expire(now.ToCore());
+        Messages.Expire(now);
+        Services.Expire(now);
+        _unconfirmed.Expire(now);
     }
 
     /// <summary>Releases the retained messages that no neighbour needs any more.</summary>
     /// <returns>Whether any remain.</returns>
     public bool ReleaseConfirmed(MonotonicTime now)
     {
-        _unconfirmed.Expire(now.ToCore());
+        _unconfirmed.Expire(now);
         _unconfirmed.RemoveAll(frame => !IsUnconfirmed(frame));
         return _unconfirmed.Count > 0;
     }

@@ -53,8 +53,8 @@ internal sealed class DirectMessages
         _searches = searches;
         _queues = _mesh.Sending.Queues;
         _settings = _mesh.Settings.Router;
-        _keyless = new(_settings.Routes, _settings.SeenWindow, _clock.Now.ToCore());
-        _legacy = new(_settings.Routes, _settings.SeenWindow, _clock.Now.ToCore());
+        _keyless = new(_settings.Routes, _settings.SeenWindow, _clock.Now);
+        _legacy = new(_settings.Routes, _settings.SeenWindow, _clock.Now);
         routed.NoNextHop += OnNoNextHop;
         routed.Handed += OnHanded;
         searches.Reachable += OnReachable;
@@ -168,7 +168,7 @@ internal sealed class DirectMessages
             PeerId to = pending.Command.To;
             if (pending.UnverifiedAckAt is { } weak && weak + _settings.RetryAfter <= now)
             {
-                (pending.HasUnverifiedAck ? _keyless : _legacy).Add(to, now.ToCore());
+                (pending.HasUnverifiedAck ? _keyless : _legacy).Add(to, now);
                 Complete(pending, pending.HasUnverifiedAck);
             }
             else if (pending.Deadline <= now || HasSearchFailed(pending, now))
@@ -210,7 +210,7 @@ internal sealed class DirectMessages
             return !member.Capabilities.Contains(Capabilities.Hpke) && (member.IsProven || !HasKey(to));
         if (HasKey(to))
             return false;
-        if (_keyless.Contains(to, now.ToCore()) || _legacy.Contains(to, now.ToCore()))
+        if (_keyless.Contains(to, now) || _legacy.Contains(to, now))
             return true;
 
         // An unsigned frame or a neighbour's search reply proves nothing, so an announcement or a signed reply gets time to contradict it.
@@ -380,7 +380,7 @@ internal sealed class DirectMessages
             _legacy.Remove(to);
             Complete(pending, acknowledged: true);
         }
-        else if ((via.SameBytes(to) && _neighbours.IsNative(via)) || _keyless.Contains(to, now.ToCore()))
+        else if ((via.SameBytes(to) && _neighbours.IsNative(via)) || _keyless.Contains(to, now))
             Complete(pending, acknowledged: true);
         else
             OnUnverifiedAck(pending, acknowledged: true, now);
@@ -391,7 +391,7 @@ internal sealed class DirectMessages
         if (!_pending.TryGetValue(message, out PendingMessage? pending))
             return;
         MonotonicTime now = _clock.Now;
-        if ((_neighbours.Contains(to) && !_neighbours.IsNative(to)) || _legacy.Contains(to, now.ToCore()))
+        if ((_neighbours.Contains(to) && !_neighbours.IsNative(to)) || _legacy.Contains(to, now))
             Complete(pending, acknowledged: false);
         else
             OnUnverifiedAck(pending, acknowledged: false, now);

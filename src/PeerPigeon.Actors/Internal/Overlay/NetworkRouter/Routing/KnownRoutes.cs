@@ -15,17 +15,17 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     /// <remarks>An idle member sends nothing that would refresh its route, so an expired one remains the best guess until its links close.</remarks>
     public ImmutableArray<PeerId> NextHopsTo(PeerId peer)
     {
-        ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now.ToCore(), out int verified);
+        ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now, out int verified);
         IEnumerable<PeerId> learned = verified > 0 ? valid : valid.Concat(_routes.LastVerifiedHops(peer));
 
         // A zone is only a neighbour's claim, so a route that has just worked goes first. A search thereby leads around a neighbour that lies.
-        return [.. valid.Take(_routes.IsFresh(peer, clock.Now.ToCore()) ? 1 : 0).Union(zone.NextHopsTo(peer)).Union(learned)];
+        return [.. valid.Take(_routes.IsFresh(peer, clock.Now) ? 1 : 0).Union(zone.NextHopsTo(peer)).Union(learned)];
     }
 
     /// <summary>Classifies the route through this hop for the routing counters.</summary>
     public RoutingEvent KindOf(PeerId peer, PeerId hop)
     {
-        int index = _routes.WaysTo(peer, clock.Now.ToCore(), out int verified).IndexOf(hop);
+        int index = _routes.WaysTo(peer, clock.Now, out int verified).IndexOf(hop);
         return hop.SameBytes(peer) ? RoutingEvent.NeighbourUsed
             : index >= 0 && index < verified ? RoutingEvent.VerifiedUsed
             : index >= 0 || zone.NextHopsTo(peer).Contains(hop) ? RoutingEvent.HintUsed
@@ -51,13 +51,13 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
         bool isSpoofed = signature.Status == FrameStanding.NotSigned && IsKeyed(frame.From);
         if (signature.Status == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.AcksHops(via))
             LearnFromSigned(frame, via, now);
-        else if (!isSpoofed && _routes.Learn(frame.From, frame.Id, via, now.ToCore(), frame.IsSigned,
+        else if (!isSpoofed && _routes.Learn(frame.From, frame.Id, via, now, frame.IsSigned,
             mayDetour: found is null && Subtypes.IsRouted(frame.Subtype), LinksTo(frame)))
             Count(RoutingEvent.HintLearned);
         if (found is null)
             return;
         if (!found.Peer.SameBytes(frame.From))
-            _routes.Learn(found.Peer, frame.Id, via, now.ToCore(), claimsKey: found.HasKey, links: LinksTo(frame) + 1);
+            _routes.Learn(found.Peer, frame.Id, via, now, claimsKey: found.HasKey, links: LinksTo(frame) + 1);
         else if (frame.IsSigned && _verifications.TryTake(now) && signature.IsVerified)
             Confirm(frame, via, now);
     }
@@ -71,7 +71,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     /// <summary>Learns a route from a verified announcement.</summary>
     public void Learn(NetworkRouterProtocol.LearnRoute route)
     {
-        if (_routes.Verify(route.Origin, route.Via, route.Incarnation, route.Sequence, route.Frame, clock.Now.ToCore()))
+        if (_routes.Verify(route.Origin, route.Via, route.Incarnation, route.Sequence, route.Frame, clock.Now))
             Count(RoutingEvent.RouteVerified);
     }
 
@@ -87,7 +87,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     public void Confirm(GossipFrame frame, PeerId via, MonotonicTime now, bool mayDetour = false)
     {
         // A neighbour without hop acknowledgements may silently drop routed frames, even if it forwards broadcasts correctly.
-        if (neighbours.AcksHops(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame), now.ToCore(), LinksTo(frame), mayDetour))
+        if (neighbours.AcksHops(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame), now, LinksTo(frame), mayDetour))
             Count(RoutingEvent.RouteVerified);
     }
 
@@ -100,7 +100,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, Routi
     {
         if (Subtypes.IsRouted(frame.Subtype))
             Confirm(frame, via, now, mayDetour: true);
-        else if (_routes.Renew(frame.From, via, frame.Id, SignedAt(frame), now.ToCore(), LinksTo(frame)))
+        else if (_routes.Renew(frame.From, via, frame.Id, SignedAt(frame), now, LinksTo(frame)))
             Count(RoutingEvent.RouteVerified);
     }
 

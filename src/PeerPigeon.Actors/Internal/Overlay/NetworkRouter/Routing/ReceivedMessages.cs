@@ -36,7 +36,7 @@ internal sealed class ReceivedMessages(
         // Only native peers send a message id besides the frame id, and only they understand acknowledgements.
         if (frame.Message is { } message)
             routed.Notify(frame.From, new RouteNotice.Arrived(message), route.Via);
-        if (!memory.Direct.Add(DeduplicationKey(frame, signature), clock.Now.ToCore()))
+        if (!memory.Direct.Add(DeduplicationKey(frame, signature), clock.Now))
             return DropReason.DuplicateDirect;
         application.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Status, Opened = opened, IsForUsAlone = isEndToEnd });
         return null;

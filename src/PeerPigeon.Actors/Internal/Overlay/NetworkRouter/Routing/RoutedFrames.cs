@@ -42,7 +42,7 @@ internal sealed class RoutedFrames
         _nextHops = nextHops;
         _queues = _mesh.Sending.Queues;
         RouterSettings settings = _mesh.Settings.Router;
-        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, _clock.Now.ToCore());
+        _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, _clock.Now);
         _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
     }
 
@@ -53,7 +53,7 @@ internal sealed class RoutedFrames
     public event Action<FrameId, PeerId>? Handed;
 
     /// <summary>Whether the links or the next hops are so slow that a missing answer is probably only late.</summary>
-    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now.ToCore()) || _queues.IsCongested;
+    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now) || _queues.IsCongested;
 
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="firstHopIndex">0 for the best known route; a higher number selects another first hop.</param>
@@ -124,12 +124,12 @@ internal sealed class RoutedFrames
     }
 
     /// <summary>Handles a next hop's acknowledgement.</summary>
-    public void OnTaken(FrameId frame, PeerId neighbour) => _pendingForwards.Taken(frame, neighbour, _clock.Now.ToCore());
+    public void OnTaken(FrameId frame, PeerId neighbour) => _pendingForwards.Taken(frame, neighbour, _clock.Now);
 
     /// <summary>Handles a next hop's refusal by trying the next candidate.</summary>
     public void OnRefused(FrameId frame, PeerId neighbour)
     {
-        if (_pendingForwards.NoWay(frame, neighbour, _clock.Now.ToCore()) is not { } step)
+        if (_pendingForwards.NoWay(frame, neighbour, _clock.Now) is not { } step)
             return;
         // Beyond the backtracking limit only one hop is tried, so a refusal is no evidence against the route.
         if (step.Transit.Frame is { Hops: < MaxBacktrackHops, To: { } to })
@@ -145,16 +145,16 @@ internal sealed class RoutedFrames
         if (_neighbours.Find(by) is not { } neighbour)
             return;
         neighbour.HasShownReceipt = true;
-        if (_handed.Add(message, _clock.Now.ToCore()))
+        if (_handed.Add(message, _clock.Now))
             Count(RoutingEvent.HandedToForeign);
-        if (_pendingForwards.Received(message, by, _clock.Now.ToCore()) is { } transit)
+        if (_pendingForwards.Received(message, by, _clock.Now) is { } transit)
             ReportHanded(transit.Frame, transit.From);
     }
 
     /// <summary>Reroutes the frames that were pending on a closed link.</summary>
     public void Reroute(PeerId neighbour)
     {
-        foreach (TransitStep step in _pendingForwards.Lost(neighbour, _clock.Now.ToCore()))
+        foreach (TransitStep step in _pendingForwards.Lost(neighbour, _clock.Now))
             Perform(step);
     }
 
@@ -178,7 +178,7 @@ internal sealed class RoutedFrames
         else if (_pendingForwards.TryBegin(frame, from, utf8, nextHops) is { } transit)
         {
             Count(_routes.KindOf(frame.To!.Value, nextHops[0]));
-            Perform(_pendingForwards.Next(transit, _clock.Now.ToCore()));
+            Perform(_pendingForwards.Next(transit, _clock.Now));
         }
         else
         {
@@ -195,7 +195,7 @@ internal sealed class RoutedFrames
                 NoNextHopFor(transit.Frame, transit.From);
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when !_neighbours.Contains(hop):
-                Perform(_pendingForwards.Next(transit, _clock.Now.ToCore()));
+                Perform(_pendingForwards.Next(transit, _clock.Now));
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when IsForLegacy(transit.Frame, hop):
                 HandOver(transit, hop);
@@ -282,7 +282,7 @@ internal sealed class RoutedFrames
     // Timeouts that fall due within a tenth of hop-timeout are handled together.
     private void Arm()
     {
-        if (MonotonicTime.FromCore(_pendingForwards.Due) is not { } due || due >= _armedFor)
+        if (_pendingForwards.Due is not { } due || due >= _armedFor)
             return;
         _armedFor = due;
         _clock.Once("transit", due + (_mesh.Settings.Router.HopTimeout / 10) - _clock.Now, OnDue);
@@ -291,7 +291,7 @@ internal sealed class RoutedFrames
     private void OnDue()
     {
         _armedFor = MonotonicTime.MaxValue;
-        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now.ToCore(), IsQueued))
+        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now, IsQueued))
         {
             // A copy would wait in the same queues, and multiply their load. The frame's origin repeats it, with backoff.
             if (step is TransitStep.Send { Transit: { IsRepeated: true } late } && AgeOf(late) >= LinkQueues.MaxWait)
@@ -318,7 +318,7 @@ internal sealed class RoutedFrames
         if (AgeOf(transit) >= LinkQueues.MaxWait)
             return false;
 
-        bool waitsForHop = _pendingForwards.IsBehindOthers(transit, _clock.Now.ToCore()) || _queues.IsQueuedFor(transit.Hop);
+        bool waitsForHop = _pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop);
         return waitsForHop || IsAckBehindData(transit) || _queues.IsCongested;
     }
 
@@ -332,5 +332,5 @@ internal sealed class RoutedFrames
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
 
-    private TimeSpan AgeOf(Transit transit) => _clock.Now - MonotonicTime.FromCore(transit.SentAt);
+    private TimeSpan AgeOf(Transit transit) => _clock.Now - transit.SentAt;
 }

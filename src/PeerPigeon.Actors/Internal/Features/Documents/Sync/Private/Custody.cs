@@ -88,21 +88,6 @@ internal sealed class Custody
 
     public bool IsSurplus(EntryHead head) => !IsEntitled(Self, head);
 
-    /// <summary>Whether to store a private document from an older member, which sends them to all.</summary>
-    /// <param name="head">The version, with its description.</param>
-    /// <param name="isPlaceHeld">Whether it may replace a version that is held here.</param>
-    public bool Accepts(EntryHead head, bool isPlaceHeld)
-    {
-        if (isPlaceHeld || !IsSurplus(head))
-            return true;
-        bool hasNoCustodians = _context.Transport.Network.WasComplete && CustodiansOf(head.Owner!.Value).Length == 0;
-        if (hasNoCustodians)
-            return true;
-        if (_declined.Count < MaxDeclined)
-            _declined.Add(head.Owner!.Value);
-        return false;
-    }
-
     /// <summary>An owner's custodians, best first, and possibly this peer among them. An unreliable one is listed, but does not count.</summary>
     public PeerId[] CustodiansOf(PeerId owner) => _holdings.GetValueOrDefault(owner)?.Custodians ?? Choose(owner);
 

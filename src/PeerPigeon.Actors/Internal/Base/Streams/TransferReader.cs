@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors.Internal.Features.Files;
+namespace PeerPigeon.Actors.Internal.Base.Streams;
 
 /// <summary>
 /// The reader's side of a transfer behind a <see cref="MeshStream"/>: verifies the checksum, and sends the start offset, acknowledgements and the

@@ -4,7 +4,7 @@ using System.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Unescapes the bodies of JSON strings that the scanner has accepted.</summary>
-internal static class JsonText
+internal static class JsonUnescaper
 {
     /// <summary>
     /// Unescapes into UTF-8. A lone surrogate becomes its three bytes as if it were a character (WTF-8), so that two texts

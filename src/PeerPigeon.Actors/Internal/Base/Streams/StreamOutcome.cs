@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors.Internal.Features.Files;
+namespace PeerPigeon.Actors.Internal.Base.Streams;
 
 /// <summary>How the application's read of an incoming stream ended.</summary>
 /// <param name="Size">The bytes that the application has, including a resumed part.</param>

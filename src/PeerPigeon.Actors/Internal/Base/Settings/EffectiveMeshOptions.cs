@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>
 /// The network, fallback mode and hub that a mesh starts with. Each comes from the options, else the state directory, else the default.
@@ -39,7 +39,7 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         return addsFailoverHubs && saved.Hubs is [var hub, ..] ? WithPreferredHub(options, hub) : options;
     }
 
-    /// <summary>The options with the <see cref="MeshEnvironment.DefaultHub"/>, if they name no hub.</summary>
+    /// <summary>The options with the environment's default hub, if they name no hub.</summary>
     public static MeshOptions WithDefaultHub(MeshOptions options, Uri? hub) =>
         hub is not null && options.Hubs.IsEmpty ? WithPreferredHub(options, hub) : options;
 

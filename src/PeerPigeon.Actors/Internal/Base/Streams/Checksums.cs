@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
 
-namespace PeerPigeon.Actors.Internal.Features.Files;
+namespace PeerPigeon.Actors.Internal.Base.Streams;
 
 /// <summary>Computes the SHA-256 checksum of a stream's content.</summary>
 internal static class Checksums
 {
+    private const int BufferBytes = 256 * 1024;
+
     public static IncrementalHash Create() => IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
     /// <summary>The hash of what was added so far, in lower-case hex.</summary>
@@ -18,7 +20,7 @@ internal static class Checksums
     /// <returns>How many were added.</returns>
     public static async Task<long> AppendAsync(IncrementalHash hash, Stream content, long count, Action? advanced, CancellationToken stop)
     {
-        var buffer = new byte[StreamSource.MaxBlockBytes];
+        var buffer = new byte[BufferBytes];
         long added = 0;
         while (added < count && await content.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, count - added)), stop) is > 0 and var read)
         {
