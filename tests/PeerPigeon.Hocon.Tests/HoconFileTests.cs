@@ -55,15 +55,13 @@ public sealed class HoconFileTests : IDisposable
         File.WriteAllBytes(_file, Encoding.Latin1.GetBytes("peerpigeon {\n  hub.name = \"Müller\"\n}\n"));
 
         var refused = Assert.Throws<ConfigurationException>(() => HoconConfig.ParseFile(_file));
-        Assert.Contains(
-            $"{_file}: line 2, column 16: byte 0xFC is not valid UTF-8; the file seems to be in Windows-1252", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"{_file}: line 2, column 16: the file is not UTF-8 text", refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("ller", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(new byte[] { 0x23, 0, 0x0a, 0 }, "line 1, column 2: the file seems to be in UTF-16")]
-    [InlineData(new byte[] { 0xff, 0xfe, 0x23 }, "the file has a utf-16 byte-order mark")]
-    [InlineData(new byte[] { 0x23, 0x0a, 0xe2, 0x82 }, "line 2, column 1: byte 0xE2 is not valid UTF-8")]
+    [InlineData(new byte[] { 0x23, 0, 0x0a, 0 }, "line 1, column 2: the file is not UTF-8")]
+    [InlineData(new byte[] { 0x23, 0x0a, 0xe2, 0x82 }, "line 2, column 1: the file is not UTF-8")]
     public void File_that_is_not_text_in_any_encoding_is_refused_with_its_line(byte[] bytes, string said)
     {
         File.WriteAllBytes(_file, bytes);
@@ -74,10 +72,10 @@ public sealed class HoconFileTests : IDisposable
     [Fact]
     public void Endless_file_is_rejected()
     {
-        File.WriteAllBytes(_file, new byte[TextFile.MaxBytes + 1]);
+        File.WriteAllBytes(_file, new byte[HoconLimits.MaxTextLength + 1]);
 
         Assert.Contains(
-            "longer than 16,777,216 bytes", Assert.Throws<ConfigurationException>(() => HoconConfig.ParseFile(_file)).Message,
+            "longer than 4,194,304 characters", Assert.Throws<ConfigurationException>(() => HoconConfig.ParseFile(_file)).Message,
             StringComparison.Ordinal);
     }
 }

@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Base.State;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors;
 

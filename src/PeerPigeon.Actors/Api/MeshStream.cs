@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Threading.Channels;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Streams;
-using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -16,19 +16,20 @@ internal sealed class CommandFields
 
     private readonly OrderedDictionary<string, RawJson> _object;
     private readonly IPeerPigeonMesh? _mesh;
-    private readonly string? _consumed;
 
-    private CommandFields(OrderedDictionary<string, RawJson> json, IPeerPigeonMesh? mesh = null, string? consumed = null) =>
-        (_object, _mesh, _consumed) = (json, mesh, consumed);
-
-    /// <summary>The same fields, accepting the name of a member of the mesh in place of its id.</summary>
-    public CommandFields WithNamesOf(IPeerPigeonMesh mesh) => new(_object, mesh, _consumed);
-
-    /// <summary>The same fields, with one that has been read left out of <see cref="Names"/>, so that it is not refused as unknown.</summary>
-    public CommandFields Except(string consumed) => new(_object, _mesh, consumed);
+    private CommandFields(OrderedDictionary<string, RawJson> json, IPeerPigeonMesh? mesh = null)
+    {
+        _object = json;
+        _mesh = mesh;
+    }
 
     /// <summary>The names of all fields.</summary>
-    public IEnumerable<string> Names => _object.Keys.Where(name => name != _consumed);
+    public IEnumerable<string> Names => _object.Keys;
+
+    /// <summary>The same fields, accepting the name of a member of the mesh in place of its id.</summary>
+    public CommandFields WithNamesOf(IPeerPigeonMesh mesh) => new(_object, mesh);
+
+    public void Set(string name, string value) => _object[name] = RawJson.FromString(value);
 
     /// <summary>Whether the field is present and not null.</summary>
     public bool Has(string name) => _object.TryGetValue(name, out RawJson value) && value.Kind != RawJsonKind.Null;

@@ -14,7 +14,7 @@ internal static class DhtFields
     /// </summary>
     public static DhtPutOptions PutOptions(CommandFields fields) => new()
     {
-        Space = fields.WithoutLookalikeOf("space").OptionalText("space") switch
+        Space = fields.OptionalText("space") switch
         {
             null => RecordSpace.None,
             "private" => RecordSpace.Private,
@@ -25,7 +25,7 @@ internal static class DhtFields
         },
         Owned = fields.OptionalFlag("owned"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
-        HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
+        HomeOnly = fields.OptionalFlag("homeOnly"),
         InGlobal = fields.OptionalFlag("inGlobal"),
         Readers = ReadersOf(fields),
     };
@@ -33,9 +33,9 @@ internal static class DhtFields
     /// <summary><c>owner</c> (a peer id), <c>frozen</c>, <c>homeOnly</c>, <c>inGlobal</c>.</summary>
     public static DhtGetOptions GetOptions(CommandFields fields) => new()
     {
-        Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
+        Owner = fields.OptionalPeer("owner"),
         Frozen = fields.OptionalFlag("frozen"),
-        HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
+        HomeOnly = fields.OptionalFlag("homeOnly"),
         InGlobal = fields.OptionalFlag("inGlobal"),
     };
 
@@ -48,7 +48,7 @@ internal static class DhtFields
         DhtGetOptions options = GetOptions(fields);
         if (options.Owner is not null || (DhtKey.TryName(NetworkName.Global, key, out DhtKey? parsed, out _) && parsed.IsOwned))
             return options;
-        string? space = fields.WithoutLookalikeOf("space").OptionalText("space");
+        string? space = fields.OptionalText("space");
         return fields.OptionalFlag("owned") || space is "private" or "frozen"
             ? options with { Owner = self, Frozen = options.Frozen || space == "frozen" }
             : options;
@@ -56,7 +56,7 @@ internal static class DhtFields
 
     // An empty list of readers is an error, so that a record meant for some peers does not become readable by all.
     private static ImmutableArray<PeerId> ReadersOf(CommandFields fields) =>
-        fields.WithoutLookalikeOf("readers").OptionalTexts("readers") is not { } readers
+        fields.OptionalTexts("readers") is not { } readers
         ? []
         : [.. (readers.Length == 0 ? [""] : readers).Select(text => fields.FindPeer(text)
             ?? throw new MeshException(

@@ -26,7 +26,7 @@ internal static class DocumentFields
     public static StoreOptions StoreOptions(CommandFields fields) => new()
     {
         Space = SpaceOf(fields),
-        IfVersion = fields.WithoutLookalikeOf("ifVersion").OptionalText("ifVersion"),
+        IfVersion = fields.OptionalText("ifVersion"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxTtlSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
         AsOf = AsOf(fields),
     };
@@ -36,10 +36,9 @@ internal static class DocumentFields
 
     /// <summary>The storage of the field <c>bucket</c>.</summary>
     public static IMeshStorage Bucket(IMeshStorage home, CommandFields fields) =>
-        fields.WithoutLookalikeOf("bucket").OptionalText("bucket") is { } name ? home.Bucket(name) : home;
+        fields.OptionalText("bucket") is { } name ? home.Bucket(name) : home;
 
-    /// <summary><c>default</c>. A misspelling is refused, because the write would then replace the current value.</summary>
-    public static bool IsDefault(CommandFields fields) => fields.WithoutLookalikeOf("default").OptionalFlag("default");
+    public static bool IsDefault(CommandFields fields) => fields.OptionalFlag("default");
 
     /// <summary>Writes a document, or supplies a default if the fields ask for that.</summary>
     public static Task<Document> StoreAsync(
@@ -58,9 +57,9 @@ internal static class DocumentFields
     /// <summary><c>owner</c> (a peer id), <c>space</c>, <c>ifVersion</c>.</summary>
     public static DocumentOptions Options(CommandFields fields) => new()
     {
-        Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
+        Owner = fields.OptionalPeer("owner"),
         Space = SpaceOf(fields),
-        IfVersion = fields.WithoutLookalikeOf("ifVersion").OptionalText("ifVersion"),
+        IfVersion = fields.OptionalText("ifVersion"),
     };
 
     /// <summary><c>prefix</c>, <c>owner</c> (a peer id), <c>space</c>, <c>after</c>, <c>limit</c>.</summary>
@@ -70,7 +69,7 @@ internal static class DocumentFields
         return new()
         {
             Prefix = fields.OptionalText("prefix") ?? all.Prefix,
-            Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
+            Owner = fields.OptionalPeer("owner"),
             Space = SpaceOf(fields),
             After = fields.OptionalText("after"),
             Limit = (int)(fields.OptionalNumber("limit", 1, MaxLimit) ?? all.Limit),
@@ -81,7 +80,7 @@ internal static class DocumentFields
     public static MeshException NotFound(string name) =>
         new(MeshErrors.NotFound, $"no document '{Printable.Brief(name)}'; to read another peer's document, specify its owner");
 
-    private static DocumentSpace? SpaceOf(CommandFields fields) => fields.WithoutLookalikeOf("space").OptionalText("space") switch
+    private static DocumentSpace? SpaceOf(CommandFields fields) => fields.OptionalText("space") switch
     {
         null => null,
         "private" => DocumentSpace.Private,

@@ -42,6 +42,8 @@ internal sealed class MeshCommands : IDisposable
 
     public IPeerPigeonMesh Mesh => _mesh;
 
+    public bool IsRoom { get; init; }
+
     /// <summary>Null unless the process has little memory.</summary>
     public HeapGuard? Heap => (_mesh as PeerPigeonMesh)?.Heap;
 
@@ -67,7 +69,7 @@ internal sealed class MeshCommands : IDisposable
 
     /// <summary>Broadcasts <c>content</c>, to all members or to <c>group</c>.</summary>
     public Task<SentMessage> SendAsync(CommandFields fields, CancellationToken stop) => SendAsync(
-        fields.Text("content"), fields.RequiresEncryption(), stop, fields.WithoutLookalikeOf("group").OptionalText("group"));
+        fields.Text("content"), fields.OptionalFlag("requireEncryption"), stop, fields.OptionalText("group"));
 
     /// <summary>Joins a group of PeerPigeon 1.1.3.</summary>
     public JObject AddGroupKey(JToken key)
@@ -141,7 +143,9 @@ internal sealed class MeshCommands : IDisposable
     /// <summary>The networks that the mesh's hub lists.</summary>
     public async Task<JArray> NetworksAsync(CancellationToken stop) => new((await _mesh.ListNetworksAsync(stop)).Select(MeshJson.Of));
 
-    public Task<JObject> ConnectAsync(Uri? hub, CancellationToken stop) => ChangeAsync(() => _mesh.ConnectAsync(hub, stop), stop);
+    public Task<JObject> ConnectAsync(Uri? hub, CancellationToken stop) => hub is not null && IsRoom
+        ? throw new MeshException(MeshErrors.Forbidden, "the application chooses the hub of a room; omit the field 'url'")
+        : ChangeAsync(() => _mesh.ConnectAsync(hub, stop), stop);
 
     public Task<JObject> DisconnectAsync(CancellationToken stop) => ChangeAsync(() => _mesh.DisconnectAsync(stop), stop);
 

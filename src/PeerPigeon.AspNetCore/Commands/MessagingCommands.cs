@@ -11,13 +11,6 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 
     public async Task<JObject> PublishAsync(CommandFields fields, CancellationToken stop)
     {
-        if (fields.WithoutSubscribers().FindSelector() is { } name)
-        {
-            throw new MeshException(
-                MeshErrors.BadCommand,
-                $"'{Printable.Brief(name)}' does not limit which subscribers receive a message; remove it, or use ask or enqueue to address a member");
-        }
-
         string topic = fields.Text("topic");
         await mesh.PublishAsync(topic, fields.Content("content").For(mesh), MessagingFields.SendOptions(fields), stop);
         return new() { ["topic"] = topic };
@@ -54,7 +47,7 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
         _asking.Enter();
         try
         {
-            To to = MessagingFields.Selection(fields, "topic", "content", "headers", "timeoutSeconds", "idempotent", "includeAbsent");
+            To to = MessagingFields.Selection(fields);
             return await ask(to, fields.Text("topic"), fields.Content("content").For(mesh), MessagingFields.AskOptions(fields, isToAll));
         }
         catch (OperationCanceledException)

@@ -35,14 +35,12 @@ internal static class MessagingFields
     public static int? MaxAttempts(CommandFields fields) => (int?)fields.OptionalNumber("maxAttempts", 1, int.MaxValue);
 
     /// <summary><c>group</c>, <c>monitor</c>.</summary>
-    public static ReceiveOptions SubscribeOptions(CommandFields fields) => fields.FindSubscribers() is { } name
-        ? throw new MeshException(
-            MeshErrors.BadCommand, $"a subscription gets no events, so it takes no '{name}'; use the command serve of pigeon join --json")
-        : SubscribeOptions(fields.WithoutLookalikeOf("group").OptionalText("group"), fields.Has("monitor") ? fields.Flag("monitor") : null);
+    public static ReceiveOptions SubscribeOptions(CommandFields fields) =>
+        SubscribeOptions(fields.OptionalText("group"), fields.Has("monitor") ? fields.Flag("monitor") : null);
 
     /// <summary><c>subscriber</c>.</summary>
     public static ReceiveOptions ServeOptions(CommandFields fields) =>
-        fields.WithoutLookalikeOf("subscriber").OptionalText("subscriber") is { } name
+        fields.OptionalText("subscriber") is { } name
             ? Serving with { Subscriber = To.Subscriber(name).SubscriberName }
             : Serving;
 
@@ -55,18 +53,13 @@ internal static class MessagingFields
     public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>
         Checked(MeshErrors.BadCommand, () => Calling with { Headers = headers });
 
-    /// <summary>As <see cref="Members"/>, for a call that cannot go to subscribers.</summary>
-    public static To Selection(CommandFields fields, params IReadOnlyList<string> known) => Members(fields.WithoutSubscribers(), known);
-
-    /// <summary>
-    /// <c>to</c>, <c>tag</c> or <c>role</c>. Without <c>to</c>, a field that is not among the <paramref name="known"/> ones is refused.
-    /// </summary>
-    public static To Members(CommandFields fields, IReadOnlyList<string> known)
+    /// <summary><c>to</c>, <c>tag</c> or <c>role</c>.</summary>
+    public static To Selection(CommandFields fields)
     {
         if (Array.FindAll<string>(["to", "tag", "role"], fields.Has) is [var one, var other, ..])
             throw new MeshException(MeshErrors.BadCommand, $"'{one}' and '{other}' are both given; use only one");
         return fields.OptionalText("to") is { } to ? To.Parse(to)
-            : fields.WithOnly(["to", "tag", "role", .. known]).OptionalText("tag") is { } tag ? Tagged(tag)
+            : fields.OptionalText("tag") is { } tag ? Tagged(tag)
             : fields.OptionalText("role") is { } role ? To.Role(role)
             : To.Any;
     }

@@ -32,10 +32,9 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return new() { ["subscribed"] = true };
     }
 
-    // A misspelt topic must not delete the whole subscriber.
     public async Task<JObject> UnsubscribeAsync(CommandFields fields, CancellationToken stop)
     {
-        string subscriber = fields.WithOnly(["subscriber", "topic"]).Text("subscriber");
+        string subscriber = fields.Text("subscriber");
         IReadOnlyList<string> topics = await Queue.DeleteSubscriberAsync(subscriber, fields.OptionalText("topic"), stop);
         return new() { ["subscriber"] = subscriber, ["topics"] = new JArray(topics) };
     }
@@ -58,8 +57,9 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
     }
 
     /// <summary>Describes one message, after waiting up to <c>wait</c> seconds for its outcome.</summary>
-    public async Task<JObject> GetAsync(string messageId, CommandFields fields, CancellationToken stop)
+    public async Task<JObject> GetAsync(CommandFields fields, CancellationToken stop)
     {
+        string messageId = fields.Text("messageId");
         if (fields.OptionalNumber("wait", 1, QueueFields.MaxWaitSeconds) is { } seconds)
         {
             using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(seconds), time);
@@ -86,7 +86,7 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
 
     public async Task<JObject> RetryAsync(CommandFields fields, CancellationToken stop)
     {
-        (string? id, FailedQuery query) = QueueFields.RetriedMessages(fields);
+        (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: QueueFields.Failed);
         if (id is null)
             return new() { ["retried"] = await Queue.RetryAllAsync(query, QueueFields.Lifetime(fields), stop) };
         await Queue.RetryAsync(id, stop);
@@ -104,7 +104,7 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
 
     public async Task<JObject> DecryptAsync(CommandFields fields, CancellationToken stop)
     {
-        using EcdsaPeerKey key = ImportKey(fields.WithOnly(["key"]).Text("key"));
+        using EcdsaPeerKey key = ImportKey(fields.Text("key"));
         return new() { ["decrypted"] = await Queue.DecryptAsync(key, stop) };
     }
 

@@ -12,28 +12,15 @@ internal static class QueueFields
 
     private const long MinTimeMs = 100_000_000_000;
 
-    private static readonly string[] Selectors = ["to", "tag", "role", "anyWorker", "subscriber", "subscribers", "from"];
-
-    private static readonly string[] EnqueueFields =
-    [
-        "subscribers", "topic", "content", "expiresInSeconds", "noExpiry", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs",
-        "acceptChangedId", "cancelOnWorkTimeout", "notBefore", "orderingKey",
-    ];
-
     public static IReadOnlyList<string> FailedStates { get; } = ["dead", "rejected", "expired", Failed];
 
-    /// <summary>
-    /// <c>to</c>, <c>tag</c>, <c>role</c> or <c>subscribers</c>. Without them, any worker is meant, so a field that may be a misspelt addressee is
-    /// refused.
-    /// </summary>
+    /// <summary><c>to</c>, <c>tag</c>, <c>role</c> or <c>subscribers</c>. Without them, any worker is meant.</summary>
     public static To Addressee(CommandFields fields)
     {
-        if (fields.Has("subscriber"))
-            throw Bad("an event goes to every subscriber of its topic; replace 'subscriber' with \"subscribers\":true");
         bool isEvent = fields.OptionalFlag("subscribers");
         if (isEvent && Array.Find(["to", "tag", "role"], fields.Has) is { } other)
             throw Bad($"'{other}' and 'subscribers' are both given; use only one");
-        To members = MessagingFields.Members(fields, EnqueueFields);
+        To members = MessagingFields.Selection(fields);
         return isEvent ? To.Subscribers : members;
     }
 
@@ -54,14 +41,14 @@ internal static class QueueFields
     /// <summary><c>headers</c>, and a field for each durable option.</summary>
     public static CallOptions EnqueueOptions(CommandFields fields) => MessagingFields.SendOptions(fields) with
     {
-        DeduplicationKey = CheckKey(fields.WithoutLookalikeOf("dedupKey").OptionalText("dedupKey")),
+        DeduplicationKey = CheckKey(fields.OptionalText("dedupKey")),
         MaxAttempts = MessagingFields.MaxAttempts(fields),
         StrictOrder = fields.OptionalFlag("strictOrder"),
         TimeLimit = fields.OptionalNumber("workTimeoutMs", 1, MaxWorkTimeoutMs) is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
         AcceptChangedId = fields.OptionalFlag("acceptChangedId"),
         CancelOnWorkTimeout = fields.Has("cancelOnWorkTimeout") ? fields.Flag("cancelOnWorkTimeout") : null,
         NotBefore = NotBefore(fields),
-        OrderingKey = CheckKey(fields.WithoutLookalikeOf("orderingKey").OptionalText("orderingKey"), "ordering"),
+        OrderingKey = CheckKey(fields.OptionalText("orderingKey"), "ordering"),
     };
 
     /// <exception cref="MeshException">The key is empty or too long.</exception>
@@ -72,7 +59,7 @@ internal static class QueueFields
     /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields.WithOnly([.. Selectors, "state", "parentId", "after", "limit", "content"])),
+        To = Filter(fields),
         From = Sender(fields),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
@@ -85,29 +72,22 @@ internal static class QueueFields
     /// <summary>Selects failed messages: one by its id, those of an addressee or, only with <c>all</c>, all of them.</summary>
     /// <param name="fields">The command. <c>state</c> and <c>topic</c> narrow a selection.</param>
     /// <param name="defaultState">One of <see cref="FailedStates"/>.</param>
-    /// <param name="known">The other fields of the command.</param>
-    public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState, params string[] known)
+    public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState)
     {
-        To? to = Filter(fields.WithOnly(["messageId", .. Selectors, "all", "state", "topic", .. known]));
+        To? to = Filter(fields);
         (string? id, string state) = (fields.OptionalText("messageId"), fields.OptionalText("state") ?? defaultState);
         if ((id, to ?? Sender(fields), fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
             throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
-        if (id is not null && Array.Find(["state", "topic", .. known], fields.Has) is { } extra)
+        if (id is not null && Array.Find(["state", "topic", "expiresInSeconds", "noExpiry"], fields.Has) is { } extra)
             throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
         return FailedStates.Contains(state)
             ? (id, new() { To = to, From = Sender(fields), State = QueueStateNames.Find(state), Topic = fields.OptionalText("topic") })
             : throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", FailedStates)}");
     }
 
-    /// <summary>The selection of a retry. With only an id, unknown fields are ignored, as released versions did.</summary>
-    public static (string? MessageId, FailedQuery Query) RetriedMessages(CommandFields fields) =>
-        fields.Has("messageId") && !Array.Exists(["all", "expiresInSeconds", "noExpiry"], fields.Has)
-            ? (fields.Text("messageId"), new())
-            : FailedMessages(fields, Failed, "expiresInSeconds", "noExpiry");
-
     // The lower limit refuses a time in seconds, which would lie in 1970, so that the message would run at once.
     private static DateTimeOffset? NotBefore(CommandFields fields) =>
-        fields.WithoutLookalikeOf("notBefore").OptionalNumber("notBefore", MinTimeMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
+        fields.OptionalNumber("notBefore", MinTimeMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
             ? DateTimeOffset.FromUnixTimeMilliseconds(time)
             : null;
 

@@ -6,13 +6,9 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Reads and administers a managed network, shared by JSON Lines and the HTTP API.</summary>
-/// <remarks>Unknown fields are refused, because a misspelt one could grant more than was meant.</remarks>
 internal sealed class RosterCommands(IPeerPigeonMesh mesh)
 {
     public const long MaxExpirySeconds = 365 * 24 * 3600;
-
-    public static IReadOnlyList<string> Names { get; } =
-        ["roster", "invite", "withdraw", "roles", "remove", "release", "discard", "repair", "policy", "policyCheck", "hubs", "servers"];
 
     public static string TextOf(MeshRoster.Admission state) => state switch
     {
@@ -30,23 +26,26 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         ["void"] = statement.IsVoid,
     };
 
-    public async Task<JObject> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
-    {
-        "roster" => await DescribeAsync(fields, stop),
-        "invite" => await InviteAsync(fields, stop),
-        "withdraw" => await DoneAsync(mesh.Roster.WithdrawAsync(fields.WithOnly(["invitation"]).Text("invitation"), stop)),
-        "roles" => await DoneAsync(
-            mesh.Roster.SetRolesAsync(Member(fields.WithOnly(["member", "roles", "force"])), Roles(fields), fields.OptionalFlag("force"), stop)),
-        "remove" => await DoneAsync(mesh.Roster.RemoveAsync(Member(fields.WithOnly(["member", "force"])), fields.OptionalFlag("force"), stop)),
-        "release" => await DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
-        "discard" => await DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
-        "repair" => await RepairAsync(fields.WithOnly(["statements", "all", "dismiss"]), stop),
-        "policy" => await SetPolicyAsync(fields.WithOnly(["policy", "clear", "revert", "steps", "dryRun"]), stop),
-        "hubs" => await ListChangedAsync(
-            mesh.Roster.SetHubsAsync(Hubs(fields.WithOnly(["hubs", "includeHubToken"])), fields.OptionalFlag("includeHubToken"), stop)),
-        "servers" => await ListChangedAsync(mesh.Roster.SetServersAsync(Servers(fields.WithOnly(["servers"])), stop)),
-        _ => Check(fields.WithOnly(["member", "action", "subject"])),
-    };
+    public Task<JObject> WithdrawAsync(CommandFields fields, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.WithdrawAsync(fields.Text("invitation"), stop));
+
+    public Task<JObject> SetRolesAsync(CommandFields fields, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.SetRolesAsync(Member(fields), Roles(fields), fields.OptionalFlag("force"), stop));
+
+    public Task<JObject> RemoveAsync(CommandFields fields, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.RemoveAsync(Member(fields), fields.OptionalFlag("force"), stop));
+
+    public Task<JObject> ReleaseAsync(CommandFields fields, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields), stop));
+
+    public Task<JObject> DiscardAsync(CommandFields fields, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields), stop));
+
+    public Task<JObject> SetHubsAsync(CommandFields fields, CancellationToken stop) =>
+        ListChangedAsync(mesh.Roster.SetHubsAsync(Hubs(fields), fields.OptionalFlag("includeHubToken"), stop));
+
+    public Task<JObject> SetServersAsync(CommandFields fields, CancellationToken stop) =>
+        ListChangedAsync(mesh.Roster.SetServersAsync(Servers(fields), stop));
 
     private static To Member(CommandFields fields) => To.Parse(fields.Text("member"));
 
@@ -107,10 +106,10 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         };
     }
 
-    private async Task<JObject> DescribeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<JObject> DescribeAsync(CommandFields fields, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
-        MeshRoster.Snapshot snapshot = fields.WithOnly(["poll", "history"]).OptionalFlag("poll") ? await roster.PollAsync(stop) : roster.GetSnapshot();
+        MeshRoster.Snapshot snapshot = fields.OptionalFlag("poll") ? await roster.PollAsync(stop) : roster.GetSnapshot();
         return new()
         {
             ["admission"] = TextOf(roster.State),
@@ -128,10 +127,9 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         };
     }
 
-    private async Task<JObject> InviteAsync(CommandFields fields, CancellationToken stop)
+    public async Task<JObject> InviteAsync(CommandFields fields, CancellationToken stop)
     {
-        long? seconds = fields.WithOnly(["name", "roles", "expiresInSeconds", "replace", "force", "includeHubToken"])
-            .OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
+        long? seconds = fields.OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
         MeshRoster.InviteOptions options = new()
         {
             Name = fields.Text("name"), Roles = fields.OptionalTexts("roles") ?? [], ExpiresIn = seconds is { } given ? TimeSpan.FromSeconds(given) : null,
@@ -144,7 +142,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         };
     }
 
-    private async Task<JObject> RepairAsync(CommandFields fields, CancellationToken stop)
+    public async Task<JObject> RepairAsync(CommandFields fields, CancellationToken stop)
     {
         string[]? ids = fields.OptionalTexts("statements");
         if (ids is null != fields.OptionalFlag("all"))
@@ -154,7 +152,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         return new() { ["revision"] = mesh.Roster.GetSnapshot().Revision, ["statements"] = new JArray(chosen.Select(ToJson)) };
     }
 
-    private async Task<JObject> SetPolicyAsync(CommandFields fields, CancellationToken stop)
+    public async Task<JObject> SetPolicyAsync(CommandFields fields, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
         Func<MeshRoster.PolicyChange> preview = (fields.Has("policy"), fields.OptionalFlag("clear"), fields.OptionalFlag("revert")) switch
@@ -176,7 +174,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         };
     }
 
-    private JObject Check(CommandFields fields)
+    public JObject Check(CommandFields fields)
     {
         MeshRoster.Decision decision = mesh.Roster.Check(Member(fields), fields.Text("action"), fields.Text("subject"));
         return new() { ["allowed"] = decision.IsAllowed, ["reason"] = decision.Reason };

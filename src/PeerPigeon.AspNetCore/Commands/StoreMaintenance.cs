@@ -40,8 +40,6 @@ internal static class StoreMaintenance
     /// <summary><c>bucket</c>, <c>dryRun</c>, <c>olderThan</c> (days), <c>owner</c> (a list of ids), <c>unreadable</c>, <c>dropped</c>.</summary>
     public static async Task<JObject> PruneAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
     {
-        // A misspelt field must not turn a dry run into a real one.
-        fields.WithOnly(["bucket", "dryRun", "olderThan", "owner", "unreadable", "dropped"]);
         PruneOptions options = new()
         {
             DryRun = fields.OptionalFlag("dryRun"),

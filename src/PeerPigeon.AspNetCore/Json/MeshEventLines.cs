@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Streams;
-using PeerPigeon.Actors.Internal.Features.Files;
 
 namespace PeerPigeon.AspNetCore;
 

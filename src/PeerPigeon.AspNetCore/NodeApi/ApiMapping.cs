@@ -11,7 +11,8 @@ internal static class ApiMapping
     public static void Map(IEndpointRouteBuilder host, IEnumerable<ApiRoute> table, RequestGuard guard)
     {
         IEndpointRouteBuilder guarded = WithPolicy(host, guard);
-        foreach (IGrouping<string, ApiRoute> path in table.GroupBy(route => route.Path))
+        IEnumerable<ApiRoute> checkedRoutes = table.Select(route => route with { Serve = RequestFields.Checked(route) });
+        foreach (IGrouping<string, ApiRoute> path in checkedRoutes.GroupBy(route => route.Path))
         {
             foreach (ApiRoute route in path)
             {

@@ -97,16 +97,13 @@ internal sealed partial class NodeApiEndpoints
         },
         new("DELETE", $"/api/{path}/{{**name}}", $"Clear a {what}", async http => await WriteChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
-            string? field = QueryOf(http).OptionalText("field");
-            if (field is not null)
-                return find(http) is ISharedMap map ? await map.RemoveAsync(field, http.RequestAborted) : throw new MeshException(
-                    MeshErrors.BadCommand, $"a {what} has no fields; omit 'field' to clear it");
-            await RequireOnlyNameAsync(http, what);
+            if (QueryOf(http).OptionalText("field") is { } field)
+                return await ((ISharedMap)find(http)).RemoveAsync(field, http.RequestAborted);
             await find(http).ClearAsync(http.RequestAborted);
             return true;
         })))
         {
-            Description = "Concurrent additions by other members are kept. A body or an unknown parameter is refused.",
+            Description = "Concurrent additions by other members are kept.",
             Query = [.. FieldOf(what, "Remove only this field."), .. Copies],
             Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 504, 507],
@@ -129,7 +126,7 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task ImportCounterAsync(HttpContext http)
     {
-        CommandFields body = await BodyAsync(http);
+        CommandFields body = await RequestFields.BodyAsync(http);
         if (StorageOf(http) is not StorageCalls storage)
             throw new MeshException(MeshErrors.BadCommand, "this peer's storage cannot restore counters; add the difference with POST");
         (long unreadable, long added) = await storage.ImportCounterAsync(
@@ -173,7 +170,7 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task ChangeSetAsync(HttpContext http)
     {
-        (bool removes, JToken element) = (QueryOf(http).WithoutLookalikeOf("remove").OptionalFlag("remove"), await ReadValueAsync(http));
+        (bool removes, JToken element) = (QueryOf(http).OptionalFlag("remove"), await ReadValueAsync(http));
         ISharedSet set = StorageOf(http).Set(NameIn(http, "sets"));
         Func<JToken, CancellationToken, Task<bool>> change = removes ? set.RemoveAsync : set.AddAsync;
         await WriteChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));
@@ -181,29 +178,8 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task CountAsync(HttpContext http)
     {
-        long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? await DefaultAmountAsync(http);
+        long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? 1;
         ISharedCounter counter = StorageOf(http).Counter(NameIn(http, "counters"));
         await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
-    }
-
-    // A caller that names one field or element in an unknown way must not clear them all.
-    private async Task RequireOnlyNameAsync(HttpContext http, string what)
-    {
-        string body = Encoding.UTF8.GetString(await RequestGuard.ReadBodyAsync(http)).Trim();
-        string? extra = body is "" or "{}" ? QueryOf(http).Names.FirstOrDefault(name => name is not ("bucket" or "copies" or "timeout")) : body;
-        if (extra is not null)
-            throw new MeshException(
-                MeshErrors.BadCommand,
-                $"this call clears the whole {what}, and takes no '{Printable.Brief(extra)}'; "
-                + "remove one field of a map with ?field=NAME, and one element of a set with POST ?remove");
-    }
-
-    // Sets and maps take their value in the body, so a caller may send the amount there too. Adding 1 instead would go unnoticed.
-    private static async Task<long> DefaultAmountAsync(HttpContext http)
-    {
-        string body = Encoding.UTF8.GetString(await RequestGuard.ReadBodyAsync(http)).Trim();
-        return body is "" or "{}"
-            ? 1
-            : throw new MeshException(MeshErrors.BadCommand, $"the body is '{Printable.Brief(body)}', but a counter takes none; use ?amount=N");
     }
 }

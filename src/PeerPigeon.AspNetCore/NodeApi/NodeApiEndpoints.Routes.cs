@@ -41,25 +41,7 @@ internal sealed partial class NodeApiEndpoints
 
     public IEnumerable<ApiRoute> Routes() =>
     [
-        new("GET", "/api/status", "Get the peer's status", http => OkAsync(http, _commands.Status())) { Responses = [(200, typeof(StatusBody), Json)] },
-        new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers(QueryOf(http).OptionalFlag("all"))))
-        {
-            Query = [("all", "boolean", "Also list the on-demand links of busy sessions and streams.")],
-            Responses = [(200, typeof(PeerBody[]), Json)],
-            Problems = [400],
-        },
-        new("GET", "/api/members", "List the members of the active network", http => OkAsync(http, _commands.Members(QueryOf(http).OptionalText("search"))))
-        {
-            Query = [("search", "string", "Words that must each occur in the name, node type, path or a KEY=VALUE tag, or begin the id, in any case.")],
-            Responses = [(200, typeof(MembersBody), Json)]
-        },
-        new("GET", "/api/networks", "List the hub's networks", async http => await OkAsync(http, await _commands.NetworksAsync(http.RequestAborted)))
-        {
-            Description = "Unlisted networks are omitted.",
-            IsForRooms = false,
-            Responses = [(200, typeof(NetworkBody[]), Json)],
-            Problems = [409, 502],
-        },
+        .. Operations.All.Select(RouteOf),
         new("POST", "/api/messages", "Send a broadcast or a direct message", SendAsync)
         {
             Description = "A broadcast returns 202 once a link has accepted it. A direct message returns 200 when acknowledged, "
@@ -68,10 +50,7 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(SentDirectBody), Json), (202, typeof(SentBody), Json)],
             Problems = [400, 404, 409, 413, 503, 504],
         },
-        .. MessagingRoutes(),
-        .. QueueRoutes(),
-        .. RosterRoutes(),
-        .. FleetRoutes(),
+        SubscribeRoute(),
         ConnectRoute(),
         new("PUT", "/api/dht/{**key}", "Write a record", PutRecordAsync)
         {
@@ -107,38 +86,7 @@ internal sealed partial class NodeApiEndpoints
             Problems = [400, 403, 409, 503],
         },
         .. DocumentRoutes().Concat(CollectionRoutes()).Select(WithBucket),
-        .. StoreRoutes(),
-        .. StateRoutes(),
-        new("PUT", "/api/network", "Choose the home network", async http =>
-            await OkAsync(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
-        {
-            Description = "Returns 409 connected_already unless the peer is disconnected. Waiting to reconnect counts as connected.",
-            IsForRooms = false,
-            Body = typeof(NetworkRequest),
-            Responses = [(200, typeof(StatusBody), Json)],
-            Problems = [400, 409],
-        },
-        new("PUT", "/api/fallback", "Allow or forbid fallback to the global network", async http =>
-            await OkAsync(http, await _commands.SetFallbackAsync((await BodyAsync(http)).Flag("allow"), http.RequestAborted)))
-        {
-            Description = "Returns when the choice is saved; after 507, it is only in effect. At the next start, the option AllowGlobalFallback "
-                + "overrides it, and a private or managed network uses only that option.",
-            IsForRooms = false,
-            Body = typeof(FallbackRequest),
-            Responses = [(200, typeof(StatusBody), Json)],
-            Problems = [400, 507],
-        },
-        new("POST", "/api/connect", "Connect to a hub", ConnectToHubAsync)
-        {
-            Body = typeof(ConnectRequest),
-            IsBodyOptional = true,
-            Responses = [(200, typeof(StatusBody), Json)],
-            Problems = [400, 409, 503],
-        },
-        new("POST", "/api/disconnect", "Leave the network", async http => await OkAsync(http, await _commands.DisconnectAsync(http.RequestAborted)))
-        {
-            Responses = [(200, typeof(StatusBody), Json)],
-        },
+        BackupRoute(),
         new("GET", "/api/events", "Stream events as Server-Sent Events", http => _events.ServeAsync(http))
         {
             IsStreaming = static _ => true,

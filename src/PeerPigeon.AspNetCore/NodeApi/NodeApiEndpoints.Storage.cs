@@ -191,7 +191,7 @@ internal sealed partial class NodeApiEndpoints
         try
         {
             string? version = headers.IsEmpty
-                ? QueryOf(http).WithoutLookalikeOf("ifVersion").OptionalText("ifVersion")
+                ? QueryOf(http).OptionalText("ifVersion")
                 : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers);
             await writeAsync(name, version);
         }
@@ -224,7 +224,7 @@ internal sealed partial class NodeApiEndpoints
     // Writes, then waits for the copies that the query requests. The query is parsed first, so that an invalid one writes nothing.
     private async Task<T> WithCopiesAsync<T>(HttpContext http, Func<Task<T>> writeAsync)
     {
-        CommandFields fields = QueryOf(http).WithoutLookalikeOf("copies");
+        CommandFields fields = QueryOf(http);
         (long? copies, TimeSpan timeout) = (fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies), DocumentFields.Timeout(fields));
         T written = await writeAsync();
         if (copies is { } members)

@@ -26,7 +26,6 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private readonly RequestGuard _guard;
     private readonly HealthEndpoints _health;
     private readonly MetricReader? _metrics;      // of the whole process, so a room has none
-    private bool _isRoom;
 
     /// <summary>The API of one peer.</summary>
     /// <param name="options">The access options; if null, only local callers are served.</param>
@@ -55,7 +54,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
 
     /// <summary>The API of a room, which <see cref="RoomApi"/> maps.</summary>
     public static NodeApiEndpoints ForRoom(MeshCommands commands, MeshEventLines events, TimeProvider time, NodeAccess access) =>
-        new(commands.Mesh, commands, events, time, access) { _isRoom = true };
+        new(commands.Mesh, commands, events, time, access);
 
     public void Map(IEndpointRouteBuilder host)
     {
@@ -78,42 +77,47 @@ internal sealed partial class NodeApiEndpoints : IDisposable
 
     private static Task OkAsync(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);
 
-    private async Task ConnectToHubAsync(HttpContext http)
-    {
-        Uri? hub = (await BodyAsync(http)).OptionalHub("url");
-        if (hub is not null && _isRoom)
-            throw new MeshException(MeshErrors.Forbidden, "the application chooses the hub of a room; omit the field 'url'");
-        await OkAsync(http, await _commands.ConnectAsync(hub, http.RequestAborted));
-    }
-
     private CommandFields QueryOf(HttpContext http, bool skipsEmpty = false) => _commands.WithNames(QueryFields.Of(http.Request, skipsEmpty));
 
-    // An empty body counts as an empty object.
-    private static async Task<CommandFields> BodyAsync(HttpContext http) =>
-        CommandFields.Read(await RequestGuard.ReadBodyAsync(http) is { Length: > 0 } body ? body : "{}"u8.ToArray(), "body");
-
-    private static void RefuseSelectorsInQuery(HttpContext http)
+    private ApiRoute RouteOf(Operation operation)
     {
-        if (http.Request.QueryString.HasValue && QueryFields.Of(http.Request).FindSelector() is { } name)
+        string[] pathFields = operation.PathFields;
+        return new(operation, async http =>
+        {
+            if (operation.Token == TokenNeed.Always || (operation.Token == TokenNeed.InManagedNetwork && _mesh.FindRoster() is not null))
+                RequireToken(http, "administration");
+            CommandFields fields = operation.Body is null ? QueryOf(http) : _commands.WithNames(await RequestFields.BodyAsync(http));
+
+            // Routing leaves an encoded '/' encoded.
+            foreach (string name in pathFields)
+                fields.Set(name, ((string)http.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
+            await Problems.WriteJsonAsync(http, operation.Responses[0].Status, await operation.Run(_commands, fields, http.RequestAborted));
+        });
+    }
+
+    private void RequireToken(HttpContext http, string what)
+    {
+        if (!_access.HasToken(http.Request))
         {
             throw new MeshException(
-                MeshErrors.BadCommand, $"'{Printable.Brief(name)}' is in the query, which this call does not read; put its fields in the body");
+                MeshErrors.Unauthorized, $"{what} needs a token, also on loopback; give this peer one (--http-token-file, or Token)");
         }
     }
 
     private async Task SendAsync(HttpContext http)
     {
-        CommandFields fields = _commands.WithNames(await BodyAsync(http));
-        if (fields.WithoutSubscribers().WithoutLookalikeOf("to").OptionalText("to") is null)
+        CommandFields fields = _commands.WithNames(await RequestFields.BodyAsync(http));
+        if (fields.OptionalText("to") is null)
         {
-            RefuseSelectorsInQuery(http);
             SentMessage sent = await _commands.SendAsync(fields, http.RequestAborted);
             await Problems.WriteJsonAsync(http, StatusCodes.Status202Accepted, MeshJson.Of(sent));
             return;
         }
 
+        if (fields.Has("group"))
+            throw new MeshException(MeshErrors.BadCommand, "'group' applies only to a broadcast; omit it, or 'to'");
         SentDirectMessage direct = await _commands.SendDirectAsync(
-            fields.Peer("to"), fields.Content("content").For(_commands.Mesh), fields.RequiresEncryption(), http.RequestAborted,
+            fields.Peer("to"), fields.Content("content").For(_commands.Mesh), fields.OptionalFlag("requireEncryption"), http.RequestAborted,
             fields.OptionalFlag("allowLegacyEncryption"));
         await Problems.WriteJsonAsync(http, direct.Acknowledged ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, MeshJson.Of(direct));
     }

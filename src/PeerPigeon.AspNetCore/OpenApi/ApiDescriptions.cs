@@ -23,7 +23,7 @@ internal static class ApiDescriptions
                 Version = Assembly.GetExecutingAssembly().GetName().Version!.ToString(3),
                 Description = "Controls one peer of a mesh. Errors are problem documents (RFC 9457) with a fixed `code`. "
                     + $"A body holds at most {NodeApiEndpoints.MaxBodyBytes} bytes, or for a document or a restored counter {DocumentEntry.MaxDocumentBytes}. "
-                    + "Unknown fields are ignored, unless they could be a misspelt selection of members, which gives 400. "
+                    + "An unknown field or query parameter gives 400. "
                     + "If the peer has a token, send `Authorization: Bearer TOKEN`; otherwise only local callers are served. Cross-site requests are refused.",
             };
             document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" });

@@ -28,7 +28,7 @@ internal sealed record WaitUntilKnownRequest(
 [Description("The selected members know this peer's subscriptions and handlers.")]
 internal sealed record KnownBody([property: Description("Always true.")] bool Known);
 
-[Description("A request. Without `to` and `tag`, every member that handles the topic matches. Without `to`, unknown fields give 400.")]
+[Description("A request. Without `to` and `tag`, every member that handles the topic matches.")]
 internal sealed record AskRequest(
     [property: Description("The topic of the handler.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,

@@ -10,7 +10,7 @@ internal static class QueueDescriptions
     public const string EventLabels = "For events, subscriber:NAME, or subscriber:* without a single subscriber.";
 }
 
-[Description("A durable message. Without an addressee, it is work for any member that handles the topic. Without `to`, unknown fields give 400.")]
+[Description("A durable message. Without an addressee, it is work for any member that handles the topic.")]
 internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,
@@ -104,7 +104,7 @@ internal sealed record ReplicaBody(
     [property: Description("Its id.")] string PeerId,
     [property: Description("Its name; null if it has none, or if that is unknown.")] string? Name);
 
-[Description("Selects a subscriber, or one of its topics. Unknown fields give 400.")]
+[Description("Selects a subscriber, or one of its topics.")]
 internal sealed record UnsubscribeRequest(
     [property: Description("Its name.")] string Subscriber,
     [property: Description("One of its topics or patterns, as it is registered. By default, all are deleted.")] string? Topic = null);

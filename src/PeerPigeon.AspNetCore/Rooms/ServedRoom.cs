@@ -16,7 +16,7 @@ internal sealed class ServedRoom : IDisposable
     public ServedRoom(MeshHandle room, NodeAccess access, TimeProvider time)
     {
         _room = room;
-        _commands = new(room.Mesh, time);
+        _commands = new(room.Mesh, time) { IsRoom = true };
         _events = new(room.Mesh, time);
         _api = NodeApiEndpoints.ForRoom(_commands, _events, time, access);
         _handlers = _api.Routes().ToFrozenDictionary(route => (route.Method, route.Path), route => route.Serve);

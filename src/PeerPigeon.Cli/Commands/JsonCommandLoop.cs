@@ -32,9 +32,9 @@ internal sealed class JsonCommandLoop : IDisposable
     private readonly LineReader _input;
     private readonly MeshCommands _mesh;
     private readonly MeshEventLines _events;
-    private readonly DocumentCommands _documents;
+    private readonly DocumentWatches _documents;
     private readonly TopicCommands _topics;
-    private readonly DurableCommands _durable;
+    private readonly DurableReceipts _durable;
     private readonly TimeProvider _time;
     private readonly HashSet<Task> _running = [], _asking = [];
     private readonly CancellationTokenSource _cancellation = new();
@@ -126,7 +126,7 @@ internal sealed class JsonCommandLoop : IDisposable
             return false;
         }
 
-        if (name == "quit")
+        if (name == LineCommands.Quit)
         {
             quitId = id;
             return true;
@@ -150,10 +150,12 @@ internal sealed class JsonCommandLoop : IDisposable
     {
         try
         {
+            LineCommand command = LineCommands.Find(name);
+            KnownFields.Require(fields.Names, command.KnownFields);
             using LargeDocumentLease lease = new(_mesh.Heap);
             if (name == "storePut")
                 await lease.AcquireAsync(bytes, _cancellation.Token);
-            JToken result = await RunAsync(name, fields, lease, _cancellation.Token);
+            JToken result = await command.Run(new LineCall(_mesh, _events, _documents, _topics, _durable, fields, lease, _cancellation.Token));
             _events.Emit("reply", ("id", new JRaw(id)), ("ok", true), ("result", result));
         }
         catch (Exception fault)
@@ -162,48 +164,6 @@ internal sealed class JsonCommandLoop : IDisposable
             Refuse(id, code, message);
         }
     }
-
-    // Async, so that an invalid field fails the command, not the loop.
-    private async Task<JToken> RunAsync(string name, CommandFields fields, LargeDocumentLease lease, CancellationToken stop) => name switch
-    {
-        "send" => MeshJson.Of(await _mesh.SendAsync(fields.WithoutAddressee(), stop)),
-        "dm" => MeshJson.Of(await _mesh.SendDirectAsync(
-            fields.Peer("to"), fields.Content("content"), fields.RequiresEncryption(), stop,
-            fields.OptionalFlag("allowLegacyEncryption"))),
-        "groupKey" => _mesh.AddGroupKey(fields.Value("key")),
-        "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),
-        "stream" => await _mesh.SendFileAsync(
-            fields.Peer("to"), UserPath.Of(fields.Text("path")), confirm: !fields.Has("confirm") || fields.Flag("confirm"), stop),
-        "status" => _mesh.Status(),
-        "peers" => _mesh.Peers(fields.OptionalFlag("all")),
-        "members" => _mesh.Members(fields.OptionalText("search")),
-        "networks" => await _mesh.NetworksAsync(stop),
-        "connect" => await _mesh.ConnectAsync(fields.OptionalHub("url"), stop),
-        "disconnect" => await _mesh.DisconnectAsync(stop),
-        "network" => await _mesh.SetNetworkAsync(fields.Text("name"), stop),
-        "fallback" => await _mesh.SetFallbackAsync(fields.Flag("allow"), stop),
-        "dhtPut" => await _mesh.DhtPutAsync(fields.Text("key"), fields.Content("value"), DhtFields.PutOptions(fields), stop),
-        "dhtGet" => await _mesh.DhtGetAsync(fields.Text("key"), DhtFields.GetOptions(fields), stop) ?? (JToken)JValue.CreateNull(),
-        "dhtDelete" => await _mesh.DhtDeleteAsync(fields.Text("key"), fields, stop),
-        "dhtSubscribe" => await _mesh.DhtSubscribeAsync(
-            fields.Text("key"), DhtFields.GetOptions(fields),
-            change => _events.Emit("dht-changed", ("key", change["key"]), ("found", change["found"])), stop),
-        _ when TopicCommands.Names.Contains(name) => await _topics.RunAsync(name, fields, stop),
-        _ when DurableCommands.Names.Contains(name) => await _durable.RunAsync(name, fields, stop),
-        _ when RosterCommands.Names.Contains(name) => await _mesh.Roster.RunAsync(name, fields, stop),
-        _ when FleetCommands.Names.Contains(name) => await _mesh.Fleet.RunAsync(name, fields, stop),
-        _ when DocumentCommands.Names.Contains(name) => await _documents.RunAsync(name, fields, lease, stop),
-        _ => throw new MeshException(
-            MeshErrors.UnknownCommand, $"no command '{Printable.Brief(name)}'; use one of {string.Join(", ", Names)}"),
-    };
-
-    /// <summary>Every command, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } =
-    [
-        "send", "dm", "binary", "stream", "status", "peers", "members", "networks", "connect", "disconnect", "network", "fallback",
-        "dhtPut", "dhtGet", "dhtDelete", "dhtSubscribe", .. DocumentCommands.Names, .. TopicCommands.Names, .. DurableCommands.Names,
-        .. RosterCommands.Names, .. FleetCommands.Names, "groupKey", "quit",
-    ];
 
     private async Task<bool> QuitAsync(string id)
     {

@@ -22,21 +22,10 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     private readonly ConcurrentDictionary<string, Unanswered> _unanswered = new(StringComparer.Ordinal);
     private volatile bool _isAbandoned;
 
-    /// <summary>The command names, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } = ["subscribe", "publish", "serve", "waitUntilKnown", "answer", "ask", "askAll"];
+    public JObject Subscribe(CommandFields fields) => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields));
 
-    /// <summary>Runs one of <see cref="Names"/>.</summary>
-    public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
-    {
-        "subscribe" => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields)),
-        "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(isHandler: true, fields.Text("topic"), WithDurable(MessagingFields.ServeOptions(fields), fields), Serve),
-        "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
-        "answer" => Answer(fields),
-        "ask" => await messaging.AskAsync(fields, stop),
-        "askAll" => await messaging.AskAllAsync(fields, stop),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a topic command"),
-    };
+    public JObject Serve(CommandFields fields) =>
+        StartOnce(isHandler: true, fields.Text("topic"), WithDurable(MessagingFields.ServeOptions(fields), fields), Serve);
 
     /// <summary>Fails the requests that the script has not answered, so that the peer need not wait for them before it leaves.</summary>
     public void AbandonRequests()
@@ -57,7 +46,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 
     private static ReceiveOptions WithDurable(ReceiveOptions options, CommandFields fields) => options with
     {
-        AcceptDurable = fields.WithoutLookalikeOf("acceptDurable").Has("acceptDurable") ? fields.Flag("acceptDurable") : null,
+        AcceptDurable = fields.Has("acceptDurable") ? fields.Flag("acceptDurable") : null,
         MaxAttempts = MessagingFields.MaxAttempts(fields),
     };
 
@@ -152,7 +141,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     }
 
     // The content is checked first, so that the script can answer again after an error.
-    private JObject Answer(CommandFields fields)
+    public JObject Answer(CommandFields fields)
     {
         string id = fields.Text("requestId");
         if (Failures.Count(fields.Has) > 1)

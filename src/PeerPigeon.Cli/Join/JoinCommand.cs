@@ -331,7 +331,7 @@ internal static class JoinCommand
             "admission          state (waiting, member, refused or removed) and reason, in a managed network",
             "error              code, message",
             "reply              id, ok, result or error: one for each command",
-            $"Standard input: {{\"id\":1,\"cmd\":NAME,…}}; NAME is one of {string.Join(", ", JsonCommandLoop.Names)}.",
+            $"Standard input: {{\"id\":1,\"cmd\":NAME,…}}; NAME is one of {string.Join(", ", LineCommands.Names)}.",
             "send               content",
             "dm, binary         to, and content for dm or base64 for binary",
             "connect            url (optional)",

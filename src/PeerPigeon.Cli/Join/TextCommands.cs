@@ -67,8 +67,8 @@ internal sealed class TextCommands
         try
         {
             // A command after a stray space must not be broadcast, least of all a direct message.
-            if (line.StartsWith('/') || Names.Contains(Split(line.TrimStart().TrimStart('\ufeff')).Word, StringComparer.Ordinal))
-                await RunCommandAsync(line.Trim().TrimStart('\ufeff'), stop);
+            if (line.StartsWith('/') || Names.Contains(Split(line.TrimStart()).Word, StringComparer.Ordinal))
+                await RunCommandAsync(line.Trim(), stop);
             else if (!string.IsNullOrWhiteSpace(line))
                 await _commands.SendAsync(line, requireEncryption: false, stop);
         }

@@ -1,11 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Unicode;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Cli.CommandLine;
-using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Storage;
 
@@ -86,7 +85,7 @@ internal static class BackupFile
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         (JObject? header, JObject? end) = (null, null);
-        await foreach ((int number, string text) in LinesAsync(file, stop))
+        await foreach ((long number, string text) in LinesAsync(file, stop))
         {
             JObject json = Parse(text) ?? throw Bad(file, $"line {number} is not a JSON object");
             if (header is null)
@@ -111,28 +110,29 @@ internal static class BackupFile
             throw Bad(file, "it has been changed (if on purpose, remove sha256 from its last line)");
     }
 
-    // Yields the non-blank lines, with any line terminator.
-    private static async IAsyncEnumerable<(int Number, string Text)> LinesAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
+    private static async IAsyncEnumerable<(long Number, string Text)> LinesAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
     {
-        await using Stream utf8 = Open(file);
-        LineReader lines = new(utf8, NodeClient.MaxAnswerBytes);
-        for (var number = 1; await lines.ReadAsync(stop) is { Kind: not LineKind.End } line; number++)
+        await using Stream bytes = Open(file);
+        await using var lines = TextLines.ReadAsync(bytes, NodeClient.MaxAnswerBytes, stop).GetAsyncEnumerator(stop);
+        while (await MoveNextAsync())
+            yield return (lines.Current.Number, lines.Current.Text.Trim());
+
+        async ValueTask<bool> MoveNextAsync()
         {
-            if (line.Kind == LineKind.TooLong)
-                throw Bad(file, $"line {number} is longer than {NodeClient.MaxAnswerBytes} bytes");
-            // Zero bytes are valid UTF-8, but in JSON they mean UTF-16 or UTF-32 without a byte-order mark.
-            if (!Utf8.IsValid(line.Utf8) || line.Utf8.Contains((byte)0))
-                throw Bad(file, $"line {number} is not UTF-8 (save the file as UTF-8)");
-            string decoded = Encoding.UTF8.GetString(line.Utf8);
-            foreach (string text in decoded.Split('\r', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
-                yield return (number, text);
+            try
+            {
+                return await lines.MoveNextAsync();
+            }
+            catch (MeshException refused)
+            {
+                throw Bad(file, refused.Message);
+            }
         }
     }
 
     private static byte[] LineOf(JObject json) => Encoding.UTF8.GetBytes(JsonText.Of(json) + "\n");
 
-    // An editor or a shell may have saved it with a byte-order mark, or as UTF-16.
-    private static Stream Open(FileInfo file)
+    private static FileStream Open(FileInfo file)
     {
         try
         {
@@ -143,14 +143,6 @@ internal static class BackupFile
             {
                 stream.Dispose();
                 throw Bad(file, other);
-            }
-
-            foreach (Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode])
-            {
-                if (!start.StartsWith(encoding.Preamble))
-                    continue;
-                stream.Position = encoding.Preamble.Length;
-                return Encoding.CreateTranscodingStream(stream, encoding, Encoding.UTF8);
             }
 
             stream.Position = 0;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 

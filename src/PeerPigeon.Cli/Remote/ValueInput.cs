@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
@@ -53,7 +52,6 @@ internal static class ValueInput
     public static string? Describe(Exception fault) => fault switch
     {
         MeshException or HoconParserException => fault.Message,
-        DecoderFallbackException => "the input is not valid in the encoding of its byte-order mark; save it as UTF-8",
         IOException or UnauthorizedAccessException => $"the value cannot be read: {fault.Message.TrimEnd('.')}; check its permissions",
         _ => null,
     };
@@ -95,7 +93,8 @@ internal static class ValueInput
     // Normalize the encoding and line ends and drop the final line end, so that the same lines always give the same value.
     private static JToken Typed(byte[] bytes, string source, ParseResult parsed)
     {
-        string text = TextFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        using MemoryStream stream = new(bytes);
+        string text = TextFile.Read(stream, int.MaxValue).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         // Empty input usually means that the program before the pipe failed.
         if (text.Length == 0)
             throw new MeshException(MeshErrors.BadContent, $"{source} is empty; for an empty text, give '\"\"' as VALUE");

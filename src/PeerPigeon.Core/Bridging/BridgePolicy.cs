@@ -10,7 +10,8 @@ namespace PeerPigeon.Core;
 /// <param name="IsAddressed">Whether it is addressed to a single peer.</param>
 /// <param name="IsVerified">Whether its signature is valid.</param>
 /// <param name="Trail">The trail added by earlier bridges; null if it has passed none.</param>
-internal sealed record BridgeHeard(NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
+internal sealed record BridgeHeard(
+    NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
 
 /// <summary>A bridge's decision about a message: relay it, or the reason for dropping it.</summary>
 internal enum BridgeVerdict

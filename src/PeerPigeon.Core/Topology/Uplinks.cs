@@ -125,7 +125,10 @@ internal sealed class Uplinks(TopologyRules rules, MonotonicTime startedAt)
             return;
         _unlinkedAt = now;
         foreach (Candidate candidate in _candidates.Values)
-            (candidate.Failures, candidate.RetryAt) = (Math.Min(candidate.Failures, 1), MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase));
+        {
+            candidate.Failures = Math.Min(candidate.Failures, 1);
+            candidate.RetryAt = MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase);
+        }
     }
 
     public void OnFailed(PeerId peer, string reason, Random random, MonotonicTime now)

@@ -12,13 +12,13 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
 
     // OpenSSL's key object is not to be shared between threads while it signs; signing is rare enough for a lock.
     private readonly Lock _gate = new();
-    private readonly PreparedEcdsa _key;
+    private readonly ECDsa _key;
     private readonly TwoGenerationDictionary<string, byte[]> _secrets = new(CachedSecrets);
     private bool _isDisposed;
 
     private EcdsaPeerKey(ECDsa key)
     {
-        _key = new(key);
+        _key = key;
         byte[] info = key.ExportSubjectPublicKeyInfo();
         Id = PeerId.FromPublicKey(info);
         PublicKey = Base64Url.EncodeToString(info);
@@ -31,30 +31,25 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     public string PublicKey { get; }
 
     /// <summary>A new key from the operating system's random source.</summary>
-    public static EcdsaPeerKey Create()
-    {
-        ECDsa key = PreparedEcdsa.CreateKey();
-        key.GenerateKey(ECCurve.NamedCurves.nistP256);
-        return new(key);
-    }
+    public static EcdsaPeerKey Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     /// <summary>Reads an unencrypted PKCS#8 PrivateKeyInfo.</summary>
     /// <exception cref="CryptographicException">The bytes are not such a key, or it is not on P-256.</exception>
     /// <exception cref="IOException">The system cannot import any key.</exception>
-    public static EcdsaPeerKey Import(ReadOnlySpan<byte> pkcs8) => new(PrivateKeyImport.FromPkcs8(pkcs8, PreparedEcdsa.CreateKey));
+    public static EcdsaPeerKey Import(ReadOnlySpan<byte> pkcs8) => new(PrivateKeyImport.FromPkcs8(pkcs8, ECDsa.Create));
 
     /// <summary>The private key as unencrypted PKCS#8. Keep it secret: it allows impersonating this peer.</summary>
     public byte[] Export()
     {
         lock (_gate)
-            return _key.Key.ExportPkcs8PrivateKey();
+            return _key.ExportPkcs8PrivateKey();
     }
 
     /// <inheritdoc />
     public byte[] Sign(ReadOnlySpan<byte> data)
     {
         lock (_gate)
-            return _key.Sign(data);
+            return _key.SignData(data, HashAlgorithmName.SHA256);
     }
 
     /// <inheritdoc />
@@ -116,7 +111,7 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
         // By its parameters: Windows marks an exported PKCS#8 as a signing key, and refuses it for key agreement.
         ECParameters own;
         lock (_gate)
-            own = _key.Key.ExportParameters(includePrivateParameters: true);
+            own = _key.ExportParameters(includePrivateParameters: true);
         using var localKey = ECDiffieHellman.Create(own);
         CryptographicOperations.ZeroMemory(own.D);
         return CurvePoint.TryAgree(localKey, remoteKey.AsSpan(^CurvePoint.Bytes..), out secret);

@@ -20,7 +20,7 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     // Slots for signatures that cover a batch of frames. Each busy origin needs one; a collision costs one more verification.
     private const int SharedSlots = 1024;
 
-    private sealed record ParsedKey(PreparedEcdsa Key, PeerId Id);
+    private sealed record ParsedKey(ECDsa Key, PeerId Id);
 
     private sealed record SharedSignature(string PublicKey, byte[] Data, byte[] Signature);
 
@@ -46,7 +46,7 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         if (signature.Length != SignatureLength || !TryGet(publicKey, out ParsedKey? parsed))
             return false;
         lock (parsed)
-            return parsed.Key.Verify(data, signature);
+            return parsed.Key.VerifyData(data, signature, HashAlgorithmName.SHA256);
     }
 
     /// <inheritdoc />
@@ -101,9 +101,9 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         parsed = null;
         if (!CurvePoint.TryReadKey(publicKey, out byte[]? info))
             return false;
-        ECDsa key = PreparedEcdsa.CreateKey();
+        var key = ECDsa.Create();
         key.ImportSubjectPublicKeyInfo(info, out _);
-        parsed = new(new(key), PeerId.FromPublicKey(info));
+        parsed = new(key, PeerId.FromPublicKey(info));
         return true;
     }
 }

@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Features.Messaging;
-using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,3 @@
-using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Actors.Tests.Documents;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using PeerPigeon.Actors.Internal.Base.Settings;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -1,5 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Settings;
-
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Enforces the layers of <c>PeerPigeon.Actors</c> (docs/architecture.md).</summary>

@@ -1,5 +1,4 @@
 using Akka.Event;
-using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

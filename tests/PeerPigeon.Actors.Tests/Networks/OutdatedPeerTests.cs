@@ -1,6 +1,5 @@
 using System.Text;
 using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Akka.Actor;
-using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;

@@ -1,6 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Settings;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

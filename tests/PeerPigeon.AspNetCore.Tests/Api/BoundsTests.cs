@@ -157,8 +157,8 @@ public sealed class BoundsTests : IAsyncLifetime
     [Fact]
     public async Task Api_answers_while_disconnected_and_works_again_after_connect()
     {
-        foreach (byte[]? body in (byte[]?[])[null, .. Oddities.Broken(), "{\"x\":1}"u8.ToArray()])
-            Assert.Equal(200, await StatusAsync("POST", "/api/disconnect", body));
+        Assert.Equal(400, await StatusAsync("POST", "/api/disconnect", """{"x":1}"""u8.ToArray()));
+        Assert.Equal(200, await StatusAsync("POST", "/api/disconnect", null));
         foreach (string value in Oddities.Values()
             .Append($"\"{new string('n', NetworkName.MaxLength)}\"")
             .Append($"\"{new string('n', NetworkName.MaxLength + 1)}\""))

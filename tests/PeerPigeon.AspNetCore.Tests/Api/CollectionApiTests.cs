@@ -97,8 +97,9 @@ public sealed class CollectionApiTests : IAsyncLifetime
     public async Task Version_in_the_query_makes_a_write_conditional(string method, string condition, int status, int? valueAfterwards)
     {
         string version = (await _peers.First.Storage.StoreAsync("d", 1)).Version;
+        string path = $"/api/storage/d?ifVersion={condition.Replace("VERSION", version, StringComparison.Ordinal)}";
 
-        await SendAsync(method, $"/api/storage/d?ifVersion={condition.Replace("VERSION", version, StringComparison.Ordinal)}", status, "2");
+        await SendAsync(method, path, status, method == "DELETE" ? null : "2");
 
         Assert.Equal(valueAfterwards, (int?)(await _peers.First.Storage.GetAsync("d"))?.Value);
     }

@@ -47,7 +47,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     {
         Assert.Equal(
             "gaming",
-            (string?)(await _api.SendAsync("POST", "/api/messages", 202, """{"content":"hi","unknown":{"field":1}}""")).Body["networkName"]);
+            (string?)(await _api.SendAsync("POST", "/api/messages", 202, """{"content":"hi"}""")).Body["networkName"]);
         Assert.True(
             (bool)(await _api.SendAsync("POST", "/api/messages", 200, $$$"""{"to":"{{{Other}}}","content":{"a":1}}""")).Body["acknowledged"]!);
 

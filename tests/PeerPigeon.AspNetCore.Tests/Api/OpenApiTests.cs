@@ -109,31 +109,6 @@ public sealed class OpenApiTests : IAsyncLifetime
         Assert.Empty(FieldsReadInSource().Except(bodyFields).Except(ParametersOf(_document)));
     }
 
-    // These routes share their option parsers, so one can accept a parameter that only another documents.
-    [Theory]
-    [InlineData("/api/dht/{key}")]
-    [InlineData("/api/storage")]
-    [InlineData("/api/storage/{name}")]
-    [InlineData("/api/maps/{name}")]
-    public async Task Undocumented_query_parameters_are_not_read(string path)
-    {
-        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
-        string url = path.Split('{') is [var prefix, _] ? $"{prefix}a" : path;
-        foreach (JProperty operation in _document["paths"]![path]!.Children<JProperty>())
-        {
-            string invalid = string.Join('&', FieldsReadInSource().Except(ParametersOf(operation.Value)).Select(name => $"{name}=invalid"));
-
-            Assert.Equal(await ErrorOfAsync(operation.Name, url), await ErrorOfAsync(operation.Name, $"{url}?{invalid}"));
-        }
-
-        async Task<string?> ErrorOfAsync(string method, string target)
-        {
-            using HttpRequestMessage request = new(HttpMethod.Parse(method), target) { Content = new StringContent("1") };
-            using HttpResponseMessage response = await peers.Host.Http.SendAsync(request);
-            return (string?)ApiHost.Parse(await response.Content.ReadAsStringAsync())["detail"];
-        }
-    }
-
     [Theory]
     [InlineData("paths['/api/messages'].post.requestBody..schema.required[*]", "content")]
     [InlineData("paths['/api/subscribe'].get.parameters[?(@.required)].name", "topic")]

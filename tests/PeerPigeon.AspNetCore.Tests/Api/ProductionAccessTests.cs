@@ -8,7 +8,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
-/// <summary>A host outside Development, whose policy admits the requests that have the query <c>?operator</c>.</summary>
+/// <summary>A host outside Development, whose policy admits the requests that have the query <c>?access_token</c>.</summary>
 public sealed class ProductionAccessTests
 {
     private const string Policy = "operators", Token = "a-token-for-this-test";
@@ -32,7 +32,7 @@ public sealed class ProductionAccessTests
         foreach (string path in (string[])["/api/status", "/api/unknown", "/metrics"])
             await host.SendAsync("GET", path, 401);
         await host.SendAsync("HEAD", "/api/status", 401);
-        await host.SendAsync("GET", "/api/status?operator", 200);
+        await host.SendAsync("GET", "/api/status?access_token", 200);
         Assert.Null((await host.SendAsync("GET", "/health/live", 200)).Body["detail"]);
     }
 
@@ -41,10 +41,10 @@ public sealed class ProductionAccessTests
     {
         await using ApiHost host = await StartAsync(app => app.MapPeerPigeonApi(new() { AuthorizationPolicy = Policy, Token = Token }));
 
-        await host.SendAsync("GET", "/api/status?operator", 401);
+        await host.SendAsync("GET", "/api/status?access_token", 401);
         host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
         await host.SendAsync("GET", "/api/status", 401);
-        await host.SendAsync("GET", "/api/status?operator", 200);
+        await host.SendAsync("GET", "/api/status?access_token", 200);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ProductionAccessTests
             services.AddPeerPigeon(mesh => mesh.NetworkName = "team");
             services.AddAuthenticationCore(options => options.AddScheme<NoLogin>("none", displayName: null));
             services.AddAuthorizationBuilder().AddPolicy(
-                Policy, policy => policy.RequireAssertion(context => ((HttpContext)context.Resource!).Request.Query.ContainsKey("operator")));
+                Policy, policy => policy.RequireAssertion(context => ((HttpContext)context.Resource!).Request.Query.ContainsKey("access_token")));
         },
         map, isProduction: true);
 

@@ -140,8 +140,8 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
     {
         foreach (string path in (string[])["ask", "ask/all", "publish", "messages", "wait-until-known"])
         {
-            JToken problem = await PostAsync(path, 400, """{"topic":"jobs","content":1,"subscribers":true}""");
-            Assert.Contains("only durable messages go to subscribers", problem.ToString(), StringComparison.Ordinal);
+            JToken problem = await PostAsync(path, 400, """{"subscribers":true,"topic":"jobs","content":1}""");
+            Assert.Contains("'subscribers' is not a field", problem.ToString(), StringComparison.Ordinal);
         }
 
         await PostAsync("ask", 400, """{"to":"edge","topic":"jobs","content":1,"subscriber":"billing"}""");

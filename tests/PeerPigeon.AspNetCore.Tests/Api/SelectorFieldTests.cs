@@ -5,7 +5,7 @@ namespace PeerPigeon.AspNetCore.Tests.Api;
 public sealed class SelectorFieldTests
 {
     [Fact]
-    public async Task Call_with_a_missing_selector_is_refused_and_sends_nothing()
+    public async Task Call_with_an_unknown_field_is_refused_and_sends_nothing()
     {
         await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
         var handled = 0;
@@ -15,15 +15,15 @@ public sealed class SelectorFieldTests
         [
             ("POST", "ask", """{"topic":"reboot","content":1,"To":"till"}""", "'To'"),
             ("POST", "ask", """{"topic":"reboot","content":1,"to":null,"device":"till"}""", "'device'"),
-            ("POST", "ask?tag=a%3Db", """{"topic":"reboot","content":1}""", "'tag' is in the query"),
+            ("POST", "ask?tag=a%3Db", """{"topic":"reboot","content":1}""", "'tag' is not a query parameter"),
             ("POST", "ask/all", """{"topic":"reboot","content":1,"selector":"a=b"}""", "'selector'"),
             ("POST", "ask/all", """{"topic":"reboot","content":1,"tag":"role!=till"}""", "operator"),
             ("POST", "ask/all", """{"topic":"reboot","content":1,"tag":"role=till,site=north"}""", "list"),
             ("POST", "publish", """{"topic":"reboot","content":1,"to":"till"}""", "'to'"),
-            ("POST", "publish?to=till", """{"topic":"reboot","content":1}""", "'to' is in the query"),
+            ("POST", "publish?to=till", """{"topic":"reboot","content":1}""", "'to' is not a query parameter"),
             ("POST", "messages", """{"content":"secret","peer_id":"till"}""", "'peer_id'"),
             ("POST", "messages", """{"content":"secret","gruop":"staff"}""", "'gruop'"),
-            ("POST", "messages?recipient=till", """{"content":"secret"}""", "'recipient' is in the query"),
+            ("POST", "messages?recipient=till", """{"content":"secret"}""", "'recipient' is not a query parameter"),
             ("PUT", $"dht/salary?reader={peers.Second.PeerId}", "1", "'reader'"),
             ("DELETE", $"storage/plan?Owner={peers.Second.PeerId}", null, "'Owner'"),
             ("DELETE", "storage/plan?Space=shared", null, "'Space'"),
@@ -42,10 +42,8 @@ public sealed class SelectorFieldTests
             Assert.Contains(named, (string?)problem["detail"], StringComparison.Ordinal);
         }
 
-        // Unknown fields stay harmless where they cannot widen a call.
-        await peers.Host.SendAsync("POST", "/api/messages?_=1", 202, """{"content":"hello","sentAt":1,"type":"chat"}""");
-        await peers.Host.SendAsync("POST", "/api/publish", 202, """{"topic":"news","content":1,"source":"till"}""");
-        string addressed = $$"""{"topic":"reboot","content":1,"to":"{{peers.Second.PeerId}}","name":"nightly","timeoutSeconds":50}""";
+        await peers.Host.SendAsync("DELETE", "/api/storage/plan", 400, """{"ifVersion":"1"}""");
+        string addressed = $$"""{"topic":"reboot","content":1,"to":"{{peers.Second.PeerId}}"}""";
         Assert.Equal(1, (int)(await peers.Host.SendAsync("POST", "/api/ask", 200, addressed)).Body["content"]!);
     }
 }

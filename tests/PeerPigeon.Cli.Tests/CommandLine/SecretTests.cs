@@ -100,7 +100,7 @@ public sealed class SecretTests : IDisposable
         Assert.Equal(ExitCodes.UsageError, await RunAsync("join", Here("ws://HERE"), "--network", "a", option, file));
 
         Assert.Equal(
-            $"pigeon join: {option} 'ansi.txt': line 2, column 8: byte 0xFC is not valid UTF-8; the file seems to be in Windows-1252 (\"ANSI\") or a code page like it; save it as UTF-8", Assert.Single(_error.Lines));
+            $"pigeon join: {option} 'ansi.txt': line 2, column 8: the file is not UTF-8 text; save it as UTF-8", Assert.Single(_error.Lines));
     }
 
     [Theory]

@@ -74,12 +74,12 @@ public sealed class JoinMessagingTests : IAsyncLifetime, IDisposable
         foreach ((string command, string named) in ((string, string)[])
             [
                 ("""{"cmd":"subscribe","topic":"t","group":""}""", "group name"),
-                ("""{"cmd":"subscribe","topic":"t","queue":"workers"}""", "write 'group'"),
+                ("""{"cmd":"subscribe","topic":"t","queue":"workers"}""", "'queue' is not a field"),
                 ("""{"cmd":"subscribe","topic":"t","group":"workers","monitor":true}""", "omit group or monitor"),
-                ("""{"cmd":"publish","topic":"t","content":1,"group":"workers"}""", "'group' does not limit"),
+                ("""{"cmd":"publish","topic":"t","content":1,"group":"workers"}""", "'group' is not a field"),
                 ("""{"cmd":"publish","topic":"t","content":1,"headers":{"n":1}}""", "a string for each name"),
                 ("""{"cmd":"ask","topic":"t","content":1,"headers":{"a b":""}}""", "header name 'a b'"),
-                ("""{"cmd":"send","content":"secret","to":"till"}""", "use dm"),
+                ("""{"cmd":"send","content":"secret","to":"till"}""", "'to' is not a field"),
             ])
         {
             Assert.Contains(named, (string?)(await CommandAsync(command))["error"]?["message"], StringComparison.Ordinal);

@@ -199,7 +199,8 @@ public sealed class FleetVerbTests : IAsyncLifetime
 
         using MeshCommands commands = new(MeshOf(_office), TimeProvider.System);
         var fields = CommandFields.Read(Encoding.UTF8.GetBytes("""{"id":1,"cmd":"memberQueueRetry","member":"shop-1","all":true}"""), "line");
-        Assert.Equal(0, (int)(await commands.Fleet.RunAsync("memberQueueRetry", fields, CancellationToken.None))["retried"]!);
+        Operation retry = Operations.All.Single(operation => operation.Command == "memberQueueRetry");
+        Assert.Equal(0, (int)(await retry.Run(commands, fields, CancellationToken.None))["retried"]!);
     }
 
     private async Task<ApiHost> AdmitAsync(string name)

@@ -58,7 +58,7 @@ public sealed partial class StoreVerbTests
             Assert.Equal(2, await RunAsync("store", "import", file));
             await File.WriteAllBytesAsync(file, Encoding.Unicode.GetBytes(string.Join(lineEnd, lines)));
             Assert.Equal(2, await RunAsync("store", "import", file));
-            Assert.Contains("save the file as UTF-8", _error.Lines[^1], StringComparison.Ordinal);
+            Assert.Contains("save it as UTF-8", _error.Lines[^1], StringComparison.Ordinal);
             Assert.Empty((await _peers.First.Storage.GetUsageAsync()).Shares);
             await File.WriteAllTextAsync(file, string.Join(lineEnd, lines), Encoding.GetEncoding(encoding));
             for (var i = 0; i < 2; i++)

@@ -106,8 +106,6 @@ public sealed class ValueInputTests : IDisposable
 
     [Theory]
     [InlineData("Bonn\nKöln\n", "line 2 is not UTF-8")]
-    [InlineData("// exported today\n{}\n", "line 1 is a comment")]
-    [InlineData("\n```jsonl\n{}\n```\n", "line 2 is a comment or a Markdown code fence")]
     [InlineData("[\n  1\n]\n", "line 1 begins like JSON but is invalid: byte 2 (a bracket is not closed)")]
     public async Task Unusable_line_is_refused_with_its_number(string latin1, string expected)
     {

@@ -58,6 +58,7 @@ public class MemoryRecordStoreTests
 
     private static ProvenRecord Record(string label, double at = 0, long lifetime = DhtRecord.LifetimeMs, int size = 1) => new(
         DhtRecord.Create(
-            DhtKey.Plain(Work, label), RawJson.FromString(new('x', size)), Given.Peer(1), Given.Date.AddSeconds(at).ToUnixTimeMilliseconds(), lifetime: lifetime),
+            DhtKey.Plain(Work, label), RawJson.FromString(new('x', size)), Given.Peer(1),
+            Given.Date.AddSeconds(at).ToUnixTimeMilliseconds(), lifetime: lifetime),
         RecordProof.Unsigned);
 }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 

@@ -7,16 +7,15 @@ public sealed class RoutingTests
     private static readonly PeerId Peer = PeerId.Parse(new string('a', 40));
     private static readonly FrameId Id = FrameId.FromText("message");
 
-    internal static TheoryData<RouteNotice> Notices =>
+    private static RouteNotice[] Notices =>
         [new RouteNotice.Arrived(Id), new RouteNotice.Handed(Id, Peer), new RouteNotice.Found(Id, Peer)];
 
-    [Theory]
-    [MemberData(nameof(Notices))]
-    internal void Route_notice_round_trips(RouteNotice notice)
+    [Fact]
+    public void Route_notice_round_trips() => Assert.All(Notices, notice =>
     {
         Assert.True(RouteNotice.TryRead(notice.Encode(), out RouteNotice? read));
         Assert.Equal(notice, read);
-    }
+    });
 
     [Theory]
     [InlineData("{}")]

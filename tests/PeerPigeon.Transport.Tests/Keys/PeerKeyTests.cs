@@ -54,6 +54,24 @@ public sealed class PeerKeyTests
     }
 
     [Fact]
+    public void Out_of_range_signatures_are_rejected_without_affecting_later_ones()
+    {
+        using var key = EcdsaPeerKey.Create();
+        EcdsaSignatureVerifier verifier = new();
+        byte[] data = [1, 2, 3];
+        byte[] good = key.Sign(data);
+        byte[] order = Convert.FromHexString("FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551");
+        byte[][] numbers = [new byte[32], order, [.. Enumerable.Repeat((byte)0xFF, 32)]];
+
+        foreach (byte[] number in numbers)
+        {
+            Assert.False(verifier.Verify(key.PublicKey, data, [.. number, .. good[32..]]));
+            Assert.False(verifier.Verify(key.PublicKey, data, [.. good[..32], .. number]));
+            Assert.True(verifier.Verify(key.PublicKey, data, good));
+        }
+    }
+
+    [Fact]
     public void A_key_on_another_curve_is_refused()
     {
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP384);

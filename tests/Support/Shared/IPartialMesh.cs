@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Composition.Calls;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 

@@ -10,7 +10,6 @@ using PeerPigeon.Actors.Internal.Composition.Administration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
-using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

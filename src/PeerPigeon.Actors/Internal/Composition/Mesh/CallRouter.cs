@@ -1,7 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

@@ -33,7 +33,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private LinkEntry? _listedOnDemand;
 
     /// <summary>Creates the actor without a handshake or a link.</summary>
-    internal RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
+    internal RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router)
+        : this(mesh, network, peer, router, ActorRefs.Nobody)
     {
     }
 

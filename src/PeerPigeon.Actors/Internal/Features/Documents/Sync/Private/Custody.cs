@@ -21,8 +21,6 @@ internal sealed class Custody
     // The maximum number of unreliable custodians that other keepers substitute for.
     private const int MaxSubstitutes = 6;
 
-    private const int MaxDeclined = 4096;
-
     private readonly StorageContext _context;
     private readonly UnreliableMembers _unreliable;
     private readonly SortedDictionary<PeerIdentity, Holding> _holdings = [];

@@ -6,9 +6,9 @@ using PeerPigeon.Actors.Internal.Features.Durable;
 
 namespace PeerPigeon.Cli.Commands;
 
-/// <summary>Runs the commands of <c>pigeon join --json</c> for durable messages, and emits a <c>receipt</c> for each one sent.</summary>
+/// <summary>Emits a <c>receipt</c> for each durable message that <c>pigeon join --json</c> has sent.</summary>
 /// <remarks>A waiting message costs only its id here, and the queue's quota bounds their number.</remarks>
-internal sealed class DurableCommands : IDisposable
+internal sealed class DurableReceipts : IDisposable
 {
     private readonly QueueCommands _queue;
     private readonly MeshEventLines _events;
@@ -19,36 +19,12 @@ internal sealed class DurableCommands : IDisposable
     private readonly Channel<(string Id, MeshException? Failure)> _receipts =
         Channel.CreateUnbounded<(string, MeshException?)>(new() { SingleReader = true });
 
-    public DurableCommands(QueueCommands queue, MeshEventLines events)
+    public DurableReceipts(QueueCommands queue, MeshEventLines events)
     {
         (_queue, _events, _view) = (queue, events, MeshProbe.QueueOf(queue.Mesh));
         _view?.Finished += OnFinished;
         _ = EmitReceiptsAsync();
     }
-
-    /// <summary>The command names, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } =
-    [
-        "enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueReject", "queueRetry", "queuePurge", "queueUnsubscribe",
-        "waitUntilSubscribed",
-    ];
-
-    /// <summary>Runs one of <see cref="Names"/>.</summary>
-    public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
-    {
-        "enqueue" => Watch(await _queue.EnqueueAsync(fields, stop)),
-        "enqueueAll" => Watch(await _queue.EnqueueAllAsync(fields, stop)),
-        "queue" => await _queue.ListAsync(fields, stop),
-        "queueGet" => await _queue.GetAsync(fields.Text("messageId"), fields, stop),
-        "queueUsage" => await _queue.UsageAsync(stop),
-        "queueCancel" => await _queue.CancelAsync(fields, stop),
-        "queueReject" => await _queue.RejectAsync(fields, stop),
-        "queueRetry" => Watch(await _queue.RetryAsync(fields, stop)),
-        "queuePurge" => await _queue.PurgeAsync(fields, stop),
-        "queueUnsubscribe" => await _queue.UnsubscribeAsync(fields, stop),
-        "waitUntilSubscribed" => await _queue.WaitUntilSubscribedAsync(stop),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a command for durable messages"),
-    };
 
     public void Dispose()
     {
@@ -56,7 +32,7 @@ internal sealed class DurableCommands : IDisposable
         _receipts.Writer.TryComplete();
     }
 
-    private JObject Watch(JObject result)
+    public JToken Watch(JToken result)
     {
         if ((string?)result["messageId"] is { } id && _watched.TryAdd(id, value: true))
             _ = CatchUpAsync(id);

@@ -1,12 +1,11 @@
-using Microsoft.AspNetCore.Http;
-using PeerPigeon.Actors;
+using static System.Net.Mime.MediaTypeNames.Application;
 
 namespace PeerPigeon.AspNetCore;
 
-// Durable messages. The bodies have the fields of the JSON Lines commands.
-internal sealed partial class NodeApiEndpoints
+/// <summary>Durable messages.</summary>
+internal static class QueueOperations
 {
-    private static readonly (string Name, string Type, string Meaning)[] MessageFilters =
+    public static readonly (string Name, string Type, string Meaning)[] MessageFilters =
     [
         ("to", "string", "Only the messages to this name or id."),
         ("tag", "string", "Only the work that was enqueued with this tag, as KEY=VALUE."),
@@ -22,9 +21,10 @@ internal sealed partial class NodeApiEndpoints
         ("limit", "integer", $"Messages per page, 1 to {QueueFields.MaxLimit}. Default: {QueueFields.DefaultLimit}."),
     ];
 
-    private ApiRoute[] QueueRoutes() =>
+    public static Operation[] All { get; } =
     [
-        new("POST", "/api/enqueue", "Send a durable message", Command(() => _commands.Queue.EnqueueAsync, StatusCodes.Status202Accepted))
+        new("enqueue", "POST", "/api/enqueue", "Send a durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAsync(fields, stop))
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
                 + " Workers and subscribers do not.",
@@ -32,75 +32,80 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        new(
-            "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
-            Command(() => _commands.Queue.EnqueueAllAsync, StatusCodes.Status202Accepted))
+        new("enqueueAll", "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
+            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAllAsync(fields, stop))
         {
             Description = "It goes to every other member, or to all with `tag` or `role`, including those that are absent. One id stands for all.",
             Body = typeof(EnqueueRequest),
             Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        new("GET", "/api/queue", "Count the durable messages of each addressee and subscriber", async http =>
-            await OkAsync(http, await _commands.Queue.UsageAsync(http.RequestAborted)))
+        new("queueUsage", "GET", "/api/queue", "Count the durable messages of each addressee and subscriber",
+            static async (mesh, _, stop) => await mesh.Queue.UsageAsync(stop))
         {
             Responses = [(200, typeof(QueueUsageBody), Json)],
             Problems = [409],
         },
-        new("GET", "/api/queue/messages", "List the durable messages that this peer has enqueued", async http =>
-            await OkAsync(http, await _commands.Queue.ListAsync(QueryOf(http), http.RequestAborted)))
+        new("queue", "GET", "/api/queue/messages", "List the durable messages that this peer has enqueued",
+            static async (mesh, fields, stop) => await mesh.Queue.ListAsync(fields, stop))
         {
-            Description = "Waiting messages, failed messages and recently finished messages, oldest first. Unknown parameters give 400.",
+            Description = "Waiting messages, failed messages and recently finished messages, oldest first.",
             Query = MessageFilters,
             Responses = [(200, typeof(QueuePageBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("GET", "/api/queue/messages/{messageId}", "Get the state and the content of a durable message", async http => await OkAsync(
-            http, await _commands.Queue.GetAsync((string)http.Request.RouteValues["messageId"]!, QueryOf(http), http.RequestAborted)))
+        new("queueGet", "GET", "/api/queue/messages/{messageId}", "Get the state and the content of a durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.GetAsync(fields, stop))
         {
             Description = "A message that has failed also gives 200. Check its `state`.",
             Query = [("wait", "integer", $"Seconds to wait while the state is waiting, 1 to {QueueFields.MaxWaitSeconds}.")],
             Responses = [(200, typeof(QueuedBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("POST", "/api/queue/cancel", "Cancel a waiting durable message", Command(() => _commands.Queue.CancelAsync))
+        new("queueCancel", "POST", "/api/queue/cancel", "Cancel a waiting durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.CancelAsync(fields, stop))
         {
             Description = "A message that has already finished keeps its state. A cancelled one becomes handled if the cancellation came too late.",
             Body = typeof(QueuedRequest),
             Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/reject", "Reject an incoming message that keeps failing", Command(() => _commands.Queue.RejectAsync))
+        new("queueReject", "POST", "/api/queue/reject", "Reject an incoming message that keeps failing",
+            static async (mesh, fields, stop) => await mesh.Queue.RejectAsync(fields, stop))
         {
             Description = "`GET /api/queue/messages?from=*` lists such messages. The content is kept, so that it can be retried or purged.",
             Body = typeof(QueuedRequest),
             Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
-        new("POST", "/api/queue/retry", "Enqueue failed messages again", Command(() => _commands.Queue.RetryAsync))
+        new("queueRetry", "POST", "/api/queue/retry", "Enqueue failed messages again",
+            static async (mesh, fields, stop) => await mesh.Queue.RetryAsync(fields, stop))
         {
             Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",
             Body = typeof(RetryRequest),
             Responses = [(200, typeof(RetriedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/purge", "Delete failed messages", Command(() => _commands.Queue.PurgeAsync))
+        new("queuePurge", "POST", "/api/queue/purge", "Delete failed messages",
+            static async (mesh, fields, stop) => await mesh.Queue.PurgeAsync(fields, stop))
         {
             Description = "409 conflict: the message with this id has not failed.",
             Body = typeof(PurgeRequest),
             Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics", UnsubscribeAsync)
+        new("queueUnsubscribe", "POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics",
+            static async (mesh, fields, stop) => await mesh.Queue.UnsubscribeAsync(fields, stop))
         {
             Description = "It applies to the whole network, and every publisher discards the waiting and failed events. 409 conflict: a running "
                 + "replica still handles the topic. In a managed network, this request needs the API's token, also on loopback.",
+            Token = TokenNeed.InManagedNetwork,
             Body = typeof(UnsubscribeRequest),
             Responses = [(200, typeof(UnsubscribedBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
-        new("POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
-            Command(() => _commands.Queue.DecryptAsync))
+        new(Command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
+            static async (mesh, fields, stop) => await mesh.Queue.DecryptAsync(fields, stop))
         {
             Description = "409 conflict: this member has not replaced the owner of the key.",
             Body = typeof(DecryptRequest),
@@ -108,14 +113,4 @@ internal sealed partial class NodeApiEndpoints
             Problems = [400, 409, 507],
         },
     ];
-
-    private async Task UnsubscribeAsync(HttpContext http)
-    {
-        // The deletion is signed with this member's rights, which may be an admin's, and discards the events of other members.
-        if (_mesh.FindRoster() is not null)
-            RequireAdministrationToken(http);
-        if (http.Request.Query.Count > 0)
-            throw new MeshException(MeshErrors.BadCommand, "this call does not read the query; put 'subscriber' and 'topic' in the body");
-        await OkAsync(http, await _commands.Queue.UnsubscribeAsync(await BodyAsync(http), http.RequestAborted));
-    }
 }

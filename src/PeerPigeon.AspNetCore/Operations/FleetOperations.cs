@@ -1,0 +1,83 @@
+using static System.Net.Mime.MediaTypeNames.Application;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>The member table, and the diagnosis and repair of other members.</summary>
+internal static class FleetOperations
+{
+    private const string AsksMember = "Needs the role admin. The member has 60 s to answer.";
+    private const string ChangesMember = $"{AsksMember} It logs the change. This request needs the API's token, also on loopback.";
+
+    private static readonly int[] MemberProblems = [400, 404, 409, 503, 504];
+
+    public static Operation[] All { get; } =
+    [
+        new("fleet", "GET", "/api/fleet", "Get the member table, including the members that are offline",
+            static (mesh, _, _) => new(mesh.Fleet.Table()))
+        {
+            Description = "Servers and admins have the whole table. An ordinary member of a network that is not managed keeps none.",
+            Responses = [(200, typeof(FleetBody), Json)],
+        },
+        new("forget", "POST", "/api/fleet/forget", "Forget absent members",
+            static async (mesh, fields, stop) => await mesh.Fleet.ForgetAsync(fields, stop))
+        {
+            Description = "They leave this peer's member table and its later durable messages to all, until they return. Waiting messages stay. "
+                + "A member that is present, or a managed network, gives 409.",
+            Body = typeof(ForgetRequest),
+            Responses = [(200, typeof(ForgottenBody), Json)],
+            Problems = [400, 409, 503, 507],
+        },
+        new("ping", "POST", "/api/ping", "Measure the round trip to a member",
+            static async (mesh, fields, stop) => await mesh.Fleet.PingAsync(fields, stop))
+        {
+            Description = "It needs no right, and runs no handler. If the member cannot be reached, the error names the step that fails.",
+            Body = typeof(PingRequest),
+            Responses = [(200, typeof(PongBody), Json)],
+            Problems = MemberProblems,
+        },
+        MemberQuery<MemberStatusBody>(
+            "memberStatus", "status", "Get another member's status and problems",
+            static async (mesh, fields, stop) => await mesh.Fleet.StatusAsync(fields, stop)),
+        MemberQuery<QueueUsageBody>(
+            "memberQueueUsage", "queue", "Count another member's durable messages",
+            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).UsageAsync(stop)),
+        MemberQuery<QueuePageBody>(
+            "memberQueue", "queue/messages", "List another member's durable messages, without content",
+            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).ListAsync(fields, stop)) with
+        {
+            Query = [.. QueueOperations.MessageFilters.Where(filter => filter.Name != "content")],
+        },
+        MemberChange<QueuedRequest, QueueStateBody>(
+            "memberQueueCancel", "queue/cancel", "Cancel another member's waiting message",
+            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).CancelAsync(fields, stop)),
+        MemberChange<RetryRequest, RetriedBody>(
+            "memberQueueRetry", "queue/retry", "Enqueue another member's failed messages again",
+            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).RetryAsync(fields, stop)),
+        new(Command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
+            static async (mesh, fields, stop) => await mesh.Fleet.ClearLossesAsync(fields, stop))
+        {
+            Description = ChangesMember,
+            Token = TokenNeed.Always,
+            Responses = [(200, typeof(LossesClearedBody), Json)],
+            Problems = [.. MemberProblems, 507],
+        },
+    ];
+
+    private static Operation MemberQuery<TResponse>(string command, string path, string summary, OperationHandler run) =>
+        new(command, "GET", $"/api/members/{{member}}/{path}", summary, run)
+        {
+            Description = AsksMember,
+            Responses = [(200, typeof(TResponse), Json)],
+            Problems = MemberProblems,
+        };
+
+    private static Operation MemberChange<TRequest, TResponse>(string command, string path, string summary, OperationHandler run) =>
+        new(command, "POST", $"/api/members/{{member}}/{path}", summary, run)
+        {
+            Description = ChangesMember,
+            Token = TokenNeed.Always,
+            Body = typeof(TRequest),
+            Responses = [(200, typeof(TResponse), Json)],
+            Problems = [.. MemberProblems, 507],
+        };
+}
