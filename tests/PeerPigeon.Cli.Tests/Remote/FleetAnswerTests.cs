@@ -48,7 +48,7 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     [Fact]
     public async Task Unclear_choice_of_members_is_a_usage_error()
     {
-        foreach (string line in (string[])["queue purge --all --member shop", "queue --member shop purge --all", "queue --role shop purge --all",
+        foreach (string line in (string[])["queue purge --all --member shop", "queue --member shop purge --all", "queue --member-role shop purge --all",
             "queue show 1 --member shop", "queue retry --all --member ..", "queue retry --all --member shop --role shop", "queue cancel 1 --topic a",
             "hubs set", "hubs set a.example:3000", "servers set", "ask work 1 --require-all"])
         {

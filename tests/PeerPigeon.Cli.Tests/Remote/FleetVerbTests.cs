@@ -89,7 +89,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Equal(["shop-1: 1 message", "shop-2: 0 messages"], (await RunAsync(0, "queue list --member-role shop")).Where(IsResult));
         Assert.Equal(["no messages"], await RunAsync(0, "queue list --role shop"));      // still the office's own work queue
         Assert.EndsWith("use --member-role", _error, StringComparison.Ordinal);
-        Assert.Equal("shop-1: 0 waiting, 1 failed, 0 incoming, 0 blocked topics", (await RunAsync(0, "queue --role shop"))[0]);
+        Assert.Equal("shop-1: 0 waiting, 1 failed, 0 incoming, 0 blocked topics", (await RunAsync(0, "queue --member-role shop"))[0]);
         await RunAsync(1, "queue list --member shop-1 --content --json");
         Assert.EndsWith("(forbidden)", _error, StringComparison.Ordinal);
 
@@ -114,7 +114,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Equal(ids[3], Assert.Single(await MeshOf(_shop).Queue.ListAsync(new() { State = QueueState.Waiting })).MessageId);
         await RunAsync(1, $"queue cancel {ids[3]} --role admin");
         Assert.Contains("no member of the role has message", _error, StringComparison.Ordinal);
-        await RunAsync(1, "queue --role shpo");
+        await RunAsync(1, "queue --member-role shpo");
         Assert.Contains("no member has the role 'shpo'", _error, StringComparison.Ordinal);
     }
 
