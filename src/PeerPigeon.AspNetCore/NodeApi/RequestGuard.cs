@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -75,7 +76,12 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
             body.Write(buffer, 0, read);
         }
 
-        return length <= limit ? body.ToArray() : throw new MeshException(MeshErrors.TooLarge, TooLarge(http));
+        if (length > limit)
+            throw new MeshException(MeshErrors.TooLarge, TooLarge(http));
+
+        // A file that an editor has saved may begin with a byte-order mark.
+        ReadOnlySpan<byte> json = body.GetBuffer().AsSpan(0, (int)length);
+        return json[(json.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0)..].ToArray();
     }
 
     /// <summary>Converts a body to one JSON value for the mesh, without a tree.</summary>

@@ -119,6 +119,8 @@ internal sealed class JsonCommandLoop : IDisposable
             fields = _mesh.WithNames(CommandFields.Read(line, "line"));
             id = fields.RawText("id")?.Replace('\r', ' ') ?? id;     // a CR can only be white space here, but many readers treat it as a line end
             name = fields.Text("cmd");
+            if (name == LineCommands.Quit)
+                KnownFields.Require(fields.Names, ["id", "cmd"]);
         }
         catch (MeshException refused)
         {

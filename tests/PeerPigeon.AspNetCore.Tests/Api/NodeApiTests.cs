@@ -43,6 +43,14 @@ public sealed class NodeApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Body_may_begin_with_a_byte_order_mark()
+    {
+        await _api.SendAsync("POST", "/api/messages", 202, "\ufeff" + """{"content":"hi"}""");
+
+        Assert.Equal(["send hi"], _api.Mesh.Calls);
+    }
+
+    [Fact]
     public async Task Messages_return_202_when_accepted_and_200_when_confirmed()
     {
         Assert.Equal(

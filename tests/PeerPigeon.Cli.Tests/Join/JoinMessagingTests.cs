@@ -80,6 +80,7 @@ public sealed class JoinMessagingTests : IAsyncLifetime, IDisposable
                 ("""{"cmd":"publish","topic":"t","content":1,"headers":{"n":1}}""", "a string for each name"),
                 ("""{"cmd":"ask","topic":"t","content":1,"headers":{"a b":""}}""", "header name 'a b'"),
                 ("""{"cmd":"send","content":"secret","to":"till"}""", "'to' is not a field"),
+                ("""{"cmd":"quit","force":true}""", "'force' is not a field"),
             ])
         {
             Assert.Contains(named, (string?)(await CommandAsync(command))["error"]?["message"], StringComparison.Ordinal);

@@ -110,7 +110,7 @@ public class RecordRulesTests
 
     private static RecordVerdict Judge(ProvenRecord incoming, ProvenRecord? held) => Rules.Judge(incoming, held, Now);
 
-    private static long Ms(double seconds) => Given.Date.AddSeconds(seconds).ToUnixTimeMilliseconds();
+    private static long Ms(double seconds) => Now.ToUnixTimeMilliseconds() + (long)Math.Round(seconds * 1000);
 
     private static ProvenRecord Unsigned(
         DhtKey key, string value, PeerId publisher, double seconds, long version = 1, long lifetime = DhtRecord.LifetimeMs) =>
