@@ -24,7 +24,7 @@ internal static class DocumentLayout
     public static SqliteLayout Current { get; } = new(ApplicationId: 0x50504443, Version: 2, "documents and durable messages", Table)      // "PPDC"
     {
         Tables = [Entries, .. QueueTables.Tables, .. ArchiveTables.Tables, QueueNetworks.Table, DocumentMigration.Table],
-        Migrate = DocumentMigration.Run, Shrinks = true, ExtendedVersion = 3,
+        Migrate = DocumentMigration.Run, Shrinks = true, ExtendedVersion = 4,
     };
 
     // Creating a hash costs more than hashing a small row.

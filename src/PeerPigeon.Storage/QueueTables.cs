@@ -26,7 +26,7 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
 
     public static IReadOnlyList<SqliteTable> Tables { get; } =
     [
-        new SqliteTable(Heads, ColumnNames, IsValid) { CreateOnDemand = Create, HasRowid = false, Unpack = UnpackRow },
+        new SqliteTable(Heads, ColumnNames, IsValid) { CreateOnDemand = Create, IsExtension = true, HasRowid = false, Unpack = UnpackRow },
         new SqliteTable(Bodies, ColumnNames, IsValid) { CreateOnDemand = Create, Unpack = UnpackRow },
     ];
 
@@ -50,7 +50,6 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
     public void Commit(NetworkName network, IReadOnlyList<QueueRow> changes, IReadOnlyList<ArchiveBlock>? blocks = null)
     {
         bool exist = Exist;
-        var extends = false;
         InTransaction(() =>
         {
             if (!exist)
@@ -61,12 +60,11 @@ internal sealed class QueueTables(SqliteConnection connection, Action onHeadsLos
             if (_listed != network)
                 QueueNetworks.Update(connection);
 
-            extends = _heads.HasWrittenSegment || _bodies.HasWrittenSegment || blocks is { Count: > 0 };
-            if (extends && !_isExtended)
+            if (!_isExtended)
                 connection.Pragma("user_version", DocumentLayout.Current.ExtendedVersion);
         });
 
-        _isExtended |= extends;
+        _isExtended = true;
         _listed = changes.Any(change => change.Head is { Length: > 0 }) ? network : _listed;
     }
 

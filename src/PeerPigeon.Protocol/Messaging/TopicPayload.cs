@@ -28,6 +28,11 @@ internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, st
         Topic: fields.ReadText(Topics.MaxBytes, expectedTopic), TraceParent: fields.ReadText(MaxTraceBytes),
         TraceState: fields.ReadText(MaxTraceBytes), Bytes: fields.Remaining.ToArray());
 
+    /// <summary>The same, but the bytes stay in the input, for a message that ends about as soon as its neighbours there.</summary>
+    public static TopicPayload ReadShared(ref BinaryFieldReader fields, string expectedTopic) => new(
+        Topic: fields.ReadText(Topics.MaxBytes, expectedTopic), TraceParent: fields.ReadText(MaxTraceBytes),
+        TraceState: fields.ReadText(MaxTraceBytes), Bytes: fields.Remaining);
+
     public TopicPayload With(ImmutableSortedDictionary<string, string> headers) =>
         headers.IsEmpty && Headers.IsEmpty ? this : this with { Headers = headers };
 

@@ -121,7 +121,7 @@ internal static class Capabilities
     /// Released versions refuse a list of more than <see cref="ProtocolLimits.MaxCapabilities"/>, so a release raises this number instead of
     /// adding names.
     /// </remarks>
-    internal const string Level = "level/7";
+    internal const string Level = "level/8";
 
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,

@@ -16,6 +16,9 @@ internal readonly record struct PeerFeatures(int Level)
     /// <summary>Whether it is known to be a native peer of a supported version.</summary>
     public bool IsNative => Level >= MinLevel;
 
+    /// <summary>Whether it takes work and events in runs.</summary>
+    public bool TakesRuns => Level >= 8;
+
     /// <summary>Reads the highest level in a peer's capabilities. A malformed level is ignored, like any unknown name.</summary>
     public static PeerFeatures Of(ImmutableArray<string> capabilities)
     {

@@ -22,8 +22,12 @@ public sealed class DurableWireTests : DurableSpec
             new QueuePacket.Offer(1, 2, key, TimeSpan.FromDays(3), 4, new byte[5]), new QueuePacket.Answer(1, 2, OfferAnswer.Done, QueueState.Dead),
             new QueuePacket.Release(key), new QueuePacket.Progress(Id, 1, "down"), new QueuePacket.Query([Id]), new QueuePacket.Finished([Id, Id]),
             new QueuePacket.Handled(Id, Id, 1), new QueuePacket.Handled(Id, Id with { Sequence = 9 }, 2), new QueuePacket.Confirmed(Id),
-            new QueuePacket.Assign(Id, 1, TimeSpan.FromHours(2), new byte[3]),
-            new QueuePacket.WorkReport(Id, 1, WorkStatus.Failed) { Concurrency = 2, MaxAttempts = 3, RetryAfter = TimeSpan.FromHours(4) },
+            new QueuePacket.Run([new(Id, 1, IsPrefetched: false, 7_200_000, 5, new byte[3])]) { Subscriber = "billing", SenderKey = "key" },
+            new QueuePacket.WorkConfirmed(7),
+            new QueuePacket.WorkReport(WorkStatus.Failed, [Id], new(QueueState.Waiting, 1, "why"))
+            {
+                Number = 4, RetryAfter = TimeSpan.FromHours(4), Receiver = new(2, 16, 3),
+            },
             new QueuePacket.RegistryQuery((1L << 52) - 1, 64), new QueuePacket.RegistryPage(5, 64, IsLast: false, []),
             new QueuePacket.RegistryPage(5, 0, IsLast: true, [Entry, Entry with { Topic = new("büro", ">"), Version = Registration.MaxVersion }]),
         ];
@@ -53,17 +57,27 @@ public sealed class DurableWireTests : DurableSpec
     }
 
     [Fact]
-    public void Subscriber_is_appended_to_an_assignment_and_a_part_of_it_is_refused()
+    public void Run_keeps_its_leases_and_a_further_one_of_a_burst_takes_three_bytes_beside_its_content()
     {
-        QueuePacket.Assign work = new(Id, 1, TimeSpan.FromHours(2), new byte[3]);
-        byte[] plain = work.Encode().ToArray();
-        byte[] part = (work with { Subscriber = "billing" }).Encode().ToArray();
+        Lease first = new(Id, Attempt: 1, IsPrefetched: false, TimeLeft: 60_000, CreatedAt: 5, new byte[] { 1, 2 });
+        Lease next = first with { Id = new(Id.Sequence + 1, Id.Origin with { Number = Id.Origin.Number + 1 }, Id.Expires) };
+        Lease other = new(new(3, new Dot(4, 5), 6), Attempt: 2, IsPrefetched: true, TimeLeft: 1, CreatedAt: 9, new byte[] { 3 });
 
-        Assert.Equal([.. plain, 7, .. "billing"u8], part);
-        Assert.Null(Assert.IsType<QueuePacket.Assign>(QueuePacket.Read(plain)).Subscriber);
-        Assert.Equal("billing", Assert.IsType<QueuePacket.Assign>(QueuePacket.Read(part)).Subscriber);
-        Assert.All(Enumerable.Range(plain.Length + 1, 7), length => Assert.Null(QueuePacket.Read(part.AsMemory(0, length))));
-        Assert.Null(QueuePacket.Read((work with { Subscriber = new('x', Registration.MaxNameBytes + 1) }).Encode()));
+        QueuePacket.Run read = Assert.IsType<QueuePacket.Run>(QueuePacket.Read(new QueuePacket.Run([first, next, other]).Encode()));
+
+        Assert.Equal([Facts(first), Facts(next), Facts(other)], read.Leases.Select(Facts));
+        Assert.Equal(5, new QueuePacket.Run([first, next]).Encode().Length - new QueuePacket.Run([first]).Encode().Length);
+
+        static (Lease, string) Facts(Lease lease) => (lease with { Content = default }, Convert.ToHexString(lease.Content.Span));
+    }
+
+    [Fact]
+    public void Only_the_content_of_a_lone_job_may_be_compressed()
+    {
+        Lease lease = new(Id, Attempt: 1, IsPrefetched: false, TimeLeft: 60_000, CreatedAt: 5, new byte[100]);
+
+        Assert.True(QueuePacket.MayCompress(new QueuePacket.Run([lease]).Encode().Span));
+        Assert.False(QueuePacket.MayCompress(new QueuePacket.Run([lease, lease]).Encode().Span));
     }
 
     [Fact]

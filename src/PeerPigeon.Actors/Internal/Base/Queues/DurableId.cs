@@ -19,6 +19,9 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
     /// <summary>The expiry and the lifetime of a message that does not expire. It is the year 2500.</summary>
     public const long Never = 16_725_225_600_000;
 
+    /// <summary>The limit of the sequence, the number and the expiry.</summary>
+    public const long MaxField = (long)MaxNumber - 1;
+
     private const ulong MaxNumber = 1UL << 47;
 
     public static TimeSpan MaxLifetime { get; } = TimeSpan.FromDays(365);
@@ -26,7 +29,7 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
     public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) =>
         left.Sequence == right.Sequence ? left.Rank.CompareTo(right.Rank) : left.Sequence.CompareTo(right.Sequence));
 
-    public DateTimeOffset ExpiresAt => Expires == Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
+    public DateTimeOffset ExpiresAt => TimeOf(Expires);
 
     /// <summary>When its outcome may be forgotten. The margin covers wrong clocks, and a sender that returns late.</summary>
     public long RetainedUntil => Expires + Retention;
@@ -51,11 +54,10 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
         return id.ToString() == text ? id : null;
     }
 
-    public static DurableId Read(ref BinaryFieldReader fields)
-    {
-        const long Max = (long)MaxNumber - 1;
-        return new(fields.ReadNumber(Max), new Dot(fields.ReadFixed(), fields.ReadNumber(Max)), fields.ReadNumber(Max));
-    }
+    public static DurableId Read(ref BinaryFieldReader fields) =>
+        new(fields.ReadNumber(MaxField), new Dot(fields.ReadFixed(), fields.ReadNumber(MaxField)), fields.ReadNumber(MaxField));
+
+    public static DateTimeOffset TimeOf(long expires) => expires >= Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(expires);
 
     public void Write(ArrayBufferWriter<byte> output)
     {

@@ -207,7 +207,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void FinishSwitch()
     {
-        _queues.Commands.Receipts.StoreUnconfirmed();
+        _queues.Commands.StoreUnconfirmed();
         if (!_queues.IsCommitting)
             LoadNewHome();
     }

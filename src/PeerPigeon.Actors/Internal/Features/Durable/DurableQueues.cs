@@ -9,9 +9,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Wires up the durable messages of a home network on the durable actor, and routes events and packets to their components.</summary>
 /// <remarks>
 /// An <i>item</i> is an encrypted message, or a receipt or cancellation of one. It goes from the sender's <i>outbox</i> to the addressee's
-/// <i>inbox</i>, and <i>custodians</i> hold copies while either is offline. <i>Work</i> has no addressee: the sender assigns it to a member that
-/// handles its topic. A change is confirmed only after the <i>journal</i> has committed it. The <i>ledger</i> keeps the outcomes, so that a
-/// message that arrives again is not handled again. Only a <i>window</i> of each queue is in memory, and the rest is <i>spilled</i>.
+/// <i>inbox</i>, and <i>custodians</i> hold copies while either is offline. <i>Work</i> and <i>events</i> have no addressee: they wait in the
+/// sender's <i>log</i>, and each of their <i>jobs</i> is assigned to a member that handles its topic. A change is confirmed only after the
+/// <i>journal</i> has committed it. The <i>ledger</i> keeps the outcomes, so that a message that arrives again is not handled again. Only a
+/// <i>window</i> of each queue is in memory, and the rest is <i>spilled</i>.
 /// </remarks>
 internal sealed class DurableQueues
 {
@@ -26,6 +27,9 @@ internal sealed class DurableQueues
     private readonly DurableOutbox _outbox;
     private readonly OutboxLoader _loader;
     private readonly OutboxReports _reports;
+    private readonly ReceiptWatchers _watchers;
+    private readonly WorkLog _log;
+    private readonly LogLoader _logLoader;
     private readonly OfferIntake _intake;
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
@@ -45,19 +49,27 @@ internal sealed class DurableQueues
         _forwarder = new(context, IsInboxUnconfirmed);
         _held = new(context, _forwarder, Describe);
         _inbox = new(context, _held, _receivers, Describe);
-        _outbox = new(context, _addresses, _forwarder, _held, Describe);
+        OutgoingQuota quota = new(context, Describe);
+        _outbox = new(context, _addresses, _forwarder, _held, quota);
         Migration = new(context, _outbox, _inbox);
-        _reports = new(context, _outbox, _forwarder, Migration.WasHandled);
+        _watchers = new(context);
+        _reports = new(context, _outbox, _forwarder, _watchers, Migration.WasHandled);
         _loader = new(context, _outbox);
-        _dispatcher = new(context, _outbox, _receivers, _held, Describe);
+        _log = new(context, quota, _outbox.Ids, _outbox.Table.Archive);
+        LogReports jobs = new(context, _log, _watchers);
+        _dispatcher = new(context, _log, _receivers, _held);
+        _logLoader = new(context, _log, _outbox.Ids, _dispatcher.Backlog);
         _runner = new(context, _inbox, _receivers);
-        _events = new(context, _outbox);
+        _events = new(context, _log, jobs);
         PredecessorMessages predecessor = new(context, _inbox);
         _intake = new(context, _held, _inbox, predecessor, _outbox, _dispatcher, context.IsBlocked);
-        _copies = new(context, _forwarder, _dispatcher);
+        _copies = new(context, _forwarder, _outbox.Table, _log);
         InboxCommands incoming = new(context, _inbox, _held);
         BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
-        _monitor = new(context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, _dispatcher, _former, _events.Reports);
+        QueueStalls stalls = new(context, _outbox.Table, _dispatcher.Backlog, Describe);
+        _monitor = new(
+            context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, (_log, jobs, _dispatcher.Warnings), stalls, _former, _events.Reports);
+        _dispatcher.Matched += stalls.OnMatched;
         _events.Changed += _monitor.PublishSoon;
         _addresses.Temporary.Changed += _monitor.PublishSoon;
         _receivers.BlocksChanged += _monitor.PublishSoon;
@@ -66,10 +78,10 @@ internal sealed class DurableQueues
         _notes.Failed += _monitor.OnCommitFailed;
         Commands = new(context)
         {
-            Addresses = _addresses, Notes = _notes, Former = _former, Enqueuer = new(context, _outbox, _events.Planner), Events = _events,
-            FanOuts = new(context, _addresses, _outbox),
-            Reports = _reports, Outgoing = new(context, _outbox, _reports), Incoming = incoming, Predecessor = predecessor, Monitor = _monitor,
-            Receipts = _inbox.Receipts, Migration = Migration, Forwarder = _forwarder,
+            Addresses = _addresses, Notes = _notes, Former = _former, Events = _events, FanOuts = new(context, _addresses, _outbox),
+            Enqueuer = new(context, _outbox, new LogWriter(context, _log, _outbox, _events.Selection)), Reports = _reports, Jobs = jobs,
+            Outgoing = new(context, _outbox, _reports, new LogCommands(context, _log, jobs)), Incoming = incoming, Predecessor = predecessor,
+            Monitor = _monitor, StoreUnconfirmed = StoreUnconfirmed, Migration = Migration, Forwarder = _forwarder,
         };
     }
 
@@ -100,8 +112,9 @@ internal sealed class DurableQueues
             _context.Journal.Delete(row.Number, hasBody: true);
         }
 
-        new ArchivedOutcomes(_context, _outbox.Table, _monitor.PublishSoon).Start();
+        new ArchivedOutcomes(_context, _outbox.Table, _log.Consumers, _monitor.PublishSoon).Start();
         _loader.Start();
+        _logLoader.Start();
         _inbox.Start();
         _former.Start();
         _events.Start();
@@ -170,6 +183,7 @@ internal sealed class DurableQueues
     {
         _forwarder.OnSessionLost(member);
         _inbox.Receipts.StoreUnconfirmed(member);
+        _runner.StoreUnconfirmed(member);
         _dispatcher.Assignments.OnSessionLost(member);
     }
 
@@ -185,7 +199,7 @@ internal sealed class DurableQueues
         _receivers.End();
         _inbox.End();
         _runner.End();
-        _reports.End();
+        _watchers.End();
         _events.End();
         _copies.End(refused);
         _monitor.End();
@@ -233,6 +247,7 @@ internal sealed class DurableQueues
         return kind switch
         {
             RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _loader.Load(kind, row.Number, ref fields),
+            RowKind.Segment => _logLoader.Load(row.Number, ref fields),
             RowKind.Incoming or RowKind.FailedIncoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
@@ -262,11 +277,19 @@ internal sealed class DurableQueues
             case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
             case QueuePacket.Finished { Addressee: { } addressee } m: _held.OnFinished(member, addressee, m.Ids); break;
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;
-            case QueuePacket.Assign m when !_context.IsBlocked(member): _runner.OnAssign(member, m, age, channel); break;
-            case QueuePacket.WorkReport m: _dispatcher.Assignments.OnReport(member, m); break;
+            case QueuePacket.Run m when !_context.IsBlocked(member): _runner.OnRun(member, m, age, channel); break;
+            case QueuePacket.WorkReport m: _dispatcher.OnReport(member, m, channel); break;
+            case QueuePacket.WorkConfirmed m: _runner.OnConfirmed(member, m); break;
+            case QueuePacket.OutdatedWork m when !_context.IsBlocked(member): _runner.OnOutdatedWork(member, m, channel); break;
             case QueuePacket.RegistryQuery m: _events.Sync.OnQuery(member, m, channel); break;
             case QueuePacket.RegistryPage m: _events.Sync.OnPage(member, m); break;
         }
+    }
+
+    private void StoreUnconfirmed()
+    {
+        _inbox.Receipts.StoreUnconfirmed();
+        _runner.StoreUnconfirmed();
     }
 
     private bool IsInboxUnconfirmed(PeerId sender) => _inbox.Senders.GetValueOrDefault(sender) is { IsUnconfirmed: true };

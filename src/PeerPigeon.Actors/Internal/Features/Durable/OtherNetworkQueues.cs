@@ -56,6 +56,8 @@ internal sealed class OtherNetworkQueues
             // Archived messages are not read, but the ledger has their streams.
             if (kind == RowKind.Outcomes && fields.ReadPeer() == OutcomeLedger.Own)
                 _streams[fields.ReadFixed()] = network;
+            if (kind == RowKind.Segment && LogSegment.Read(row.Number, ref fields) is { } segment)
+                waiting += Add(network, segment);
             if (kind == RowKind.FanOutPart)
                 OutgoingMessage.ReadPart(ref fields);
             bool isOwn = kind is RowKind.Outgoing or RowKind.Kept or RowKind.FanOutPart;
@@ -71,5 +73,22 @@ internal sealed class OtherNetworkQueues
             return;
         Waiting = Waiting.SetItem(network.Value, waiting);
         MeshLog.MessagesInOtherNetwork.To(log, waiting, network);
+    }
+
+    /// <returns>The number of its jobs that wait or have failed.</returns>
+    private int Add(NetworkName network, LogSegment segment)
+    {
+        var unfinished = 0;
+        foreach (int index in Bits.In(segment.Present))
+        {
+            _streams[segment[index].Id.Origin.Replica] = network;
+            foreach (Job job in segment.JobsOf(index))
+            {
+                _streams[job.MessageId.Origin.Replica] = network;
+                unfinished += job.HasContent ? 1 : 0;
+            }
+        }
+
+        return unfinished;
     }
 }

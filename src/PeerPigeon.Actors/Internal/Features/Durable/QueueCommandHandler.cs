@@ -24,13 +24,16 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     public required OutboxReports Reports { get; init; }
 
+    public required LogReports Jobs { get; init; }
+
     public required OutboxCommands Outgoing { get; init; }
 
     public required InboxCommands Incoming { get; init; }
 
     public required PredecessorMessages Predecessor { get; init; }
 
-    public required Receipts Receipts { get; init; }
+    /// <summary>Stores the receipts of all outcomes that their senders have not confirmed.</summary>
+    public required Action StoreUnconfirmed { get; init; }
 
     public required Forwarder Forwarder { get; init; }
 
@@ -148,15 +151,24 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     private object Read(IQueueCommand command) => command switch
     {
+        GetReceipt m when Jobs.Find(m.MessageId) is { } job => Jobs.GetReceipt(job),
+        GetMessage m when Jobs.Find(m.MessageId) is { } job => LogReports.Describe(job),
+        GetContent m when Jobs.Find(m.MessageId) is { } job => Jobs.GetContent(job),
         GetReceipt m => Reports.GetReceipt(m.MessageId),
         ListQueue { Query.From: not null } m => Incoming.List(m.Query),
         GetMessage m when FindIncoming(m.MessageId) is { } message => Incoming.Describe(message),
         GetContent m when FindIncoming(m.MessageId) is { } message => Incoming.GetContent(message),
-        ListQueue m => Reports.List(m.Query),
+        ListQueue m => ListOutgoing(m.Query),
         GetMessage m => Reports.Get(m.MessageId) with { MayHaveMissedMember = FanOuts.MayHaveMissedMember(Reports.FindFanOut(m.MessageId)) },
         GetContent m => Reports.GetContent(m.MessageId),
         _ => Monitor.Measure(),
     };
+
+    private QueuedMessage[] ListOutgoing(QueueQuery query) =>
+    [
+        .. Reports.List(query).Concat(Jobs.List(query, OutboxReports.PositionOf(query)).Take(query.Limit))
+            .OrderBy(message => DurableId.Parse(message.MessageId)!, DurableId.BySequence).Take(query.Limit),
+    ];
 
     // A state that a crash could still undo is not reported, unless the disk fails.
     private void AnswerRead(long call, object answer)
@@ -203,7 +215,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
     private void CommitAll(Action<object> reply)
     {
         Forwarder.EndBursts();
-        Receipts.StoreUnconfirmed();
+        StoreUnconfirmed();
         Notes.AfterCommit(() => ReplyAfterCommit(new Done(), reply));
     }
 

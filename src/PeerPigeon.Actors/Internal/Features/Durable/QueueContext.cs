@@ -1,3 +1,4 @@
+using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
@@ -15,7 +16,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>The shared state of the durable messaging components. They all run on the durable actor.</summary>
 internal sealed class QueueContext
 {
-    private const int MinQueueWindow = 64;
+    private const int MinQueueWindow = 64, MaxScratchBytes = 80 * 1024;
 
     // A room's outbox reads an outcome within seconds. Without a state directory, a longer history would fill the memory.
     private const long OutboxHistory = 5 * TimeSpan.MillisecondsPerMinute;
@@ -25,6 +26,7 @@ internal sealed class QueueContext
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
     private readonly long _createdOn;      // milliseconds since 1970
     private readonly MonotonicTime _createdAt;
+    private readonly ArrayBufferWriter<byte> _scratch = new();
     private int _suppressed;
 
     public QueueContext(DurableActorContext actor, NetworkName network)
@@ -122,10 +124,10 @@ internal sealed class QueueContext
     private bool SendsFromMemory => Queue.HasRoomOutbox && !Mesh.HasState;
 
     /// <summary>When the deduplication key of a finished message ends, unless the message has content.</summary>
-    public long KeyEndOf(IArchivable finished) => finished.FinishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);
+    public long KeyEndOf(long finishedAt) => finishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);
 
     /// <summary>When a finished message without content is no longer listed.</summary>
-    public long HistoryEndOf(OutgoingMessage finished) => finished.FinishedAt + (SendsFromMemory ? OutboxHistory : DurableId.Retention);
+    public long HistoryEndOf(long finishedAt) => finishedAt + (SendsFromMemory ? OutboxHistory : DurableId.Retention);
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>
@@ -193,6 +195,20 @@ internal sealed class QueueContext
             failure: error => new ActorClock.Due(Clock.UnlessStopped(() => onFailure(error.Message))));
     }
 
+    /// <summary>An empty buffer, which is valid until the next call.</summary>
+    public ArrayBufferWriter<byte> Scratch(int expectedBytes)
+    {
+        _scratch.ResetWrittenCount();
+        return expectedBytes <= MaxScratchBytes ? _scratch : new(expectedBytes);
+    }
+
+    /// <exception cref="MeshException">The disk fails.</exception>
+    public void RequireDisk()
+    {
+        if (Journal.Fault is { } fault)
+            throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
+    }
+
     public bool IsBlocked(PeerId sender) => Blocked.Contains(sender);
 
     public bool IsRemoved(PeerId member) => member != Self && Managed?.Roster.RemovalOf(member) is not null;
@@ -244,6 +260,8 @@ internal sealed class QueueContext
     /// <summary>Logs a message of a blocked or discarded sender. If that sender is gone, nothing else reports the loss.</summary>
     public void WarnOfErasure(ItemKey key) => Warn(
         key.Id, $"its copy here was erased, because its sender {key.From} {(IsDiscarded(key.From) ? "had its messages discarded" : "is blocked")}");
+
+    public void WarnOfFormerKey(DurableId id, PeerId former) => Warn(id, $"it was enqueued by peer {former}; start with the key of that peer to send it");
 
     /// <summary>Logs that a custodian's copy has expired. It warns only if the sender, which knows the outcome, cannot report a failure.</summary>
     public void LogExpiredCopy(ItemKey key)

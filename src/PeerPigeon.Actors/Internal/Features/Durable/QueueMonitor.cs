@@ -18,6 +18,8 @@ internal sealed class QueueMonitor
     private readonly BlockedTopics _blocked;
     private readonly WorkWarnings _work;
     private readonly QueueStalls _stalls;
+    private readonly WorkLog _log;
+    private readonly LogReports _jobs;
     private readonly FormerAddressees _former;
     private readonly SubscriberReports _subscribers;
     private MonotonicTime? _reportedAt;
@@ -25,7 +27,8 @@ internal sealed class QueueMonitor
 
     public QueueMonitor(
         QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
-        BlockedTopics blocked, WorkDispatcher dispatcher, FormerAddressees former, SubscriberReports subscribers)
+        BlockedTopics blocked, (WorkLog Log, LogReports Reports, WorkWarnings Warnings) work, QueueStalls stalls, FormerAddressees former,
+        SubscriberReports subscribers)
     {
         _context = context;
         _outbox = outbox;
@@ -34,8 +37,8 @@ internal sealed class QueueMonitor
         _incoming = incoming;
         _held = held;
         _blocked = blocked;
-        _work = dispatcher.Warnings;
-        _stalls = dispatcher.Stalls;
+        (_log, _jobs, _work) = work;
+        _stalls = stalls;
         _former = former;
         _subscribers = subscribers;
         context.Journal.Committed += PublishSoon;
@@ -47,7 +50,7 @@ internal sealed class QueueMonitor
     }
 
     public QueueUsage Measure() => new(
-        Sorted(_reports.Depths()), Sorted(_inbox.Depths.Report(_context.Now, _context.Members.NameOf)),
+        Sorted(MeasureOutgoing()), Sorted(_inbox.Depths.Report(_context.Now, _context.Members.NameOf)),
         Sorted(_held.Depths.Report(_context.Now, _context.Members.NameOf)), _context.Settings.QueueBytes)
     {
         Blocked = _blocked.Measure(), Held = Sorted(_incoming.Depths()), Subscribers = _subscribers.Measure(),
@@ -109,12 +112,21 @@ internal sealed class QueueMonitor
 
     public void End() => _context.Queue.Snapshot = QueueSnapshot.NotLoaded;
 
+    // Finished work that an earlier version has stored counts among the messages to members.
+    private IEnumerable<QueueDepth> MeasureOutgoing() => _jobs.Depths().Concat(_reports.Depths())
+        .GroupBy(depth => (depth.Member, depth.Id))
+        .Select(same => same.Aggregate((jobs, records) => jobs with
+        {
+            Handled = jobs.Handled + records.Handled, Rejected = jobs.Rejected + records.Rejected, Expired = jobs.Expired + records.Expired,
+            Cancelled = jobs.Cancelled + records.Cancelled,
+        }));
+
     private string? OutgoingWarning()
     {
         string? shortage = _outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage();
         if (shortage is not null)
             return $"{shortage}; pigeon queue shows what is waiting";
-        var failed = _outbox.Table.Failed;
+        int failed = _outbox.Table.Failed + _log.Consumers.All.Sum(consumer => consumer.Counts.Failed);
         return failed > 0
             ? $"{Plural.Of(failed, "durable message is a dead letter", "durable messages are dead letters")}, rejected or expired; "
                 + "see pigeon queue list, and then retry or purge them"
@@ -122,7 +134,7 @@ internal sealed class QueueMonitor
     }
 
     private string? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
-        ? $"{Plural.Of(queue[QueueState.Waiting], "durable message waits", "durable messages wait")} for a machine whose name "
+        ? $"{Plural.Of(queue.Counts.Waiting, "durable message waits", "durable messages wait")} for a machine whose name "
             + $"'{queue.Name}' now has another id; if it was replaced, "
             + "enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)"
         : null;
@@ -131,8 +143,8 @@ internal sealed class QueueMonitor
     {
         if (_context.Managed is not null)
             return null;
-        To work = _outbox.Table.Addressees.FirstOrDefault(queue => queue.Key.RequiredRole is not null && queue.Value[QueueState.Waiting] > 0).Key;
-        return work.RequiredRole is { } role ? $"durable messages are waiting, but {UnmanagedRoles.Explain(role)}" : null;
+        string? role = _log.Consumers.All.FirstOrDefault(consumer => consumer is { To.RequiredRole: not null, Counts.Waiting: > 0 })?.To.RequiredRole;
+        return role is null ? null : $"durable messages are waiting, but {UnmanagedRoles.Explain(role)}";
     }
 
     private static QueueDepth[] Sorted(IEnumerable<QueueDepth> depths) =>

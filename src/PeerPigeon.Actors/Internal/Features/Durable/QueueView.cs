@@ -46,6 +46,8 @@ internal sealed class QueueView
     /// <summary>The problems of messages that are still in an application's outbox, by the type of its database.</summary>
     public ConcurrentDictionary<Type, string[]> OutboxProblems { get; } = new();
 
+    public bool IsFinishObserved => Finished is not null;
+
     /// <summary>If every process has lost its state, only the outbox's database still has the subscribers that are off.</summary>
     public bool AwaitsStoredRegistry => HasOutbox && !HasRestoredRegistry;
 

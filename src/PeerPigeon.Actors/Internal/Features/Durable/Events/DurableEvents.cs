@@ -7,24 +7,24 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal sealed class DurableEvents
 {
     private readonly QueueContext _context;
-    private readonly OutgoingTable _table;
+    private readonly WorkLog _log;
+    private readonly Audience _audience;
     private readonly ArrivingSubscribers _arriving;
-    private readonly EventSelection _selection;
     private volatile ImmutableList<Endpoint>? _handlers;
 
-    public DurableEvents(QueueContext context, DurableOutbox outbox)
+    public DurableEvents(QueueContext context, WorkLog log, LogReports reports)
     {
         _context = context;
-        _table = outbox.Table;
+        _log = log;
         RegistrationRights rights = new(context);
-        Registry = new(context, outbox.Table);
+        Registry = new(context);
+        _audience = new(Registry);
         Sync = new(context, Registry, rights);
         Own = new(context, Registry, Sync, rights);
         _arriving = new(context, Registry, Review);
-        _selection = new(context, outbox, Registry, Sync, Own, _arriving);
-        Planner = new(context, outbox, _selection, OnPublishing);
-        Deletions = new(context, outbox, Registry, Sync, Own, rights) { BeginSync = BeginSync };
-        Reports = new(context, outbox.Table, Registry, Sync, Own);
+        Selection = new(context, log, _audience, IsCaughtUp) { OnPublishing = OnPublishing };
+        Deletions = new(context, Registry, Sync, Own, rights, new EventDiscards(context, log, Registry, _audience)) { BeginSync = BeginSync };
+        Reports = new(context, log, reports, Registry, Sync, Own);
         Registry.Committed += Review;
         Registry.Deleted += Deletions.OnDeleted;
         Sync.Progressed += Review;
@@ -40,7 +40,7 @@ internal sealed class DurableEvents
 
     public OwnSubscribers Own { get; }
 
-    public EventPlanner Planner { get; }
+    public EventSelection Selection { get; }
 
     public SubscriberDeletions Deletions { get; }
 
@@ -54,6 +54,10 @@ internal sealed class DurableEvents
         _context.Journal.Committed += OnCommitted;
         _context.Queue.SetRegistry(Registry.Stored);
         Deletions.Start();
+
+        // The last run may have ended before a subscriber had all of its parts.
+        foreach (string subscriber in _audience.Topics.Select(topic => topic.Subscriber).Distinct())
+            Selection.OnSubscriberKnown(To.ParseSubscriber(subscriber));
     }
 
     /// <inheritdoc cref="DurableProtocol.RestoreRegistry" />
@@ -69,13 +73,13 @@ internal sealed class DurableEvents
     /// <summary>Call it when the members, the links or the roster have changed.</summary>
     public void Review()
     {
-        if (_table.OpenEvents > 0)
+        if (_log.OpenEvents > 0)
             Sync.BeginPublishing();
         Sync.Review();
         Own.Review(mayWait: true);
         _arriving.Review(Sync.Keepers);
-        _selection.Review();
-        if (Registry.Current.Digest != 0 || _table.OpenEvents > 0 || _handlers is { IsEmpty: false })
+        Selection.Review();
+        if (Registry.Current.Digest != 0 || _log.OpenEvents > 0 || _handlers is { IsEmpty: false })
             Changed?.Invoke();
     }
 
@@ -85,6 +89,13 @@ internal sealed class DurableEvents
         _context.Queue.HasRestoredRegistry = false;
         _context.Queue.SetRegistry(RegistrationSet.Empty);
         Own.End();
+    }
+
+    // Without another member's registry, this peer's own may be old or incomplete. A peer that is the only service has no other.
+    private bool IsCaughtUp()
+    {
+        bool awaitsRegistrations = _context.Queue.AwaitsStoredRegistry || _arriving.IsAnyAwaited;
+        return Sync.HasMerged && !awaitsRegistrations && (Sync.HasSources ? Sync.HasReached : Own.RunsAll);
     }
 
     private void BeginSync()
@@ -101,13 +112,12 @@ internal sealed class DurableEvents
             Own.Review(mayWait: false);
     }
 
-    // An open part enters its lane with its commit.
     private void OnCommitted()
     {
-        if (_table.OpenEvents == 0 && !Registry.HasLate)
+        if (_log.OpenEvents == 0)
             return;
         BeginSync();
-        _selection.Review();
+        Selection.Review();
     }
 
     // Called on the application's thread.

@@ -1,95 +1,135 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Decides which subscribers get an event.</summary>
 /// <remarks>
-/// The known subscribers get their parts at once. If there may be others, the event also gets an <i>open part</i>, which keeps its content. Once this
-/// peer has caught up, that part is replaced by one for each further subscriber.
+/// The known subscribers get their parts at once. If there may be others, the event also gets an <i>open part</i>, which keeps its content. Each
+/// further subscriber gets its parts of the open events as soon as it is known. They close when this peer has caught up.
 /// </remarks>
-internal sealed class EventSelection(
-    QueueContext context, DurableOutbox outbox, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own, ArrivingSubscribers arriving)
+internal sealed class EventSelection
 {
     // Each change stays in memory until its commit.
     private const int EventsPerCommit = 1024;
 
     private static readonly Outcome NoSubscriber = new(QueueState.Rejected, Reason: DurableOutbox.NoSubscriber);
 
-    private bool _isSelecting;
+    private readonly QueueContext _context;
+    private readonly WorkLog _log;
+    private readonly Audience _audience;
+    private readonly Func<bool> _isCaughtUp;
 
-    /// <summary>Whether this peer knows all subscribers, as far as it can tell.</summary>
-    /// <remarks>Without another member's registry, its own may be old or incomplete. A peer that is the only service has no other.</remarks>
-    public bool IsCaughtUp => sync.HasMerged && !AwaitsRegistrations && (sync.HasSources ? sync.HasReached : own.RunsAll);
+    // A new subscriber's later events wait until it has its parts of the open ones, or they would overtake those.
+    private readonly Dictionary<To, Action> _paused = [];
 
-    private bool AwaitsRegistrations => context.Queue.AwaitsStoredRegistry || arriving.IsAnyAwaited;
+    // A pass over the open events adds the parts that they lack.
+    private bool _needsPass, _isSelecting;
+    private JobPosition? _lastPassed;
 
-    /// <summary>Makes the parts of a new event, and records them in it.</summary>
-    /// <param name="handledBy">See <see cref="CallOptions.HandledBy"/>.</param>
-    /// <param name="createPart">Makes the part for one subscriber, or the open one.</param>
-    public OutgoingMessage[] Begin(FanOut whole, IReadOnlyList<string> handledBy, Func<To, OutgoingMessage> createPart)
+    /// <param name="context">The shared components.</param>
+    /// <param name="log">Has the events.</param>
+    /// <param name="audience">Has the known subscribers.</param>
+    /// <param name="isCaughtUp">Whether this peer knows all subscribers, as far as it can tell.</param>
+    public EventSelection(QueueContext context, WorkLog log, Audience audience, Func<bool> isCaughtUp)
     {
-        ImmutableArray<string> selected = registry.Match(whole.Topic, includesLate: false).RemoveRange(handledBy);
-        whole.Subscribers = selected;
-        whole.AddHandled(handledBy);
-        whole.IsOpen = !IsCaughtUp || registry.HasLate || selected.IsEmpty;
-        IEnumerable<To> selections = selected.Select(To.ParseSubscriber);
-        return [.. (whole.IsOpen ? selections.Append(To.Subscribers) : selections).Select(createPart)];
+        _context = context;
+        _log = log;
+        _audience = audience;
+        _isCaughtUp = isCaughtUp;
+        audience.Grown += OnSubscriberKnown;
+        log.Entered += OnEntered;
     }
 
-    /// <summary>Selects the further subscribers of the oldest open events, if that is possible now.</summary>
+    /// <summary>Called before each event, so that the registry is brought up to date.</summary>
+    public required Action OnPublishing { get; init; }
+
+    /// <summary>The consumers of a new event.</summary>
+    /// <param name="topic">Its topic.</param>
+    /// <param name="handledBy">See <see cref="CallOptions.HandledBy"/>.</param>
+    public ImmutableArray<To> Select(string topic, IReadOnlyList<string> handledBy)
+    {
+        ImmutableArray<To> selected = _audience.Match(topic);
+        if (handledBy.Count > 0)
+            selected = selected.RemoveRange(handledBy.Select(To.ParseSubscriber));
+        return selected.IsEmpty || !_isCaughtUp() ? selected.Add(To.Subscribers) : selected;
+    }
+
+    /// <summary>Call it for a subscriber that may lack parts of the open events.</summary>
+    public void OnSubscriberKnown(To subscriber)
+    {
+        if (_log.OpenEvents == 0)
+            return;
+        if (!_paused.ContainsKey(subscriber))
+            _paused[subscriber] = _log.Pause(_log.Consumers.Get(subscriber));
+        BeginPass();
+    }
+
+    /// <summary>Adds parts to the oldest open events, and closes them if that is possible now.</summary>
     public void Review()
     {
-        if (registry.HasLate && outbox.Table.OpenEvents == 0)
-            registry.SettleLate();
-        if (_isSelecting || !IsCaughtUp || FindOldest() is null)
+        if (_isSelecting || (_log.OpenEvents == 0 && !_needsPass))
             return;
-
+        bool closes = _isCaughtUp();
+        if (!closes && !_needsPass)
+            return;
+        Consumer open = _log.Consumers.Open;
+        IEnumerable<JobPosition> next = open.Unfinished.After(closes ? null : _lastPassed).Take(EventsPerCommit);
+        Job[] events = [.. next.Select(position => _log.Consumers.JobAt(open, position))];
+        _lastPassed = events.Length == EventsPerCommit ? events[^1].Position : null;
+        _needsPass &= _lastPassed is not null;
+        foreach (Job part in events)
+            Complete(part, closes);
         _isSelecting = true;
-        for (var count = 0; count < EventsPerCommit && FindOldest() is { } position; count++)
-            Complete(outbox.Window.Lanes.Read(position));
-        context.Journal.AfterCommit(() => context.Clock.Next(() =>
-        {
-            _isSelecting = false;
-            Review();
-        }));
-        if (outbox.Table.OpenEvents == 0)
-            registry.SettleLate();
+        _context.Journal.AfterCommit(() => _context.Clock.Next(OnCommitted));
     }
 
-    private RowPosition? FindOldest() => outbox.Window.Lanes.Find(LaneKey.Unselected)?.Tail.First;
-
-    private void Complete(OutgoingMessage open)
+    private void BeginPass()
     {
-        outbox.Window.Release(open);
-        if (open.Parent is not { } whole)
-        {
-            outbox.Finish(open, DurableOutbox.DamagedOwnCopy);
-            return;
-        }
-
-        ImmutableArray<string> further = [.. registry.Match(open.Topic, includesLate: true).Except(whole.Subscribers)];
-        whole.Subscribers = whole.Subscribers.AddRange(further);
-        if (whole.Subscribers.IsEmpty)
-        {
-            outbox.Finish(open, NoSubscriber);
-            return;
-        }
-
-        foreach (string subscriber in further)
-            outbox.AddParts(PartLike(open, To.ParseSubscriber(subscriber)));
-        outbox.Finish(open, new Outcome(QueueState.Handled));
-        outbox.Table.Delete(open);
+        _needsPass = true;
+        _lastPassed = null;
+        _context.Clock.Next(Review);
     }
 
-    private OutgoingMessage PartLike(OutgoingMessage open, To subscriber)
+    // An event without a subscriber has been retried.
+    private void OnEntered(Job job)
     {
-        long lifetime = Math.Max(context.ExpiryOf(open.Expires) - context.Now, 1);
-        return new(context.Journal.NewRow(), outbox.NextId(subscriber, lifetime), subscriber, open.Topic)
+        if (job is { IsOpenPart: true, Mark.RetryId: not null } && !(_needsPass && _lastPassed is null))
+            BeginPass();
+    }
+
+    private void OnCommitted()
+    {
+        _isSelecting = false;
+        if (!_needsPass)
         {
-            From = open.From, PublicKey = open.PublicKey, EnqueuedAt = open.EnqueuedAt, Size = open.Size, Parent = open.Parent, Terms = open.Terms,
-            MaxAttempts = open.MaxAttempts, WorkTimeout = open.WorkTimeout, DueAt = open.DueAt > context.Now ? open.DueAt : 0,
-            OrderingKey = Scheduling.HashOfPart(subscriber, open.OrderingKey),
-        };
+            foreach (Action resume in _paused.Values)
+                resume();
+            _paused.Clear();
+        }
+
+        Review();
+    }
+
+    private void Complete(Job open, bool closes)
+    {
+        foreach (To subscriber in _audience.Match(open.Topic))
+        {
+            if (new Job(open.Segment.GetConsumer(subscriber), open.Index) is { Exists: false } part)
+                _log.AddPart(part, open);
+        }
+
+        if (!closes)
+            return;
+        if (LogMessage.Of(open).Jobs.Any(part => !part.IsOpenPart))
+            _log.Close(open);
+        else
+            _log.Finish(open, NoSubscriber);
     }
 }

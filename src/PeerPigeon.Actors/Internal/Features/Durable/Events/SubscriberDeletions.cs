@@ -7,9 +7,9 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Deletes subscribers for the application, and discards the events of those that any member has deleted.</summary>
 internal sealed class SubscriberDeletions(
-    QueueContext context, DurableOutbox outbox, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own, RegistrationRights rights)
+    QueueContext context, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own, RegistrationRights rights, EventDiscards discards)
 {
-    private const int MessagesPerCommit = 256, MaxListedNames = 20;
+    private const int MaxListedNames = 20;
 
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(250), SyncTimeout = TimeSpan.FromSeconds(10);
 
@@ -41,13 +41,13 @@ internal sealed class SubscriberDeletions(
     {
         IEnumerable<Registration> deletions = registry.Current.Entries.Values.Where(entry => entry.IsDeleted);
         foreach (string subscriber in deletions.Select(entry => entry.Topic.Subscriber).Distinct())
-            DiscardSoon(To.ParseSubscriber(subscriber), after: null, discarded: 0);
+            discards.Begin(subscriber);
     }
 
     public void OnDeleted(Registration deletion)
     {
         MeshLog.SubscriberDeleted.To(context.Log, context.View.LabelOf(deletion.Author), deletion.Topic.Subscriber, deletion.Topic.Pattern);
-        DiscardSoon(To.ParseSubscriber(deletion.Topic.Subscriber), after: null, discarded: 0);
+        discards.Begin(deletion.Topic.Subscriber);
     }
 
     private static bool IsSelected(SubscriberTopic topic, DeleteSubscriber command) =>
@@ -94,40 +94,4 @@ internal sealed class SubscriberDeletions(
 
         static string List(string[] names) => names.Length == 0 ? "none" : string.Join(", ", names.Take(MaxListedNames).Select(one => $"'{one}'"));
     }
-
-    // Parts that share the commit of the deletion are listed only after it.
-    private void DiscardSoon(To subscriber, DurableId? after, int discarded)
-    {
-        if (discarded > 0 || outbox.Table.Addressees.GetValueOrDefault(subscriber) is { IsIdle: false })
-            context.Journal.AfterCommit(() => context.Clock.Next(() => Discard(subscriber, after, discarded)));
-    }
-
-    private void Discard(To subscriber, DurableId? after, int discarded)
-    {
-        IEnumerable<OutgoingMessage> inMemory = outbox.Table.After(after).Where(message => message.To == subscriber && message.HasBody);
-        IEnumerable<OutgoingMessage> indexed = outbox.Table.Reader.After(after, summary => summary.To == subscriber);
-        DurableId[] ids =
-        [
-            .. inMemory.Take(MessagesPerCommit).Concat(indexed.Take(MessagesPerCommit)).Select(part => part.MessageId)
-                .Order(DurableId.BySequence).Take(MessagesPerCommit),
-        ];
-
-        // One cancellation can move another part into the window, so each is looked up again.
-        foreach (DurableId id in ids)
-        {
-            if (outbox.FindListed(id) is not { } part || !IsDeleted(subscriber.SubscriberName!, part.Topic))
-                continue;
-            outbox.Finish(part, new Outcome(QueueState.Cancelled, Reason: "its subscriber has been deleted"));
-            discarded++;
-        }
-
-        if (ids.Length == MessagesPerCommit)
-            DiscardSoon(subscriber, ids[^1], discarded);
-        else if (discarded > 0)
-            MeshLog.EventsDiscarded.To(context.Log, discarded, subscriber.SubscriberName);
-    }
-
-    // A missing entry proves nothing, because its row may have been damaged.
-    private bool IsDeleted(string subscriber, string topic) => !registry.Match(topic, includesLate: true).Contains(subscriber)
-        && registry.Current.Entries.Keys.Any(one => one.Subscriber == subscriber && Topics.Matches(one.Pattern, topic));
 }

@@ -5,20 +5,16 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>This peer's copy of the network's durable subscribers, in rows of the journal.</summary>
-/// <remarks>
-/// A registration that arrives while events are open is <i>late</i>. New events do not select it until those have been given their parts, because
-/// they would overtake them.
-/// </remarks>
-internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable table)
+internal sealed class SubscriberRegistry(QueueContext context)
 {
-    private const int MaxCachedTopics = 4096;
-
     private readonly Dictionary<SubscriberTopic, EntryRow> _rows = [];
-    private readonly HashSet<EntryRow> _late = [];
-    private readonly Dictionary<(string Topic, bool IncludesLate), ImmutableArray<string>> _matches = [];
+    private readonly Dictionary<SubscriberTopic, long> _expected = [];
 
     /// <summary>Raised when <see cref="Stored"/> has changed.</summary>
     public event Action? Committed;
+
+    /// <summary>Raised when a topic has been added to the registered and expected ones (true), or removed from them.</summary>
+    public event Action<SubscriberTopic, bool>? Changed;
 
     /// <summary>Raised for a deletion of a topic that was registered here.</summary>
     public event Action<Registration>? Deleted;
@@ -28,33 +24,18 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
     /// <summary>The entries that are on the disk. Other members see only these.</summary>
     public RegistrationSet Stored { get; private set; } = RegistrationSet.Empty;
 
-    public bool HasLate => _late.Count > 0;
+    /// <summary>The topics that the host expects in this network, and of which the registry has neither a registration nor a deletion.</summary>
+    public IEnumerable<SubscriberTopic> Expected => _expected.Keys.Where(topic => Current.Find(topic) is null);
 
     public bool Load(long number, ref BinaryFieldReader fields)
     {
         if (Registration.Read(ref fields) is not { } entry)
             return false;
-        EntryRow row = new(number) { Entry = entry, IsLate = fields.ReadFlag() };
+        EntryRow row = new(number) { Entry = entry };
         _rows[entry.Topic] = row;
-        if (row.IsLate)
-            _late.Add(row);
         Current = Current.With(entry);
         Stored = Current;
         return !fields.HasFailed;
-    }
-
-    /// <summary>The names of the subscribers of a topic.</summary>
-    public ImmutableArray<string> Match(string topic, bool includesLate)
-    {
-        if (_matches.TryGetValue((topic, includesLate), out ImmutableArray<string> known))
-            return known;
-        if (_matches.Count >= MaxCachedTopics)
-            _matches.Clear();
-
-        IEnumerable<SubscriberTopic> topics = Current.Registered.Select(entry => entry.Topic).Where(one => includesLate || !_rows[one].IsLate);
-        ImmutableArray<string> found = [.. topics.Where(one => Topics.Matches(one.Pattern, topic)).Select(one => one.Subscriber).Distinct()];
-        _matches[(topic, includesLate)] = found;
-        return found;
     }
 
     /// <summary>Makes and signs the next version of a topic that has this state.</summary>
@@ -93,30 +74,12 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
         bool wasRegistered = before is { IsDeleted: false };
         row.Entry = entry;
         _rows[entry.Topic] = row;
-        if (!entry.IsDeleted && !wasRegistered && table.OpenEvents > 0)
-        {
-            row.IsLate = true;
-            _late.Add(row);
-        }
-
         context.Journal.Save(row);
         Publish(Current.With(entry));
+        Changed?.Invoke(entry.Topic, !entry.IsDeleted && !wasRegistered);
         if (entry.IsDeleted && wasRegistered)
             Deleted?.Invoke(entry);
         return true;
-    }
-
-    /// <summary>Call it when no event is open.</summary>
-    public void SettleLate()
-    {
-        foreach (EntryRow row in _late)
-        {
-            row.IsLate = false;
-            context.Journal.Save(row);
-        }
-
-        _late.Clear();
-        _matches.Clear();
     }
 
     // A forgotten deletion can only bring a subscriber back, which is then reported as abandoned.
@@ -128,7 +91,6 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
             return false;
 
         _rows.Remove(oldest.Entry.Topic);
-        _late.Remove(oldest);
         context.Journal.Delete(oldest.Row, hasBody: false);
         Publish(Current.Without(oldest.Entry));
         return true;
@@ -137,7 +99,6 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
     private void Publish(RegistrationSet changed)
     {
         Current = changed;
-        _matches.Clear();
         context.Journal.AfterCommit(() =>
         {
             // Each intermediate digest would be announced to all members.
@@ -157,12 +118,6 @@ internal sealed class SubscriberRegistry(QueueContext context, OutgoingTable tab
 
         public required Registration Entry { get; set; }
 
-        public bool IsLate { get; set; }
-
-        public void Write(ArrayBufferWriter<byte> output)
-        {
-            Entry.Write(output);
-            output.WriteFlag(IsLate);
-        }
+        public void Write(ArrayBufferWriter<byte> output) => Entry.Write(output);
     }
 }

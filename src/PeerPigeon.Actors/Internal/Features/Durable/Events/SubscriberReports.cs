@@ -3,7 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Describes the subscribers for operators, and reports events that are not getting to them.</summary>
-internal sealed class SubscriberReports(QueueContext context, OutgoingTable table, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
+internal sealed class SubscriberReports(
+    QueueContext context, WorkLog log, LogReports jobs, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
 {
     // The backlog of a subscriber can reach half of the quota before events are refused.
     private const int QuotaDivisor = 16;
@@ -39,24 +40,25 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
     private SubscriberStatus Describe(IGrouping<string, string> topics)
     {
         var to = To.ParseSubscriber(topics.Key);
-        AddresseeQueue queue = table.Addressees.GetValueOrDefault(to) ?? new();
+        Consumer? consumer = log.Consumers.Find(to);
+        QueueCounts counts = consumer?.Counts ?? new();
         IEnumerable<PeerId> others = context.Memory.Members
             .Where(member => context.Members.HasLinks && !member.IsSuspected && to.Matches(member.Id, member.Profile))
             .Select(member => member.Id);
         return new(topics.Key, [.. topics])
         {
             Replicas = [.. (own.Runs(topics.Key) ? others.Append(context.Self) : others).Order()],
-            Waiting = (int)queue[QueueState.Waiting],
-            Bytes = queue.Bytes,
-            OldestAge = queue.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(context.Now - oldest.EnqueuedAt, 0)) : null,
-            Failed = queue.Failed,
+            Waiting = counts.Waiting,
+            Bytes = counts.Bytes,
+            OldestAge = consumer is null ? null : jobs.AgeOf(consumer),
+            Failed = counts.Failed,
         };
     }
 
     private string? ReviewOpenEvents()
     {
-        long selected = table.Addressees.GetValueOrDefault(To.Subscribers)?[QueueState.Handled] ?? 0;
-        bool isWaiting = table.OpenEvents > 0 && IsOnline;
+        long selected = log.Consumers.Find(To.Subscribers)?.Counts[QueueState.Handled] ?? 0;
+        bool isWaiting = log.OpenEvents > 0 && IsOnline;
         if (!isWaiting || selected != _selected)
             _openSince = null;
         _selected = selected;
@@ -65,7 +67,7 @@ internal sealed class SubscriberReports(QueueContext context, OutgoingTable tabl
 
         _openSince ??= context.Clock.Now;
         return HasPassed(context.Clock.Now - _openSince, BlockedTopics.StartupTime)
-            ? $"{Plural.Of(table.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because {ExplainOpenEvents()}"
+            ? $"{Plural.Of(log.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because {ExplainOpenEvents()}"
             : null;
     }
 

@@ -201,6 +201,9 @@ internal class DeliveryItem(ItemKey key, MessageContent content, string senderKe
 
     public required int Attempt { get; set; }
 
+    /// <summary>For work and events, the time of the call that enqueued it; otherwise 0.</summary>
+    public long CreatedAt { get; init; }
+
     /// <summary>Receives its result, unless it has been withdrawn.</summary>
     public required Action<DeliveryItem, AttemptResult> Ended { get; init; }
 

@@ -235,10 +235,11 @@ internal sealed class DurableInbox
 
     /// <summary>Remembers an outcome for as long as a copy could be accepted, by either clock.</summary>
     public void Record(ItemKey key, QueueState state, long deadline) =>
-        _context.Ledger.Set(key.From, key.To, key.Id, state, Math.Max(deadline + _context.ClockStep, ExpiryOf(key)) + DurableId.Retention);
+        _context.Ledger.Set(key.From, key.To, key.Id.Origin, state, Math.Max(deadline + _context.ClockStep, ExpiryOf(key)) + DurableId.Retention);
 
     /// <summary>Remembers the outcome of work for a week. Only its sender can repeat it, and could as well assign it to another worker.</summary>
-    public void RecordWork(ItemKey key, QueueState state) => _context.Ledger.Set(key.From, key.To, key.Id, state, _context.Now + DurableId.Retention);
+    public void RecordWork(ItemKey key, QueueState state) =>
+        _context.Ledger.Set(key.From, key.To, key.Id.Origin, state, _context.Now + DurableId.Retention);
 
     public void SendReceipt(ItemKey key, DurableId messageId, string senderKey, Outcome outcome, long deadline) =>
         Receipts.Send(new Receipt(key, messageId, senderKey, outcome, deadline), expectsMore: Senders.ContainsKey(key.From));

@@ -48,19 +48,6 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
         }
     }
 
-    /// <summary>A worker has no stored copy that a crash could run again, so its report does not wait for the commit.</summary>
-    public void SendForWork(Receipt receipt)
-    {
-        if (!MayReport(receipt))
-        {
-            Store(receipt, expectsMore: false);
-            return;
-        }
-
-        Track(receipt);
-        Report(receipt);
-    }
-
     /// <summary>The stored receipts for a sender have left.</summary>
     public void OnDrained(PeerId sender)
     {
@@ -140,7 +127,8 @@ internal sealed class Receipts(QueueContext context, HeldItems held)
             StoreUnconfirmed(oldest.Message.From);
     });
 
-    private void Store(Receipt receipt, bool expectsMore)
+    /// <summary>Stores a receipt, which custodians can carry.</summary>
+    public void Store(Receipt receipt, bool expectsMore)
     {
         var content = new ArrayBufferWriter<byte>();
         receipt.MessageId.Write(content);

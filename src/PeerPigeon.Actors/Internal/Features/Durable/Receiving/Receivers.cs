@@ -35,6 +35,9 @@ internal sealed class Receivers
         Waiting = 1, OldestAge = _context.Clock.Now - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
     });
 
+    /// <summary>The patterns of the receivers that take work.</summary>
+    public IEnumerable<string> WorkPatterns => Registry.Current.Endpoints.Where(TakesWork).Select(endpoint => endpoint.Pattern);
+
     private EndpointRegistry Registry => _context.ReceivingEndpoints;
 
     private NetworkName HomeOfHandlers => (_context.Queue.Replica?.Overlay ?? _context.View).Status.OriginalNetworkName;
@@ -74,6 +77,7 @@ internal sealed class Receivers
             new Delivery(item.Content.Payload, sender, item.Content.FromName, _context.Network, Registry.Context!)
             {
                 MessageId = item.Content.MessageId.ToString(), Subscriber = item.Subscriber, Attempt = item.Attempt, Turn = turn,
+                CreatedAt = item.CreatedAt > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(item.CreatedAt) : null,
             });
         batch[0].Batch = batch.Length > 1 ? batch : null;
         MeshException? denied = _context.Managed?.Access.DenyStored(sender, items[0].Topic);

@@ -5,9 +5,10 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Adds the messages that earlier runs have archived to the counts of <see cref="QueueDepth"/>.</summary>
 /// <remarks>It reads in steps, so that a large archive delays neither the start nor other messages.</remarks>
 /// <param name="context">The queues' network.</param>
-/// <param name="table">Has the counts.</param>
+/// <param name="table">Has the counts of addressees.</param>
+/// <param name="consumers">Has those of work.</param>
 /// <param name="counted">Called after each step.</param>
-internal sealed class ArchivedOutcomes(QueueContext context, OutgoingTable table, Action counted)
+internal sealed class ArchivedOutcomes(QueueContext context, OutgoingTable table, ConsumerTable consumers, Action counted)
 {
     private const int BlocksPerStep = 64, PauseMilliseconds = 100;
 
@@ -32,7 +33,11 @@ internal sealed class ArchivedOutcomes(QueueContext context, OutgoingTable table
 
         foreach (ArchivedRow row in blocks.Where(block => block.Number <= last).SelectMany(block => block.Rows))
         {
-            if (KeyArchive.Read(row.Number, row.Head) is OutgoingMessage message && message.From == context.Self)
+            if (KeyArchive.Read(row.Number, row.Head) is not OutgoingMessage message || message.From != context.Self)
+                continue;
+            if (message.IsWork)
+                consumers.Get(message.To).Counts.KeepOutcome(message.State);
+            else
                 table.CountArchived(message);
         }
 

@@ -8,7 +8,7 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Takes this peer's messages from their first commit to their outcome, which a late receipt or a retry can still change.</summary>
+/// <summary>Takes this peer's messages to members from their first commit to their outcome, which a late receipt or a retry can still change.</summary>
 internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";
@@ -19,6 +19,9 @@ internal sealed class DurableOutbox
     // A message needs a moment to run.
     private const long DueTolerance = 2000;
 
+    // A receiver takes the sequence number for the time of the call, unless the message says otherwise.
+    private const long MaxSequenceLead = 50;
+
     public static readonly Outcome DamagedOwnCopy = Outcome.Unreadable with { Reason = OwnCopyDamaged };
 
     public static readonly MeshProtocol.Refused EarlierNotStored =
@@ -28,13 +31,13 @@ internal sealed class DurableOutbox
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
 
-    public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
+    public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, OutgoingQuota quota)
     {
         _context = context;
         _forwarder = forwarder;
         _held = held;
         Ids = new(context);
-        Table = new(context, describe);
+        Table = new(context, quota);
         Window = new(context, Table, forwarder, new ScheduledMessages(context, this), Open, Expire);
         Successions = new(context, this, addresses);
         Table.Reader.SpilledRead += Window.OnSpilledRead;
@@ -56,6 +59,10 @@ internal sealed class DurableOutbox
     /// <summary>Finds a message, also one that is only on the disk.</summary>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public OutgoingMessage? Find(DurableId id) => FindListed(id) ?? Table.Archive.Find(id) as OutgoingMessage;
+
+    /// <summary>Finds finished work or an event that has left the log.</summary>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public IArchivable? FindRecord(DurableId id) => Table.Find(id) ?? Table.FanOuts.Find(id) ?? Table.Archive.Find(id);
 
     /// <summary>Finds a message that is not archived.</summary>
     public OutgoingMessage? FindListed(DurableId id) => Table.Find(id) ?? Table.Reader.Find(id) ?? Window.Lanes.Find(id);
@@ -102,7 +109,7 @@ internal sealed class DurableOutbox
     {
         if (message.State != QueueState.Waiting)
             return;
-        if (message is { IsWork: false, IsScheduled: false })
+        if (!message.IsScheduled)
             _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], CopiesEndAt(message) - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
         Table.FreeKey(message);
@@ -140,8 +147,7 @@ internal sealed class DurableOutbox
         if (body.Length > 0)
             _context.Journal.Add(message, body, onRefused: null);
 
-        // Only an event without a subscriber can fail before it is due.
-        Requeue(message, addressee, id, content, body.Length, dueAt: message.IsOpenPart ? message.DueAt : 0);
+        Requeue(message, addressee, id, content, body.Length, dueAt: 0);
     }
 
     /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
@@ -165,8 +171,6 @@ internal sealed class DurableOutbox
             message.Size = bodyBytes + QueueQuota.Overhead;
             message.EnqueuedAt = _context.Now;
             message.FinishedAt = 0;
-            message.NotBefore = default;
-            message.IsSuspended = false;
             message.Extension = 0;
             message.DueAt = dueAt;
         });
@@ -179,7 +183,6 @@ internal sealed class DurableOutbox
         var before = new
         {
             failed.Id, failed.To, failed.PublicKey, failed.Outcome, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms,
-            failed.OrderingKey,
         };
         return () =>
         {
@@ -197,7 +200,6 @@ internal sealed class DurableOutbox
             failed.EnqueuedAt = before.EnqueuedAt;
             failed.FinishedAt = before.FinishedAt;
             failed.Terms = before.Terms;
-            failed.OrderingKey = before.OrderingKey;
         }
     }
 
@@ -220,7 +222,7 @@ internal sealed class DurableOutbox
 
         // Otherwise this peer would tell a restarted addressee that the message has finished.
         if (HasFinished(message.Id))
-            _context.Ledger.Set(OutcomeLedger.Own, addressee.Id, message.Id, QueueState.Waiting, keepUntil: 0);
+            _context.Ledger.Set(OutcomeLedger.Own, addressee.Id, message.Id.Origin, QueueState.Waiting, keepUntil: 0);
         Table.Update(message, () =>
         {
             message.To = addressee.Id;
@@ -240,25 +242,21 @@ internal sealed class DurableOutbox
         OutgoingMessage? message = Table.FanOuts.Find(messageId) switch
         {
             null => FindForOutcome(messageId),
-            { IsEvent: true } => FindForOutcome(receipt.Id),
             { } fanOut => Table.Reader.FindPart(fanOut, receipt.From),
         };
         if (message is null)
         {
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
-                _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
+                _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId.Origin, outcome.State, keepUntil: 0);
         }
         else if (AcceptsReceipt(message, receipt, isHandled))
         {
-            message.Worker = message is { IsWork: true, State: not QueueState.Handled } ? receipt.From : message.Worker;
             Finish(message, outcome);
         }
     }
 
     private bool AcceptsReceipt(OutgoingMessage message, ItemKey receipt, bool isHandled)
     {
-        if (message.IsOpenPart)
-            return false;
         if (message.IsWork || message.Key.To == receipt.From)
             return isHandled || message.Id == receipt.Id;
         return isHandled
@@ -312,7 +310,7 @@ internal sealed class DurableOutbox
         {
             DurableId[] ids = message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId];
             foreach (DurableId id in ids)
-                _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
+                _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id.Origin, outcome.State, keepUntil);
         }
 
         Table.Update(message, () =>
@@ -324,17 +322,14 @@ internal sealed class DurableOutbox
         });
         if (message.Parent is { State: not QueueState.Waiting } whole)
         {
-            _context.Ledger.Set(OutcomeLedger.Own, addressee: default, whole.Id, whole.State, keepUntil);
+            _context.Ledger.Set(OutcomeLedger.Own, addressee: default, whole.Id.Origin, whole.State, keepUntil);
             _context.Journal.Save(whole);
         }
 
         Finished?.Invoke(message);
     }
 
-    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message must not be evicted.
-    public void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
-        ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
-        : message.Outcome with { State = QueueState.Expired });
+    public void Expire(OutgoingMessage message) => Finish(message, MessageTimes.Expire(message.Outcome, age: _context.Now - message.EnqueuedAt));
 
     public static MeshException Damaged(DurableId id) => new(MeshErrors.BadContent, $"the content of message {id} is damaged on the disk; purge it");
 
@@ -362,12 +357,18 @@ internal sealed class DurableOutbox
             + "its lifetime counts from now, so make it end at least two seconds after the due time");
     }
 
-    public MessageContent ContentOf(DurableId messageId, Enqueue call, long dueAt)
+    /// <param name="messageId">The id that applications see.</param>
+    /// <param name="call">Has the payload and the options.</param>
+    /// <param name="dueAt">The result of <see cref="DueTimeOf"/>.</param>
+    /// <param name="isInLog">Whether it is work or an event, whose entry has the time of the call.</param>
+    public MessageContent ContentOf(DurableId messageId, Enqueue call, long dueAt, bool isInLog = false)
     {
         bool cancels = call.Options.CancelOnWorkTimeout != false;
         TopicPayload payload = cancels ? call.Payload : MessageMetadata.WithoutTimeLimit(call.Payload);
         if (dueAt > 0)
             payload = MessageMetadata.CreatedAt(payload, DateTimeOffset.FromUnixTimeMilliseconds(dueAt));
+        else if (!isInLog && messageId.Sequence - _context.Now > MaxSequenceLead)
+            payload = MessageMetadata.WithCreation(payload, DateTimeOffset.FromUnixTimeMilliseconds(_context.Now));
         return new(messageId, _context.View.Status.Name, payload)
         {
             MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
@@ -380,20 +381,17 @@ internal sealed class DurableOutbox
     public void ReplyWithDuplicate(Func<EnqueuedMessage?> find, Action<object> reply) =>
         _context.Journal.AfterCommit(() => reply(find() is { } earlier ? earlier with { IsDuplicate = true } : EarlierNotStored));
 
-    // A subscriber's own stream keeps the runs in its replicas' ledgers long.
-    public DurableId NextId(To to, long lifetime) => Ids.Next(to.MemberId is null && !to.IsForSubscribers ? To.Any : to, lifetime);
+    public DurableId NextId(To to, long lifetime) => Ids.Next(to, lifetime, _context.Now);
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
-    public DurableId? LastWaiting(To to) =>
-        to.MemberId is null ? null : Window.Lanes.Latest(to, Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id);
+    public DurableId? LastWaiting(To to) => Window.Lanes.Latest(to, Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id);
 
     /// <exception cref="MeshException">The disk fails, or there is no room for so many more bytes.</exception>
-    public void RequireRoom(To to, long size, IJournaled? revived = null)
+    public void RequireRoom(To to, long size, DurableId? revived = null)
     {
-        if (_context.Journal.Fault is { } fault)
-            throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
+        _context.RequireDisk();
         if (size > 0)
-            Table.MakeRoom(to, size, revived is null ? [] : [revived.Row]);
+            Table.Quota.MakeRoom(to, size, revived is null ? [] : [revived]);
     }
 
     public void SendWhenStored(OutgoingMessage message, bool isOld)
@@ -443,7 +441,7 @@ internal sealed class DurableOutbox
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {
-        Ids.Observe(id);
+        Ids.Observe(id.Sequence);
         return new(_context.Journal.NewRow(), id, to, topic)
         {
             From = _context.Self, EnqueuedAt = Math.Min(id.Sequence, id.Expires), Name = _context.Members.NameOf(to) ?? "",

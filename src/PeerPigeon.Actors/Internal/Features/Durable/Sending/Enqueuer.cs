@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -8,15 +9,18 @@ internal sealed class Enqueuer
     private readonly QueueContext _context;
     private readonly DurableOutbox _outbox;
     private readonly EnqueuePlanner _planner;
-    private readonly EventPlanner _events;
+    private readonly LogWriter _writer;
+    private readonly Queue<Call> _uncommitted = [];
+    private readonly Action<string> _refuseAll;
     private List<Call> _stored = [];
 
-    public Enqueuer(QueueContext context, DurableOutbox outbox, EventPlanner events)
+    public Enqueuer(QueueContext context, DurableOutbox outbox, LogWriter writer)
     {
         _context = context;
         _outbox = outbox;
-        _events = events;
-        _planner = new(context, outbox, events);
+        _writer = writer;
+        _refuseAll = RefuseAll;
+        _planner = new(context, outbox, writer);
         context.Journal.Committed += ReplyToStored;
     }
 
@@ -26,41 +30,50 @@ internal sealed class Enqueuer
         Call call = new(_planner.Plan(batch.Messages), reply);
         if (Array.TrueForAll(call.Messages, planned => planned.IsDuplicate))
         {
-            _events.Revive(call.Messages);
+            ReviveParts(call);
             ReplyWithDuplicates(call);
             return;
         }
 
         MakeRoom(call.Messages);
-        _events.Revive(call.Messages);
+        ReviveParts(call);
         Store(call);
     }
 
     private static EnqueuedMessage[] Describe(Call call) => Array.ConvertAll(call.Messages, planned => planned.Describe());
 
+    private void ReviveParts(Call call)
+    {
+        foreach (PlannedMessage planned in call.Messages)
+        {
+            if (planned is PlannedJob job)
+                _writer.ReviveParts(job);
+        }
+    }
+
     // Evictions cannot be undone, so none happens before the whole batch is known to fit.
     private void MakeRoom(PlannedMessage[] messages)
     {
-        _outbox.RequireRoom(messages[0].To, size: 0);      // only checks the disk
-        _outbox.Table.Memory.Require(messages.Sum(planned => planned.Count));
-        if (CheckInTurn(messages, static (table, planned) => planned.Growth <= 0 || table.HasFreeRoom(planned.To, planned.Growth)))
+        _context.RequireDisk();
+        _outbox.Table.Quota.Memory.Require(messages.Sum(planned => planned.Count));
+        if (CheckInTurn(messages, static (quota, planned) => planned.Growth <= 0 || quota.HasFreeRoom(planned.To, planned.Growth)))
             return;
 
         // In single calls, the messages before a revival could have evicted its content. Here they cannot, so they must fit beside it.
         if (messages.Length > 1)
-            CheckInTurn(messages, static (table, planned) => planned.PinnedGrowth <= 0 || table.HasFreeRoom(planned.To, planned.PinnedGrowth));
-        HashSet<long> revivedRows = [.. messages.Where(planned => planned.IsRevival).Select(planned => planned.Message.Row)];
-        CheckInTurn(messages, (table, planned) =>
+            CheckInTurn(messages, static (quota, planned) => planned.PinnedGrowth <= 0 || quota.HasFreeRoom(planned.To, planned.PinnedGrowth));
+        HashSet<DurableId> revived = [.. messages.Where(planned => planned.IsRevival).Select(planned => planned.Id)];
+        CheckInTurn(messages, (quota, planned) =>
         {
             if (planned.Growth > 0)
-                table.MakeRoom(planned.To, planned.Growth, revivedRows);
+                quota.MakeRoom(planned.To, planned.Growth, revived);
             return true;
         });
     }
 
     /// <summary>Checks each message while the quota counts the messages before it.</summary>
     /// <returns>Whether all checks have returned true.</returns>
-    private bool CheckInTurn(PlannedMessage[] messages, Func<OutgoingTable, PlannedMessage, bool> check)
+    private bool CheckInTurn(PlannedMessage[] messages, Func<OutgoingQuota, PlannedMessage, bool> check)
     {
         var hasPassed = true;
         var index = 0;
@@ -68,7 +81,7 @@ internal sealed class Enqueuer
         {
             while (true)
             {
-                hasPassed &= check(_outbox.Table, messages[index]);
+                hasPassed &= check(_outbox.Table.Quota, messages[index]);
                 if (index == messages.Length - 1)
                     return hasPassed;
                 Reserve(messages[index], sign: 1);
@@ -86,66 +99,73 @@ internal sealed class Enqueuer
         }
     }
 
-    private void Reserve(PlannedMessage planned, int sign) => _outbox.Table.Reserve(planned.To, sign * planned.Growth, sign * planned.PinnedGrowth);
+    private void Reserve(PlannedMessage planned, int sign) =>
+        _outbox.Table.Quota.Count(planned.To, sign * planned.Growth, sign * planned.PinnedGrowth);
 
     private void Store(Call call)
     {
-        Action<string> onRefused = error => Refuse(call, error);
-        var joinsPrevious = false;
+        _context.Journal.BeginMessages();
         foreach (PlannedMessage planned in call.Messages)
         {
-            if (planned.IsDuplicate)
-                continue;
-            _context.Journal.Add(planned.Event ?? (IJournaled)planned.Message, planned.Body, onRefused, joinsPrevious);
-            joinsPrevious = true;
-            if (planned.Event is { } whole)
-            {
-                _outbox.AddParts(planned.Parts);
-                _outbox.Table.FanOuts.Add(whole);
-            }
-            else if (planned.IsRevival)
-            {
-                Revive(planned);
-            }
-            else
-            {
-                _outbox.Table.Add(planned.Message);
-                _outbox.SendWhenStored(planned.Message, isOld: false);
-            }
+            if (planned is PlannedJob { IsDuplicate: false } job)
+                _writer.Store(job, _refuseAll);
+            else if (planned is PlannedNamedMessage { IsDuplicate: false } named)
+                Store(named);
         }
 
-        _context.Journal.AfterCommit(() =>
-        {
-            if (!call.IsRefused)
-                _stored.Add(call);
-        });
+        _uncommitted.Enqueue(call);
+        _context.Journal.AfterCommit(() => OnCommitted(call));
     }
 
-    private void Revive(PlannedMessage planned)
+    private void Store(PlannedNamedMessage planned)
     {
-        planned.UndoRevival = _outbox.UndoOf(planned.Message);
-        planned.Message.WorkTimeout = planned.Request.Options.TimeLimit;
-        planned.Message.OrderingKey = planned.OrderingKey;
-        _outbox.Requeue(planned.Message, (planned.To, planned.PublicKey), planned.Id, planned.Content, planned.Body.Length, planned.DueAt);
+        OutgoingMessage message = planned.Message;
+        _context.Journal.Add(message, planned.Body, _refuseAll, joinsPrevious: true);
+        if (planned.IsRevival)
+        {
+            planned.UndoRevival = _outbox.UndoOf(message);
+            _outbox.Requeue(message, (planned.To, planned.PublicKey), planned.TravelId, planned.Content, planned.Body.Length, planned.DueAt);
+            return;
+        }
+
+        _outbox.Table.Add(message);
+        _outbox.SendWhenStored(message, isOld: false);
     }
 
-    // The journal calls it for each row.
-    private void Refuse(Call call, string error)
+    private void OnCommitted(Call call)
     {
         if (call.IsRefused)
             return;
-        call.IsRefused = true;
-        foreach (PlannedMessage planned in call.Messages.Where(planned => !planned.IsDuplicate))
+        _uncommitted.Dequeue();
+        foreach (PlannedMessage planned in call.Messages)
         {
-            if (planned.UndoRevival is { } undo)
-                undo();
-            else if (planned.Event is { } whole)
-                _outbox.Table.Refuse(whole);
-            else
-                _outbox.Table.Delete(planned.Message);
+            if (planned is PlannedJob { IsDuplicate: false } job)
+                _writer.OnStored(job);
         }
 
-        call.Reply(DurableOutbox.NotStored(error));
+        _stored.Add(call);
+    }
+
+    // A failed commit refuses every new message that is not on the disk, and the journal calls this for each of their rows.
+    private void RefuseAll(string error)
+    {
+        while (_uncommitted.TryDequeue(out Call? call))
+        {
+            call.IsRefused = true;
+            foreach (PlannedMessage planned in call.Messages.Where(planned => !planned.IsDuplicate))
+                Undo(planned);
+            call.Reply(DurableOutbox.NotStored(error));
+        }
+    }
+
+    private void Undo(PlannedMessage planned)
+    {
+        if (planned is PlannedJob job)
+            _writer.OnRefused(job);
+        else if (planned.UndoRevival is { } undo)
+            undo();
+        else
+            _outbox.Table.Delete(((PlannedNamedMessage)planned).Message);
     }
 
     // The callers continue after the first packets have been queued, so that a shutdown that follows flushes those.
@@ -169,7 +189,8 @@ internal sealed class Enqueuer
         });
     }
 
-    private bool IsStillEnqueued(PlannedMessage duplicate) => duplicate.Event is { } whole ? !whole.IsRefused : IsStillEnqueued(duplicate.Message);
+    private bool IsStillEnqueued(PlannedMessage duplicate) =>
+        duplicate is PlannedJob job ? _writer.IsStillEnqueued(job) : IsStillEnqueued(((PlannedNamedMessage)duplicate).Message);
 
     private bool IsStillEnqueued(OutgoingMessage earlier) =>
         earlier.Block is not null || (_outbox.FindListed(earlier.MessageId) is { CanBeRevived: false } found && found.Row == earlier.Row);

@@ -5,10 +5,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>An event, or a message to every member. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
+/// <summary>A message to every member. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
 /// <remarks>
-/// A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent. The part of an event is work
-/// for one subscriber.
+/// A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent. A fan-out without listed
+/// parts is also the record of a finished event that has left the <see cref="WorkLog"/>.
 /// </remarks>
 /// <param name="id">The id that the sender's application and all addressees see.</param>
 /// <param name="to">The selection, as a work queue.</param>
@@ -16,8 +16,8 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 {
     private const int MaxLabelBytes = 1024;
 
-    // The state of the whole is the first of these that any part has.
-    private static readonly QueueState[] Precedence =
+    /// <summary>The state of a whole is the first of these that any part has.</summary>
+    public static readonly QueueState[] Precedence =
         [QueueState.Waiting, QueueState.Dead, QueueState.Rejected, QueueState.Expired, QueueState.Cancelled, QueueState.Handled];
 
     private readonly int[] _listed = new int[Precedence.Length], _forgotten = new int[Precedence.Length];
@@ -117,35 +117,10 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IArc
 
     public void Count(QueueState part, int sign) => _listed[(int)part] += sign;
 
-    /// <summary>Counts the subscribers that have handled an earlier copy of an event, and get no part.</summary>
-    public void AddHandled(IReadOnlyList<string> subscribers)
-    {
-        Subscribers = Subscribers.AddRange(subscribers);
-        _forgotten[(int)QueueState.Handled] += subscribers.Count;
-    }
-
-    /// <summary>The subscribers that are known to have handled an event.</summary>
-    /// <param name="parts">Its listed parts.</param>
-    public string[] FindHandlers(OutgoingMessage[] parts)
-    {
-        // Only the outcomes of forgotten parts are kept, and not their subscribers.
-        bool wereAllHandled = MissingParts == 0 && _forgotten.Sum() == _forgotten[(int)QueueState.Handled];
-        return wereAllHandled ? [.. Subscribers.Except(NamesOf(isHandled: false))] : [.. NamesOf(isHandled: true)];
-
-        IEnumerable<string> NamesOf(bool isHandled) => parts
-            .Where(part => !part.IsOpenPart && (part.State == QueueState.Handled) == isHandled).Select(part => part.To.SubscriberName!);
-    }
-
     public void CountUser(bool isEvictable, int sign) => Users = (Users.All + sign, Users.Pinned + (isEvictable ? 0 : sign));
 
     /// <summary>Keeps only the outcome of a part that is no longer listed.</summary>
-    public void Forget(OutgoingMessage part)
-    {
-        if (part is { IsOpenPart: true, State: QueueState.Handled })
-            IsOpen = false;
-        else
-            _forgotten[(int)part.State]++;
-    }
+    public void Forget(QueueState part) => _forgotten[(int)part]++;
 
     public void Write(ArrayBufferWriter<byte> output)
     {

@@ -86,7 +86,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         MessageContent content = outbox.ContentOf(fanOut.Id, call, dueAt);
         byte[] body = outbox.Seal(fanOut, content);
         fanOut.Size = body.Length + QueueQuota.Overhead;
-        Table.Memory.Require(allowed.Length);
+        Table.Quota.Memory.Require(allowed.Length);
         outbox.RequireRoom(fanOut.To, fanOut.Size + ((long)allowed.Length * QueueQuota.Overhead));
 
         context.Journal.Add(fanOut, body, error =>
@@ -183,7 +183,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
         MessageContent content = outbox.ContentOf(earlier.Id, call, dueAt);
         byte[] body = outbox.Seal(earlier, content);
-        outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier);
+        outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier.Id);
         earlier.IsGuarded |= dueAt > 0;
         int sizeBefore = earlier.Size;
         Action[] undos = Array.ConvertAll(revived, one => outbox.UndoOf(one.Part));

@@ -37,7 +37,7 @@ internal sealed class FanOutTable(QueueContext context, OutgoingIndex parts)
     public FanOut? Find(DurableId id) => _byId.HasSequence(id.Sequence) ? Load(_byId, id.Sequence).FirstOrDefault(fanOut => fanOut.Id == id) : null;
 
     public FanOut? FindByKey(UInt128 hash) => Load(_byKey, KeyArchive.TagOf(hash))
-        .Where(fanOut => fanOut.KeyHash == hash && (fanOut.Users.All > 0 || context.Now < context.KeyEndOf(fanOut)))
+        .Where(fanOut => fanOut.KeyHash == hash && (fanOut.Users.All > 0 || context.Now < context.KeyEndOf(fanOut.FinishedAt)))
         .MaxBy(fanOut => (fanOut.Users.All > 0, fanOut.Row));
 
     /// <summary>Whether a part that cannot be evicted needs the body of a fan-out.</summary>

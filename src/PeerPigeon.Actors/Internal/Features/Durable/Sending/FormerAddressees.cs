@@ -64,7 +64,7 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         if (context.Managed is not null || !context.Members.HasLinks || context.Members.IsJoining)
             return null;
         HashSet<PeerIdentity> permanent = [.. addresses.Entries.Values.Where(known => !known.IsTemporary).Select(known => known.Id)];
-        long waiting = outgoing.Addressees.Where(queue => queue.Key.MemberId is { } id && IsGone(id)).Sum(queue => queue.Value[QueueState.Waiting]);
+        long waiting = outgoing.Addressees.Where(queue => queue.Key.MemberId is { } id && IsGone(id)).Sum(queue => queue.Value.Counts.Waiting);
         return waiting == 0
             ? null
             : $"{Plural.Of(waiting, "durable message waits", "durable messages wait")} for temporary members that have left; "

@@ -75,7 +75,7 @@ internal sealed class KeyArchive(QueueContext context)
             return null;
         foreach (IArchivable candidate in candidates)
         {
-            if (candidate.KeyHash == hash && context.Now < context.KeyEndOf(candidate))
+            if (candidate.KeyHash == hash && context.Now < context.KeyEndOf(candidate.FinishedAt))
                 return candidate;
         }
 
@@ -96,7 +96,7 @@ internal sealed class KeyArchive(QueueContext context)
                 IArchivable one = finished[next];
                 rows.Add(new ArchivedRow(one.Row, TagOf(one.MessageId), TagOf(one.KeyHash), context.Journal.Encode(one)));
                 bytes += rows[^1].Head.Length;
-                eraseAt = Math.Max(eraseAt, context.KeyEndOf(one));
+                eraseAt = Math.Max(eraseAt, context.KeyEndOf(one.FinishedAt));
                 LastBlock = Math.Max(LastBlock, one.Row);
             }
 

@@ -13,18 +13,21 @@ internal sealed class MessageIds(QueueContext context)
     private readonly ClockSteps _steps = new(context.Clock);
     private long _sequence;
 
-    /// <summary>Makes later ids follow this one.</summary>
-    public void Observe(DurableId id) => _sequence = Math.Max(_sequence, id.Sequence);
+    /// <summary>Makes later ids follow a sequence number.</summary>
+    public void Observe(long sequence) => _sequence = Math.Max(_sequence, sequence);
 
-    /// <param name="stream">The addressee, or any other selection for messages that share a stream.</param>
+    /// <summary>A place in the order behind all earlier ones.</summary>
+    public long NextSequence() => _sequence = Math.Max(context.Now, _sequence + 1);
+
+    /// <param name="stream">The addressee or the selection.</param>
     /// <param name="lifetime">Milliseconds until it expires.</param>
-    public DurableId Next(To stream, long lifetime)
+    /// <param name="now">The wall clock.</param>
+    public DurableId Next(To stream, long lifetime, long now)
     {
         // A machine that was reverted with its memory would repeat its numbers. It notices by its clock.
         if (_steps.Detect() || _last.Count > MaxStreams)
             _last.Clear();
 
-        long now = context.Now;
         Dot origin = _last.TryGetValue(stream, out Dot last)
             ? last with { Number = last.Number + 1 }
             : new((ulong)context.Mesh.Ports.NewRandom().NextInt64(1L << 32, long.MaxValue), 1);

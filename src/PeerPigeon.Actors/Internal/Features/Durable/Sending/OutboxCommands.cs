@@ -3,8 +3,8 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Cancels, retries and purges this peer's messages. The id of a fan-out stands for all of its parts.</summary>
-internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox, OutboxReports reports)
+/// <summary>Cancels, retries and purges this peer's messages. The id of a fan-out or an event stands for all of its parts.</summary>
+internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox, OutboxReports reports, LogCommands jobs)
 {
     // A retry reads and rewrites each body, and each change stays in memory until its commit, so a backlog takes several commits.
     private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
@@ -17,6 +17,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     /// <exception cref="MeshException">The id is unknown.</exception>
     public QueueState Cancel(string messageId)
     {
+        if (jobs.Cancel(messageId) is { } ofJob)
+            return ofJob;
         if (reports.FindFanOut(messageId) is { } fanOut)
         {
             // One cancellation can move another part into the window, so each is looked up again.
@@ -37,9 +39,9 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         var purged = 0;
         ForEach(Select(command.MessageId, command.Query), PurgeOne, () => reply(new Total(purged)));
 
-        void PurgeOne(OutgoingMessage message)
+        void PurgeOne(FailedMessage message)
         {
-            outbox.Table.Purge(message);
+            message.Purge();
             purged++;
         }
     }
@@ -53,7 +55,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     {
         try
         {
-            if (outbox.Window.GraceLeft is { } left && left > -MaxExpiryTime && SelectWaiting(command).Any(IsOverdue))
+            if ((outbox.Window.GraceLeft ?? jobs.GraceLeft) is { } left && left > -MaxExpiryTime && SelectsOverdue(command))
                 context.Clock.Once(reply, left > ExpiryPoll ? left : ExpiryPoll, () => Retry(command, reply));
             else
                 RetryFailed(command, reply);
@@ -65,6 +67,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     }
 
     private static MeshProtocol.Refused RefusalOf(Exception error) => new((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message);
+
+    private bool SelectsOverdue(RetryMessages command) => jobs.SelectsOverdue(command) ?? SelectWaiting(command).Any(IsOverdue);
 
     private bool IsOverdue(OutgoingMessage message) => message.State == QueueState.Waiting && context.ExpiryOf(message.Expires) <= context.Now;
 
@@ -92,18 +96,18 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
 
     private void RetryFailed(RetryMessages command, Action<object> reply)
     {
-        Selection selected = Select(command.MessageId, command.Query);
+        IEnumerator<FailedMessage?> selected = Select(command.MessageId, command.Query);
         int moved = command.Query is { To.MemberName: { } name, State: null, Topic: null } ? outbox.Successions.Follow(name) : 0;
         int retried = moved;
         int skipped = 0;
         MeshProtocol.Refused? first = null;
         ForEach(selected, RetryOne, () => reply(Result()));
 
-        void RetryOne(OutgoingMessage message)
+        void RetryOne(FailedMessage message)
         {
             try
             {
-                outbox.Retry(message, command.Lifetime);
+                message.Retry(command.Lifetime);
                 retried++;
             }
             catch (Exception error) when (error is MeshException or IOException)
@@ -123,45 +127,55 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
         }
     }
 
-    private void ForEach(Selection selected, Action<OutgoingMessage> change, Action then)
+    private void ForEach(IEnumerator<FailedMessage?> selected, Action<FailedMessage> change, Action then)
     {
-        for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && selected.Left.Count > 0; count++)
+        var hasMore = true;
+        for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && (hasMore = selected.MoveNext()); count++)
         {
-            if (Reader.FindFailed(selected.Left.Dequeue()) is not { } message || !selected.Includes(message))
+            if (selected.Current is not { } message)
                 continue;
-            bytes += message.BodySize;
+            bytes += message.Bytes;
             change(message);
         }
 
-        context.Journal.AfterCommit(selected.Left.Count > 0 ? () => context.Clock.Next(() => ForEach(selected, change, then)) : then);
+        context.Journal.AfterCommit(hasMore ? () => context.Clock.Next(() => ForEach(selected, change, then)) : then);
     }
 
-    private Selection Select(string? messageId, FailedQuery query)
+    /// <summary>The messages that have failed now. Each is read in its turn, and is null if it no longer fits then.</summary>
+    private IEnumerator<FailedMessage?> Select(string? messageId, FailedQuery query)
     {
         if (messageId is not null)
-            return new Selection(new Queue<RowPosition>(FindFailed(messageId).Select(OutgoingIndex.PositionOf)), _ => true);
-        Queue<RowPosition> positions = new(Reader.SelectFailed(summary => reports.Matches(summary, query.State, query.To)));
-        return new Selection(positions, message => (query.State ?? message.State) == message.State && Matches(message, query));
+            return (jobs.SelectFailed(messageId) ?? Read([.. FindFailed(messageId).Select(OutgoingIndex.PositionOf)], _ => true)).GetEnumerator();
+        RowPosition[] positions = [.. Reader.SelectFailed(summary => reports.Matches(summary, query.State, query.To))];
+        IEnumerable<FailedMessage?> named = Read(positions, message => (query.State ?? message.State) == message.State && Matches(message, query));
+        return named.Concat(jobs.SelectFailed(query)).GetEnumerator();
     }
+
+    private IEnumerable<FailedMessage?> Read(RowPosition[] positions, Func<OutgoingMessage, bool> includes) => positions
+        .Select(Reader.FindFailed)
+        .Select(message => message is not null && includes(message)
+            ? new FailedMessage(message.BodySize, lifetime => outbox.Retry(message, lifetime), () => outbox.Table.Purge(message))
+            : null);
 
     private OutgoingMessage[] FindFailed(string messageId)
     {
         if (reports.FindFanOut(messageId) is { } fanOut)
-            return Array.FindAll(Reader.PartsOf(fanOut), part => part.IsFailed) is { Length: > 0 } failed ? failed : throw NotFailed(fanOut.State);
+        {
+            OutgoingMessage[] failed = Array.FindAll(Reader.PartsOf(fanOut), part => part.IsFailed);
+            return failed.Length > 0 ? failed : throw OutcomeErrors.NotFailed(messageId, fanOut.State);
+        }
+
         return reports.Find(messageId) switch
         {
             ({ IsFailed: true } message, _) => [message],
             (null, QueueState.Dead) => throw new MeshException(MeshErrors.NotFound, $"the dead letter {messageId} has been purged"),
-            (_, var state) => throw NotFailed(state),
+            (_, var state) => throw OutcomeErrors.NotFailed(messageId, state),
         };
-
-        MeshException NotFailed(QueueState state) => new(
-            MeshErrors.Conflict,
-            state is QueueState.Rejected or QueueState.Expired or QueueState.Dead
-                ? $"the content of message {messageId} has been purged or evicted; enqueue it again"
-                : $"message {messageId} is not a dead letter, and neither rejected nor expired: its state is {state}");
     }
-
-    /// <summary>The messages that had failed when a command began, and the test for each once its row has been read.</summary>
-    private sealed record Selection(Queue<RowPosition> Left, Func<OutgoingMessage, bool> Includes);
 }
+
+/// <summary>A failed message or job that a command has selected.</summary>
+/// <param name="Bytes">What a retry reads.</param>
+/// <param name="Retry">Takes its new lifetime, or null for its former one.</param>
+/// <param name="Purge">Deletes it.</param>
+internal sealed record FailedMessage(int Bytes, Action<long?> Retry, Action Purge);

@@ -4,10 +4,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Finds the lanes of the outbox, and the messages in their tails. Each lookup makes a new object, which must not be kept.</summary>
 /// <param name="createTail">Makes the tail of a new lane.</param>
-internal sealed class OutboxLanes(OutgoingReader reader, Func<LaneKind, QueueTail> createTail)
+internal sealed class OutboxLanes(OutgoingReader reader, Func<QueueTail> createTail)
 {
-    private static readonly LaneKind[] Kinds = Enum.GetValues<LaneKind>();
-
     private readonly Dictionary<LaneKey, OutboxLane> _lanes = [];
 
     /// <summary>The lanes that have a tail.</summary>
@@ -15,21 +13,17 @@ internal sealed class OutboxLanes(OutgoingReader reader, Func<LaneKind, QueueTai
 
     public OutboxLane? Find(LaneKey key) => _lanes.GetValueOrDefault(key);
 
-    public OutboxLane Get(OutgoingMessage message, LaneKind kind)
+    public OutboxLane Get(OutgoingMessage message)
     {
-        var key = LaneKey.Of(message, kind);
+        var key = LaneKey.Of(message);
         if (!_lanes.TryGetValue(key, out OutboxLane? lane))
         {
-            lane = new OutboxLane(key, createTail(kind));
+            lane = new OutboxLane(key, createTail());
             _lanes[key] = lane;
         }
 
         return lane;
     }
-
-    /// <summary>The lane in whose tail a spilled message is.</summary>
-    public OutboxLane Holding(OutgoingMessage spilled) =>
-        Kinds.Select(kind => Find(LaneKey.Of(spilled, kind))).First(lane => lane?.Tail.Contains(spilled.Position) == true)!;
 
     public IEnumerable<OutboxLane> Of(To to) => Spilled.Where(lane => lane.Key.To == to);
 
@@ -56,20 +50,11 @@ internal sealed class OutboxLanes(OutgoingReader reader, Func<LaneKind, QueueTai
             .Select(lane => Read(lane.Tail.After(new RowPosition(id?.Sequence ?? 0, 0)).Where(position => !reader.IsIndexed(position)))
                 .Where(message => id is null || DurableId.BySequence.Compare(message.Id, id) > 0));
 
-    /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
-    public DurableId? Latest(To to, DurableId? id) =>
-        Spilled.Count == 0 ? id : InOrder(to).Select(lane => lane.LastSpilled).Append(id).OfType<DurableId>().Max(DurableId.BySequence);
-
-    /// <summary>Whether a message up to this one is spilled.</summary>
-    public bool HasSpilledUpTo(To to, DurableId last) => InOrder(to).Any(lane => lane.Tail.First?.Sequence <= last.Sequence);
-
-    /// <summary>Whether work has to wait for a spilled message, because one of the two is strict.</summary>
-    public bool HoldsBack(OutgoingMessage work) => Spilled.Count > 0 && InOrder(work.To)
-        .Any(lane => (work.Terms.HasFlag(DeliveryTerms.Strict) ? lane.Tail.First : lane.Tail.FirstStrict) < work.Position);
+    /// <summary>The later of an id and the last one that was spilled for an addressee.</summary>
+    public DurableId? Latest(To to, DurableId? id) => Find(new LaneKey(to, IsScheduled: false)) is { Tail.Count: > 0, LastSpilled: { } last }
+        && (id is null || DurableId.BySequence.Compare(last, id) > 0) ? last : id;
 
     public OutgoingMessage Read(RowPosition position) => reader.Read(position.Row);
 
     private IEnumerable<OutgoingMessage> Read(IEnumerable<RowPosition> positions) => positions.Select(Read);
-
-    private IEnumerable<OutboxLane> InOrder(To to) => Of(to).Where(lane => lane.Key.Kind != LaneKind.Scheduled);
 }

@@ -8,12 +8,8 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Fills the outbox with the rows of earlier runs.</summary>
 internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 {
-    // No sender is switched off for so long, whereas a dead clock usually starts at an earlier date.
-    private const long MaxDowntime = 5 * 365 * TimeSpan.MillisecondsPerDay;
-
     private readonly List<OutgoingMessage> _history = [];
     private readonly List<(RowPosition Position, OutgoingMessage? InMemory)> _unsent = [];
-    private readonly HashSet<long> _incomplete = [];      // events whose subscribers were selected later, so that their parts have later rows
     private FanOut? _fanOut;      // the rows of its parts follow it
     private int _waiting;
     private long _lastSequence;
@@ -28,6 +24,8 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         if (context.Mesh.Ports.Key is null)
             return page;
         Table.Archive.LastBlock = storage.Archive.ReadLastBlockNumber(context.Network);
+        if (await new WorkMigration(context, Table.Archive.LastBlock).RunAsync(storage.ReadAll(context.Network, page)))
+            page = await storage.LoadQueueAsync(context.Network);
         bool hasMorePages = page.Count > 0 && storage.ReadQueuePage(context.Network, page.Max(row => row.Number)).Count > 0;
         if (hasMorePages)
         {
@@ -55,16 +53,10 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         if (OutgoingMessage.Read(row, ref fields, Table.Reader.Intern) is not { } message)
             return false;
 
-        if (_fanOut?.Row != parentRow && _incomplete.Remove(parentRow))
-        {
-            EndFanOut();
-            _fanOut = Table.FanOuts.Load(parentRow);
-        }
-
         // A part whose fan-out is lost becomes a message with a damaged body.
         message.Parent = _fanOut?.Row == parentRow ? _fanOut : null;
         message.After = after;
-        if (TryExtend(message) || (kind == RowKind.FanOutPart && message.Parent is null))
+        if (TryExtend(message) || (kind == RowKind.FanOutPart && message is { Parent: null, IsWork: false }))
             context.Journal.Save(message);
         context.Confirmed.Observe(message.FinishedAt);
         if (message.From != context.Self)
@@ -79,8 +71,6 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     public void Start()
     {
         EndFanOut();
-        foreach (long row in _incomplete)
-            Close(Table.FanOuts.Load(row));
         foreach ((RowPosition position, OutgoingMessage? inMemory) in _unsent.OrderBy(unsent => unsent.Position.Sequence))
         {
             OutgoingMessage message = inMemory ?? Reload(position);
@@ -97,14 +87,12 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         _unsent.TrimExcess();
         _history.Clear();
         _history.TrimExcess();
-        _incomplete.Clear();
-        _incomplete.TrimExcess();
     }
 
     private void Add(OutgoingMessage message)
     {
         DowngradeDuplicates.CancelSuperseded(message, Table);
-        outbox.Ids.Observe(message.Id);
+        outbox.Ids.Observe(message.Id.Sequence);
         if (message.State == QueueState.Waiting)
             AddWaiting(message);
         else
@@ -145,25 +133,11 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     {
         if (_fanOut?.From != context.Self)
             return;
-        if (_fanOut is { IsEvent: true, MissingParts: > 0 })
-        {
-            _incomplete.Add(_fanOut.Row);
+        if (_fanOut.ListedParts == 0)
+            Table.History.Retire(_fanOut);
+        else
             Table.FanOuts.UnloadIfIdle(_fanOut.Row);
-        }
-        else
-        {
-            Close(_fanOut);
-        }
-
         _fanOut = null;
-    }
-
-    private void Close(FanOut loaded)
-    {
-        if (loaded.ListedParts == 0)
-            Table.History.Retire(loaded);
-        else
-            Table.FanOuts.UnloadIfIdle(loaded.Row);
     }
 
     // The messages of a former key cannot be sent. They are kept, in case that key returns.
@@ -171,20 +145,16 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
     {
         long row = message.Row;
         if (message.HasBody)
-            context.Warn(message.MessageId, $"it was enqueued by peer {message.From}; start with the key of that peer to send it");
+            context.WarnOfFormerKey(message.MessageId, message.From);
         else if (message.Parent is null)
             context.Deadlines.Add(message.FinishedAt + DurableId.Retention, () => context.Journal.Delete(row, hasBody: false));
     }
 
-    // The age of a message that was enqueued with a dead clock is unknown, so its lifetime starts again, once. Sequence numbers never decrease,
-    // so one that is far ahead of the time of enqueueing shows that the clock had been reset.
     private bool TryExtend(OutgoingMessage message)
     {
-        long age = context.Now - message.EnqueuedAt;
-        bool hadDeadClock = age > MaxDowntime || (age > DurableId.MaxRetention && message.Id.Sequence - message.EnqueuedAt > DurableId.MaxRetention);
-        if (!hadDeadClock || message is not { State: QueueState.Waiting, Extension: 0 } || message.Expires == DurableId.Never)
+        if (message is not { State: QueueState.Waiting, Extension: 0 })
             return false;
-        message.Extension = age;
-        return true;
+        message.Extension = MessageTimes.ExtensionOf(message.Id, message.EnqueuedAt, context.Now);
+        return message.Extension > 0;
     }
 }

@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Answers the application's questions about its messages, and logs each failure.</summary>
+/// <summary>Answers the application's questions about its messages to members, and logs each failure.</summary>
 internal sealed class OutboxReports
 {
     private readonly QueueContext _context;
@@ -12,10 +12,12 @@ internal sealed class OutboxReports
     private readonly OutgoingTable _table;
     private readonly Forwarder _forwarder;
     private readonly Func<DurableId, bool> _wasHandledAsDocument;
-    private readonly Dictionary<DurableId, TaskCompletionSource> _watched = [];
+    private readonly ReceiptWatchers _watchers;
 
-    public OutboxReports(QueueContext context, DurableOutbox outbox, Forwarder forwarder, Func<DurableId, bool> wasHandledAsDocument)
+    public OutboxReports(
+        QueueContext context, DurableOutbox outbox, Forwarder forwarder, ReceiptWatchers watchers, Func<DurableId, bool> wasHandledAsDocument)
     {
+        _watchers = watchers;
         _context = context;
         _outbox = outbox;
         _table = outbox.Table;
@@ -70,8 +72,7 @@ internal sealed class OutboxReports
     {
         FanOut? fanOut = FindFanOut(messageId);
         OutgoingMessage kept = (fanOut is null ? [Find(messageId).Message] : _table.Reader.PartsOf(fanOut).AsEnumerable<OutgoingMessage?>())
-            .FirstOrDefault(message => message?.HasBody == true) ?? throw new MeshException(
-                MeshErrors.NotFound, $"the content of message {messageId} is no longer kept: it was handled, cancelled, purged or evicted");
+            .FirstOrDefault(message => message?.HasBody == true) ?? throw OutcomeErrors.NoContent(messageId);
         return _outbox.Open(kept)?.Payload ?? throw DurableOutbox.Damaged(kept.MessageId);
     }
 
@@ -84,7 +85,7 @@ internal sealed class OutboxReports
         if (FindFanOut(messageId) is { } fanOut)
         {
             if (fanOut.State == QueueState.Waiting)
-                return Watch(fanOut.Id);
+                return _watchers.Watch(fanOut.Id);
             if (Explain(fanOut) is { } error)
                 throw error;
             return new(Changed: null);
@@ -93,7 +94,7 @@ internal sealed class OutboxReports
         (OutgoingMessage? message, QueueState state) = Find(messageId);
         return state switch
         {
-            QueueState.Waiting => Watch(message!.MessageId),
+            QueueState.Waiting => _watchers.Watch(message!.MessageId),
             QueueState.Handled => new(Changed: null),
             _ => throw Explain(message, message?.Outcome ?? new Outcome(state)),
         };
@@ -118,20 +119,12 @@ internal sealed class OutboxReports
     public bool Matches(MessageSummary message, QueueState? state, To? selection) =>
         (state ?? message.State) == message.State && Matches(message.To, message.Name, selection);
 
-    public IEnumerable<QueueDepth> Depths() => _table.Addressees.Select(queue => new QueueDepth(NameOf(queue.Key), queue.Key.MemberId)
-    {
-        Waiting = (int)queue.Value[QueueState.Waiting],
-        Scheduled = queue.Value.Scheduled,
-        Bytes = queue.Value.Bytes,
-        OldestAge = queue.Value.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(_context.Now - oldest.EnqueuedAt, 0)) : null,
-        Dead = (int)queue.Value[QueueState.Dead],
-        Failed = queue.Value.Failed,
-        Evicted = queue.Value.Evicted,
-        Handled = queue.Value[QueueState.Handled],
-        Rejected = queue.Value[QueueState.Rejected],
-        Expired = queue.Value[QueueState.Expired],
-        Cancelled = queue.Value[QueueState.Cancelled],
-    });
+    public IEnumerable<QueueDepth> Depths() =>
+        _table.Addressees.Select(queue => queue.Value.Counts.Describe(NameOf(queue.Key), queue.Key.MemberId, AgeOf(queue.Value)));
+
+    /// <summary>Whether the selection of a query includes the work or the events of a consumer.</summary>
+    public static bool IsSelectedWork(To consumer, To selection) =>
+        !selection.IsSingle && (selection == To.Subscribers ? consumer.IsForSubscribers : consumer == selection.AsWorkQueue());
 
     /// <summary>The name of an addressee, also while it is absent, or else its id or tag.</summary>
     public string NameOf(To to)
@@ -139,13 +132,6 @@ internal sealed class OutboxReports
         if (to.MemberId is { } id && _context.Members.NameOf(id) is { } memberName)
             return memberName;
         return _table.Addressees.GetValueOrDefault(to)?.Name is { Length: > 0 } name ? name : to.Label;
-    }
-
-    public void End()
-    {
-        foreach (TaskCompletionSource watcher in _watched.Values)
-            watcher.SetResult();
-        _watched.Clear();
     }
 
     private static IEnumerable<OutgoingMessage> Merge(IEnumerable<OutgoingMessage>[] sorted)
@@ -170,9 +156,11 @@ internal sealed class OutboxReports
         { MemberName: { } name } => Labels.NameComparer.Equals(name, storedName)
             || (to.MemberId is not null && Labels.NameComparer.Equals(name, NameOf(to))),
         { MemberId: { } id } => to.MemberId?.SameBytes(id) == true,
-        { } work when work == To.Subscribers => to.IsForSubscribers,
-        { } work => to == work.AsWorkQueue(),
+        { } work => IsSelectedWork(to, work),
     };
+
+    private TimeSpan? AgeOf(AddresseeQueue queue) =>
+        queue.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(_context.Now - oldest.EnqueuedAt, 0)) : null;
 
     private OutgoingMessage[] PartsOf(string parentId) => FindFanOut(parentId) is { } fanOut ? _table.Reader.PartsOf(fanOut) : [];
 
@@ -203,10 +191,6 @@ internal sealed class OutboxReports
         Parts = Enum.GetValues<QueueState>().ToDictionary(state => state, fanOut.CountOf),
         Attempts = parts.Select(part => part.Outcome.Attempts).DefaultIfEmpty().Max(),
         Reason = parts.FirstOrDefault(part => part.State == fanOut.State && part.Outcome.Reason.Length > 0)?.Outcome.Reason,
-        HandledBy = fanOut is { IsEvent: true, Users.All: > 0 } ? fanOut.FindHandlers(parts) : [],
-        PartialFailure = fanOut.IsEvent && Array.Find(parts, part => part.IsFailed) is { } failed
-            ? $"it has failed for the subscriber '{failed.To.SubscriberName}': {failed.Outcome.Reason}"
-            : null,
         Bytes = fanOut.Size,
         HasContent = fanOut.Users.All > 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
@@ -215,27 +199,14 @@ internal sealed class OutboxReports
         FinishedAt = fanOut.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(fanOut.FinishedAt),
     };
 
-    private ReceiptState Watch(DurableId id)
-    {
-        _watched.TryAdd(id, new TaskCompletionSource());
-        return new(_watched[id].Task);
-    }
-
     private void OnFinished(OutgoingMessage message)
     {
         MeshException? error = message.State == QueueState.Handled ? null : Explain(message, message.Outcome);
         if (error is { Code: not MeshErrors.Cancelled })
             _context.Warn(message.MessageId, error.Message);
-        Notify(message.MessageId, error);
+        _watchers.Notify(message.MessageId, error);
         if (message.Parent is { State: not QueueState.Waiting } whole)
-            Notify(whole.Id, Explain(whole));
-    }
-
-    private void Notify(DurableId id, MeshException? error)
-    {
-        if (_watched.Remove(id, out TaskCompletionSource? watcher))
-            watcher.SetResult();
-        _context.Journal.AfterCommit(() => _context.Queue.OnFinished(id, error));
+            _watchers.Notify(whole.Id, Explain(whole));
     }
 
     private MeshException? Explain(FanOut finished)
@@ -251,43 +222,6 @@ internal sealed class OutboxReports
         return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {all} handled the message; {first.Message}");
     }
 
-    private string DescribeReceiver(OutgoingMessage? message) => message switch
-    {
-        null => "the addressee",
-        { To.SubscriberName: { } subscriber } => $"the subscriber '{subscriber}'",
-        _ => (message.To.MemberId ?? message.Worker) is { } id ? $"member {_context.View.LabelOf(id)}" : "a worker",
-    };
-
-    private MeshException Explain(OutgoingMessage? message, Outcome outcome)
-    {
-        string receiver = DescribeReceiver(message);
-        string reason = outcome.Reason.Length > 0 ? $": {outcome.Reason}" : "";
-        return outcome switch
-        {
-            { Reason: DurableOutbox.NoSubscriber } when message is { IsOpenPart: true } => new(
-                MeshErrors.NoHandler,
-                $"the event on '{message.Topic}' has no subscriber; check the topic, and then register a subscriber and retry the event, "
-                + "or purge it"),
-            { State: QueueState.Expired } when message is { IsOpenPart: true } => new(
-                MeshErrors.Expired,
-                "the event expired before this peer had learned the network's subscribers; check its connection, and then retry the event"),
-            { State: QueueState.Expired } => new(
-                MeshErrors.Expired,
-                $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.ExpiresAt:u}")}; "
-                + "check that it runs, handles the topic and has a correct clock, and then retry the message"),
-            { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
-            { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
-                MeshErrors.Dead,
-                $"{receiver} has been removed from the network; the dead letter follows its name if that is replaced, and can be purged"),
-            { State: QueueState.Dead, Reason: DurableOutbox.ClockAdvanced } => new(
-                MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
-            { State: QueueState.Dead } => new(
-                MeshErrors.Dead, $"the message reached an attempt or age limit at {receiver}{reason}; retry or purge the dead letter"),
-            { Reason: DurableOutbox.OwnCopyDamaged } => new(
-                MeshErrors.BadContent, $"{outcome.Reason}; it still arrives if another member has a copy, and otherwise must be enqueued again"),
-            { Cause: RejectionCause.NoState } => AddressBook.NoState(receiver),
-            { Cause: RejectionCause.Content } => new(MeshErrors.BadContent, $"{receiver} cannot read the message{reason}"),
-            _ => new(MeshErrors.Rejected, $"{receiver} rejected the message{reason}"),
-        };
-    }
+    private MeshException Explain(OutgoingMessage? message, Outcome outcome) => OutcomeErrors.Explain(
+        outcome, message is null ? "the addressee" : OutcomeErrors.ReceiverOf(_context, message.To, message.Worker), message?.ExpiresAt);
 }

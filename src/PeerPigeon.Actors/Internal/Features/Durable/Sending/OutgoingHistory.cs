@@ -14,7 +14,7 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
     {
         Queue<OutgoingMessage> history = message.State == QueueState.Handled ? _handled : _others;
         history.Enqueue(message);
-        SweepAt(context.HistoryEndOf(message));
+        SweepAt(context.HistoryEndOf(message.FinishedAt));
         if (history.Count <= Length)
             return;
         OutgoingMessage oldest = history.Dequeue();
@@ -33,7 +33,7 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
 
         if (!_retired.Contains(finished))
             _retired.Add(finished);
-        SweepAt(context.KeyEndOf(finished));
+        SweepAt(context.KeyEndOf(finished.FinishedAt));
         if (_retired.Count < KeyArchive.RowsPerBlock)
             return;
         table.Archive.Add(_retired);
@@ -68,9 +68,9 @@ internal sealed class OutgoingHistory(QueueContext context, OutgoingTable table)
         _sweep = null;
         long now = context.Confirmed.Now;
         foreach (IArchivable retired in _retired.ToArray())
-            DeleteAt(retired, context.KeyEndOf(retired));
+            DeleteAt(retired, context.KeyEndOf(retired.FinishedAt));
         foreach (OutgoingMessage message in _handled.Concat(_others).Where(IsCurrent))
-            DeleteAt(message, context.HistoryEndOf(message));
+            DeleteAt(message, context.HistoryEndOf(message.FinishedAt));
 
         void DeleteAt(IArchivable finished, long time)
         {

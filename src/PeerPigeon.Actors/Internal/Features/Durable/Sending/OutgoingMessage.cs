@@ -6,9 +6,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>A message that this peer has enqueued, from then until its history ends. Its content stays on the disk.</summary>
+/// <summary>A message that this peer has enqueued for one member, from then until its history ends. Its content stays on the disk.</summary>
+/// <remarks>It is also the record of finished work that has left the <see cref="WorkLog"/>, which only its deduplication key keeps.</remarks>
 /// <param name="messageId">The id that applications see.</param>
-/// <param name="to">The addressee's id in lower case, or the selection of a work queue.</param>
+/// <param name="to">The addressee's id in lower case, or the selection of such work.</param>
 internal sealed class OutgoingMessage(long row, DurableId messageId, To to, string topic) : IArchivable
 {
     private const int MaxTextBytes = 1024;
@@ -46,14 +47,11 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public bool IsWork => To.MemberId is null;
 
-    /// <summary>Whether it is the part of an event that stands for the subscribers that are not selected yet. No worker gets it.</summary>
-    public bool IsOpenPart => To == To.Subscribers;
-
     public string Topic => topic;
 
     public required PeerId From { get; init; }
 
-    /// <summary>Its body is sealed for this key: the addressee's, or for work this peer's own. Empty once the body is erased.</summary>
+    /// <summary>Its body is sealed for this key. Empty once the body is erased.</summary>
     public string PublicKey { get; set; } = "";
 
     /// <summary>The addressee's name when it was enqueued; otherwise empty.</summary>
@@ -75,7 +73,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     public int MaxAttempts { get; set; }
 
     /// <summary>For work: how long an attempt may run before the work is assigned again; null for no limit.</summary>
-    public TimeSpan? WorkTimeout { get; set; }
+    public TimeSpan? WorkTimeout { get; private init; }
 
     public DeliveryTerms Terms { get; set; }
 
@@ -85,18 +83,15 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     public bool IsScheduled => DueAt > 0 && State == QueueState.Waiting;
 
     /// <inheritdoc cref="Scheduling.HashOf" />
-    public long OrderingKey { get; set; }
-
-    /// <summary>Whether a later message waits for its outcome, so that it must not run at two workers at once.</summary>
-    public bool IsOrdered => Terms.HasFlag(DeliveryTerms.Strict) || OrderingKey != 0;
+    public long OrderingKey { get; private init; }
 
     /// <summary>For work: the delay before its next assignment. It is unset during one.</summary>
-    public RetryTime NotBefore { get; set; }
+    public RetryTime NotBefore { get; private init; }
 
-    public PeerId? Worker { get; set; }
+    public PeerId? Worker { get; init; }
 
     /// <summary>For work: whether its worker may still be running it, although the assignment has ended.</summary>
-    public bool IsSuspended { get; set; }
+    public bool IsSuspended { get; private init; }
 
     /// <summary>Its state. While it waits, this has the attempts so far, and the last failure.</summary>
     public Outcome Outcome { get; set; } = new(QueueState.Waiting);
@@ -109,15 +104,14 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>Whether it has failed, and is kept to be retried or purged.</summary>
     public bool IsFailed => HasBody && State != QueueState.Waiting;
 
-    /// <summary>Whether enqueueing with its deduplication key sends it again.</summary>
-    public bool CanBeRevived => State is QueueState.Rejected or QueueState.Expired;
+    /// <inheritdoc cref="Durable.Outcome.CanBeRevived" />
+    public bool CanBeRevived => Outcome.CanBeRevived;
 
-    /// <summary>Whether the quota may take its room. A rejection without a reason may not have been the application's decision.</summary>
-    public bool IsEvictable =>
-        HasBody && Outcome is { State: QueueState.Expired } or { State: QueueState.Rejected, Cause: RejectionCause.Application, Reason.Length: > 0 };
+    /// <summary>Whether the quota may take its room.</summary>
+    public bool IsEvictable => HasBody && Outcome.IsEvictable;
 
-    /// <summary>The milliseconds for which it was allowed to wait.</summary>
-    public long Lifetime => Id.Expires == DurableId.Never ? DurableId.Never : Math.Max(Id.Expires - EnqueuedAt, 1);
+    /// <inheritdoc cref="MessageTimes.LifetimeOf" />
+    public long Lifetime => MessageTimes.LifetimeOf(Id, EnqueuedAt);
 
     /// <summary>The milliseconds that were added to its expiry, because it was enqueued with a dead clock.</summary>
     public long Extension { get; set; }
@@ -125,13 +119,12 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>When it expires. See also <see cref="QueueContext.ExpiryOf"/>.</summary>
     public long Expires => Id.Expires + Extension;
 
-    /// <summary>For an expired message: when its lifetime has passed even if the clock was ahead.</summary>
-    /// <remarks>After a start, such a clock looks like downtime. A message whose expiry was skipped may have had all of its lifetime left.</remarks>
-    public long SurelyOverAt => FinishedAt > Expires + ClockSteps.Tolerance ? FinishedAt + Lifetime : Expires;
+    /// <inheritdoc cref="MessageTimes.SurelyOverAt" />
+    public long SurelyOverAt => MessageTimes.SurelyOverAt(Expires, FinishedAt, Lifetime);
 
     public DateTimeOffset ExpiresAt => Extension == 0 ? Id.ExpiresAt : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
 
-    /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
+    /// <summary>The forwarder's item for this message; null after the message has finished.</summary>
     public QueueItem? Item { get; set; }
 
     public RowPosition Position => new(Id.Sequence, row);

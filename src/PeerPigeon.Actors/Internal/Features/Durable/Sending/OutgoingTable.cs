@@ -4,7 +4,7 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Counts this peer's messages, and moves them between memory, the index of rows and the archive.</summary>
+/// <summary>Counts this peer's messages to members, and moves them between memory, the index of rows and the archive.</summary>
 /// <remarks>
 /// Only this class erases content: when a message is handled or cancelled, when the application purges it, and when the quota needs the room of
 /// an <see cref="OutgoingMessage.IsEvictable">evictable</see> one.
@@ -19,25 +19,19 @@ internal sealed class OutgoingTable
     private readonly Dictionary<UInt128, OutgoingMessage> _byKey = [];
     private readonly Dictionary<To, AddresseeQueue> _addressees = [];
     private readonly OutgoingIndex _index = new();
-    private readonly QueueQuota _pinned;      // what an eviction cannot free
 
-    public OutgoingTable(QueueContext context, Func<To, string> describe)
+    public OutgoingTable(QueueContext context, OutgoingQuota quota)
     {
         _context = context;
-        _pinned = new(context.Settings, describe);
-        Quota = new(context.Settings, describe);
-        Memory = new(context, MemoryUse.Outbox);
+        Quota = quota;
         FanOuts = new(context, _index);
         Reader = new(context.Journal, _index, FanOuts);
         History = new(context, this);
         Archive = new(context);
-        Keys = new(context);
+        quota.Sources.Add(FindEvictable);
     }
 
-    /// <summary>Counts all stored content, also that of failed messages.</summary>
-    public QueueQuota Quota { get; }
-
-    public BacklogMemory Memory { get; }
+    public OutgoingQuota Quota { get; }
 
     public FanOutTable FanOuts { get; }
 
@@ -47,13 +41,8 @@ internal sealed class OutgoingTable
 
     public KeyArchive Archive { get; }
 
-    public KeyOrder Keys { get; }
-
     /// <summary>The number of messages that are kept to be retried or purged.</summary>
-    public int Failed => _addressees.Values.Sum(queue => queue.Failed);
-
-    /// <summary>The number of events that wait for the selection of further subscribers.</summary>
-    public long OpenEvents => _addressees.GetValueOrDefault(To.Subscribers)?[QueueState.Waiting] ?? 0;
+    public int Failed => _addressees.Values.Sum(queue => queue.Counts.Failed);
 
     public IReadOnlyDictionary<To, AddresseeQueue> Addressees => _addressees;
 
@@ -69,7 +58,7 @@ internal sealed class OutgoingTable
             return inMemory;
         if (Reader.FindByKey(hash) is { } indexed)
             return indexed;
-        return inMemory is not null && _context.Now < _context.KeyEndOf(inMemory) ? inMemory : Archive.FindByKey(hash) as OutgoingMessage;
+        return inMemory is not null && _context.Now < _context.KeyEndOf(inMemory.FinishedAt) ? inMemory : Archive.FindByKey(hash) as OutgoingMessage;
     }
 
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
@@ -136,7 +125,7 @@ internal sealed class OutgoingTable
 
         // A late receipt corrects an outcome, whereas a retry adds another one. That of an archived message is kept already.
         if (before != QueueState.Waiting && message.State == QueueState.Waiting && !wasArchived)
-            QueueOf(message.To).KeepOutcome(before);
+            QueueOf(message.To).Counts.KeepOutcome(before);
         bool isErased = hadBody && !message.HasBody;
         if (isErased && message.Parent is null)
             _context.Journal.SaveWithoutBody(message);
@@ -154,44 +143,8 @@ internal sealed class OutgoingTable
     /// <summary>Counts the new body of a fan-out.</summary>
     public void Resize(FanOut fanOut, int size)
     {
-        Quota.Count(fanOut.From, fanOut.To, fanOut.Users.All > 0 ? size - fanOut.Size : 0);
-        _pinned.Count(fanOut.From, fanOut.To, fanOut.Users.Pinned > 0 ? size - fanOut.Size : 0);
+        Quota.Count(fanOut.To, fanOut.Users.All > 0 ? size - fanOut.Size : 0, fanOut.Users.Pinned > 0 ? size - fanOut.Size : 0);
         fanOut.Size = size;
-    }
-
-    /// <summary>Counts the bytes of a message that has not been added yet. Negative sizes release them.</summary>
-    public void Reserve(To to, long size, long pinnedSize)
-    {
-        Quota.Count(_context.Self, to, size);
-        _pinned.Count(_context.Self, to, pinnedSize);
-    }
-
-    /// <summary>Whether more bytes fit without an eviction.</summary>
-    /// <exception cref="MeshException">They would not fit after one either.</exception>
-    public bool HasFreeRoom(To to, long size) =>
-        _pinned.Allows(_context.Self, to, size) ? Quota.Allows(_context.Self, to, size) : throw NoRoom(_pinned, to, size);
-
-    /// <summary>Evicts what is necessary to store more. It evicts nothing if that would not be enough.</summary>
-    /// <param name="size">The additional bytes.</param>
-    /// <param name="revivedRows">The messages or the fan-out that the call revives. They are not evicted.</param>
-    /// <exception cref="MeshException">There is no room.</exception>
-    public void MakeRoom(To to, long size, HashSet<long> revivedRows)
-    {
-        while (!HasFreeRoom(to, size))
-        {
-            To? only = Quota.IsAtAddresseeLimit(_context.Self, to, size) ? to : (To?)null;
-            if (FindEvictable(only, revivedRows, out bool hasFresh) is not { } oldest)
-            {
-                if (hasFresh)
-                    throw NoRoom(Quota, to, size);
-                return;
-            }
-
-            _context.Warn(
-                oldest.MessageId, $"its content was evicted, because new messages need its room in the quota; its state was {oldest.State}");
-            Update(oldest, () => oldest.PublicKey = "");
-            QueueOf(oldest.To).Evicted++;
-        }
     }
 
     /// <summary>Frees the key of a message that was just cancelled. That of a fan-out is free once none of its parts is waiting.</summary>
@@ -224,12 +177,12 @@ internal sealed class OutgoingTable
         if (Find(message.MessageId) != message)
             return;
         Count(message, -1);
-        QueueOf(message.To).KeepOutcome(message.State);
+        QueueOf(message.To).Counts.KeepOutcome(message.State);
         RemoveIds(message);
         _context.Journal.Delete(message.Row, message is { HasBody: true, Parent: null });
         if (message.Parent is not { } parent)
             return;
-        parent.Forget(message);
+        parent.Forget(message.State);
         if (message.HasBody && parent.Users.All == 0)
             _context.Journal.SaveWithoutBody(parent);
         else
@@ -245,6 +198,22 @@ internal sealed class OutgoingTable
         _context.Journal.Delete(fanOut.Row, hasBody: true);
     }
 
+    /// <summary>Deletes the record of work that has been revived.</summary>
+    public void DeleteRecord(DurableId id)
+    {
+        try
+        {
+            if ((Find(id) ?? Archive.Find(id)) is not OutgoingMessage record)
+                return;
+            Reopen(record);
+            Delete(record);
+        }
+        catch (IOException)
+        {
+            // The log hides it until it ends.
+        }
+    }
+
     /// <summary>Deletes a new fan-out that the disk has refused, with its parts.</summary>
     public void Refuse(FanOut fanOut)
     {
@@ -253,11 +222,6 @@ internal sealed class OutgoingTable
         Array.ForEach(Reader.PartsOf(fanOut), Delete);
         Delete(fanOut);
     }
-
-    private MeshException NoRoom(QueueQuota quota, To to, long size) => new(
-        MeshErrors.StoreFull,
-        $"there is no room for a durable message of {size} bytes: {quota.Explain(_context.Self, to, size)}; "
-        + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
 
     // Brings a finished message back to memory, so that it can change.
     private void Reopen(OutgoingMessage message)
@@ -275,39 +239,27 @@ internal sealed class OutgoingTable
     }
 
     // The index excludes nearly all that may not be evicted, so that a full quota does not make each call read them.
-    private OutgoingMessage? FindEvictable(To? only, HashSet<long> revivedRows, out bool hasFresh)
+    private Eviction? FindEvictable(EvictionSearch search)
     {
-        long now = Math.Min(_context.Now, _context.Steady + ClockSteps.Tolerance);
-        long confirmed = _context.Confirmed.Now;
-        hasFresh = false;
         foreach (((_, long row), OutgoingIndex.Facts facts) in _index.FindEvictable())
         {
-            if (MayBeFresh(row, facts.Summary.State, facts.ExpirySeconds * 1000L, facts.SurelyOverSeconds * 1000L))
-            {
-                hasFresh = true;
+            if (search.MayBeFresh(row, facts.Summary.State, facts.ExpirySeconds * 1000L, facts.SurelyOverSeconds * 1000L))
                 continue;
-            }
-
-            bool isSelected = only is null || facts.Summary.To == only || facts.Summary.Selection == only;
-            if (!isSelected || !FreesRoom(row, facts.ParentRow))
+            if (!search.Selects(facts.Summary.To, facts.Summary.Selection) || (facts.ParentRow != 0 && FanOuts.IsPinned(facts.ParentRow)))
                 continue;
             OutgoingMessage message = Reader.Read(row);
-            if (!MayBeFresh(row, message.State, message.Expires, message.SurelyOverAt))
-                return message;
-            hasFresh = true;
+            bool isRevived = search.IsRevived(message.Parent?.Id ?? message.MessageId);
+            if (!isRevived && !search.MayBeFresh(row, message.State, message.Expires, message.SurelyOverAt))
+                return new(message.MessageId, message.State, () => Evict(message));
         }
 
         return null;
+    }
 
-        bool FreesRoom(long row, long parentRow) =>
-            parentRow == 0 ? !revivedRows.Contains(row) : !revivedRows.Contains(parentRow) && !FanOuts.IsPinned(parentRow);
-
-        // Whether a message may have expired only because the clock is, or was, ahead.
-        bool MayBeFresh(long row, QueueState state, long expires, long surelyOverAt)
-        {
-            bool isUnconfirmed = _context.Journal.IsOld(row) && expires > confirmed;
-            return state == QueueState.Expired && (surelyOverAt > now || isUnconfirmed);
-        }
+    private void Evict(OutgoingMessage message)
+    {
+        Update(message, () => message.PublicKey = "");
+        QueueOf(message.To).Counts.Evicted++;
     }
 
     // A key is indexed even if it has ended, because the clock may be ahead. Each lookup checks its age.
@@ -345,7 +297,7 @@ internal sealed class OutgoingTable
     {
         if (_addressees.TryGetValue(to, out AddresseeQueue? queue))
             return queue;
-        if (_addressees.Count >= MaxIdleAddressees && _addressees.FirstOrDefault(old => old.Value.IsIdle) is { Value: not null } idle)
+        if (_addressees.Count >= MaxIdleAddressees && _addressees.FirstOrDefault(old => old.Value.Counts.IsIdle) is { Value: not null } idle)
             _addressees.Remove(idle.Key);
         return _addressees[to] = new();
     }
@@ -361,21 +313,19 @@ internal sealed class OutgoingTable
         }
 
         QueueOf(message.To).Count(message, sign);
-        Keys.Count(message, sign);
         message.Parent?.Count(message.State, sign);
         if (!message.HasBody)
             return;
-        Quota.Count(message.From, message.To, sign * message.Size);
-        Memory.Count(sign);
-        if (!message.IsEvictable)
-            _pinned.Count(message.From, message.To, sign * message.Size);
+        Quota.Count(message.To, sign * message.Size, message.IsEvictable ? 0 : sign * message.Size);
+        Quota.Memory.Count(sign);
         if (message.Parent is not { } parent)
             return;
 
         // The shared body counts once, from its first user to its last.
         (int all, int pinned) = parent.Users;
         parent.CountUser(message.IsEvictable, sign);
-        Quota.Count(parent.From, parent.To, (Math.Sign(parent.Users.All) - Math.Sign(all)) * parent.Size);
-        _pinned.Count(parent.From, parent.To, (Math.Sign(parent.Users.Pinned) - Math.Sign(pinned)) * parent.Size);
+        Quota.Count(
+            parent.To, (Math.Sign(parent.Users.All) - Math.Sign(all)) * parent.Size,
+            (Math.Sign(parent.Users.Pinned) - Math.Sign(pinned)) * parent.Size);
     }
 }

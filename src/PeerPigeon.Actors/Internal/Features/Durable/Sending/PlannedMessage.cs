@@ -1,49 +1,33 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>What one element of a batch will be: a new message, a revival or a duplicate. <see cref="EnqueuePlanner"/> fills it in.</summary>
+/// <summary>What one element of a call will be: a new message, a revival or a duplicate.</summary>
 /// <param name="request">What the application has asked for.</param>
-/// <param name="to">The resolved addressee, or the selection of a work queue.</param>
-/// <param name="publicKey">The key for which it is sealed.</param>
-internal sealed class PlannedMessage(Enqueue request, To to, string publicKey)
+/// <param name="to">The resolved addressee, or the selection of work or of an event.</param>
+internal abstract class PlannedMessage(Enqueue request, To to)
 {
     public Enqueue Request => request;
 
     public To To => to;
 
-    public string PublicKey => publicKey;
+    /// <summary>The id that applications see.</summary>
+    public abstract DurableId Id { get; }
 
-    /// <inheritdoc cref="OutgoingMessage.DueAt" />
-    public long DueAt { get; set; }
+    /// <summary>Whether nothing is stored for it, because an earlier message has its key.</summary>
+    public bool IsDuplicate { get; init; }
 
-    /// <inheritdoc cref="OutgoingMessage.OrderingKey" />
-    public long OrderingKey => Scheduling.HashOf(to, request.Options.OrderingKey);
+    public bool IsRevival { get; init; }
 
-    /// <summary>The new message, or the earlier one with the same key. An event has none.</summary>
-    public OutgoingMessage Message { get; set; } = null!;
-
-    /// <summary>The new event, or the earlier one with the same key; null for any other message.</summary>
-    public FanOut? Event { get; set; }
-
-    /// <summary>The parts of a new event.</summary>
-    public OutgoingMessage[] Parts { get; set; } = [];
-
-    /// <summary>The number of messages that it adds to the table.</summary>
-    public int Count => IsDuplicate ? 0 : Math.Max(Parts.Length, 1);
-
-    /// <summary>Whether nothing is stored for it, so that it has no id, content or body of its own.</summary>
-    public bool IsDuplicate { get; set; }
-
-    public bool IsRevival { get; set; }
-
-    /// <summary>The id under which it will travel.</summary>
-    public DurableId Id { get; set; } = null!;
-
-    public MessageContent Content { get; set; } = null!;
-
-    public byte[] Body { get; set; } = [];
+    /// <summary>The number of messages or parts that it adds.</summary>
+    public int Count { get; set; }
 
     /// <summary>The bytes that it adds to the quota.</summary>
     public int Growth { get; set; }
@@ -53,7 +37,31 @@ internal sealed class PlannedMessage(Enqueue request, To to, string publicKey)
 
     public Action? UndoRevival { get; set; }
 
-    public EnqueuedMessage Describe() => Event is { } whole
-        ? new(whole.Id.ToString(), default, whole.Id.ExpiresAt) { IsDuplicate = IsDuplicate }
-        : new(Message.MessageId.ToString(), Message.To.MemberId ?? default, Message.ExpiresAt) { IsDuplicate = IsDuplicate };
+    public abstract EnqueuedMessage Describe();
+}
+
+/// <summary>A message to one member, as the <see cref="EnqueuePlanner"/> has planned it.</summary>
+/// <param name="request">What the application has asked for.</param>
+/// <param name="addressee">Its addressee, and the key for which it is sealed.</param>
+/// <param name="message">The new message, or the earlier one with the same key.</param>
+internal sealed class PlannedNamedMessage(Enqueue request, (PeerId Id, string Key) addressee, OutgoingMessage message)
+    : PlannedMessage(request, addressee.Id)
+{
+    public override DurableId Id => message.MessageId;
+
+    public string PublicKey => addressee.Key;
+
+    public OutgoingMessage Message => message;
+
+    /// <summary>It differs from the <see cref="Id"/> in a revival. A duplicate has none, and no content or body either.</summary>
+    public DurableId TravelId { get; init; } = null!;
+
+    public MessageContent Content { get; init; } = null!;
+
+    public byte[] Body { get; init; } = [];
+
+    /// <inheritdoc cref="OutgoingMessage.DueAt" />
+    public long DueAt { get; init; }
+
+    public override EnqueuedMessage Describe() => new(Id.ToString(), message.Key.To, message.ExpiresAt) { IsDuplicate = IsDuplicate };
 }

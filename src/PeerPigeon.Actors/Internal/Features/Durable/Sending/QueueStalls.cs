@@ -19,15 +19,15 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
     public TimeSpan? NextReview { get; private set; }
 
     /// <summary>Whether a change of the members can matter.</summary>
-    public bool HasWaiting => table.Addressees.Values.Any(queue => queue.Waiting.Count > 0);
+    public bool HasWaiting => table.Addressees.Values.Any(queue => queue.Waiting.Count > 0) || backlog.Queues.Any();
 
-    public void OnMatched(WorkQueue queue) => _matched.Set((queue.To, queue.Topic), true);
+    public void OnMatched(WorkQueue queue) => _matched.Set((queue.To, queue.SharedKey ?? queue.Topic), true);
 
     /// <summary>Describes the oldest stall; null if there is none.</summary>
     public string? Review()
     {
         TimeSpan limit = context.Settings.StallAfter;
-        Front[] fronts = limit == TimeSpan.Zero ? [] : [.. FindNamed(), .. FindWork()];
+        Front[] fronts = limit == TimeSpan.Zero ? [] : [.. FindNamed(), .. FindWork().DistinctBy(front => front.Key)];
         MonotonicTime now = context.Clock.Now;
         _watched = fronts.ToDictionary(front => front.Key, front => _watched.TryGetValue(front.Key, out MonotonicTime since) ? since : now);
 
@@ -63,7 +63,7 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
                 continue;
 
             // A subscriber has had a replica, or it would not be registered.
-            bool hasHadWorker = queue.To.IsForSubscribers || _matched.TryPromote((queue.To, queue.Topic), out _);
+            bool hasHadWorker = queue.To.IsForSubscribers || _matched.TryPromote((queue.To, queue.SharedKey ?? queue.Topic), out _);
             if (hasWorker || !hasHadWorker)
                 yield return new Front((queue.To, queue.Topic, hasWorker), queue.Topic, dueSince);
         }

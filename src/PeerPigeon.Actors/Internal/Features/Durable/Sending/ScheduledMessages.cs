@@ -91,8 +91,7 @@ internal sealed class ScheduledMessages(QueueContext context, DurableOutbox outb
     // It has missed the move of its addressee's backlog, if that machine has been replaced meanwhile.
     private (To To, string Key)? FindAddressee(OutgoingMessage message)
     {
-        if (message.To.MemberId is not { } member)
-            return (message.To, message.PublicKey);
+        PeerId member = message.Key.To;
         if (!context.IsRemoved(member))
             return outbox.Successions.FindAccepted(message) ?? (member, message.PublicKey);
         if (message.Name.Length == 0 || message.Terms.HasFlag(DeliveryTerms.ById))

@@ -49,7 +49,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             return;
         _roster = roster;
         _moves.Clear();
-        foreach (PeerId id in Table.Addressees.Where(queue => !queue.Value.IsIdle).Select(queue => queue.Key.MemberId).OfType<PeerId>()
+        foreach (PeerId id in Table.Addressees.Where(queue => !queue.Value.Counts.IsIdle).Select(queue => queue.Key.MemberId).OfType<PeerId>()
             .OrderBy(id => roster.RemovalOf(id)?.Rank).ToArray())
         {
             // A member whose removal has been voided is its own successor, and takes the name back from one whose admission is void.
@@ -73,7 +73,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             [.. FindStranded().Where(queue => Labels.NameComparer.Equals(queue.Name, name) && queue.Waiting.Min!.To != successor.Id)];
         foreach (OutgoingMessage first in queues.Select(queue => queue.Waiting.Min!))
             Add((first.Key.To, first.PublicKey), successor);
-        return (int)queues.Sum(queue => queue[QueueState.Waiting]);
+        return queues.Sum(queue => queue.Counts.Waiting);
     }
 
     /// <summary>In a network without a roster, the id that the application has accepted for the name of a message's addressee.</summary>
@@ -107,7 +107,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
 
     private void Add((PeerId Id, string Key) from, (PeerId Id, string Key) to)
     {
-        Queue<RowPosition> dead = new(Table.Addressees[from.Id].Failed == 0
+        Queue<RowPosition> dead = new(Table.Addressees[from.Id].Counts.Failed == 0
             ? []
             : Table.Reader.SelectFailed(failed => failed.HasLostAddressee && failed.To.MemberId == from.Id));
         if (dead.Count == 0 && from.Id == to.Id)

@@ -19,15 +19,15 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
     public static PeerId Own => default;
 
     /// <returns><see cref="QueueState.Waiting"/> if no outcome is known.</returns>
-    public QueueState Get(PeerId sender, DurableId id) => Find(sender, id)?.Runs[(int)(id.Origin.Number % PageSize)] ?? QueueState.Waiting;
+    public QueueState Get(PeerId sender, DurableId id) => Find(sender, id.Origin)?.Runs[(int)(id.Origin.Number % PageSize)] ?? QueueState.Waiting;
 
     /// <summary>Whether an own message is known to have been addressed to this member.</summary>
-    public bool WasSentTo(DurableId id, PeerId member) => Find(Own, id)?.Addressee == member;
+    public bool WasSentTo(DurableId id, PeerId member) => Find(Own, id.Origin)?.Addressee == member;
 
-    public void Set(PeerId sender, PeerId addressee, DurableId id, QueueState state, long keepUntil)
+    public void Set(PeerId sender, PeerId addressee, Dot id, QueueState state, long keepUntil)
     {
         Page page = Find(sender, id) ?? Add(new Page(journal.NewRow(), sender, KeyOf(id)) { Addressee = addressee, KeepUntil = keepUntil });
-        page.Runs[(int)(id.Origin.Number % PageSize)] = state;
+        page.Runs[(int)(id.Number % PageSize)] = state;
         page.Addressee = page.Addressee == addressee ? addressee : default;
         page.KeepUntil = Math.Max(page.KeepUntil, keepUntil);
         journal.Save(page);
@@ -44,9 +44,9 @@ internal sealed class OutcomeLedger(QueueJournal journal, Deadlines deadlines)
         return !fields.HasFailed;
     }
 
-    private static (ulong, long) KeyOf(DurableId id) => (id.Origin.Replica, id.Origin.Number / PageSize);
+    private static (ulong, long) KeyOf(Dot id) => (id.Replica, id.Number / PageSize);
 
-    private Page? Find(PeerId sender, DurableId id) => _senders.GetValueOrDefault(sender)?.GetValueOrDefault(KeyOf(id));
+    private Page? Find(PeerId sender, Dot id) => _senders.GetValueOrDefault(sender)?.GetValueOrDefault(KeyOf(id));
 
     private Page Add(Page page)
     {

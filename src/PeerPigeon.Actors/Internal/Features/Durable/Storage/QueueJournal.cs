@@ -15,14 +15,14 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
 {
     private const int BytesPerCommit = 4 << 20, CacheBytes = 4 << 20, CachedBodies = 4096;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10), MaxDeferral = TimeSpan.FromMilliseconds(10);
 
     private readonly List<Batch> _batches = [];
     private readonly Dictionary<long, byte[]> _bodies = [];      // those that are not on the disk yet, and the latest that are
     private readonly Queue<(long Row, int Bytes)> _cached = [];
     private readonly ArrayBufferWriter<byte> _head = new();
     private long _lastRow, _lastOldRow, _cachedBytes;
-    private bool _isBusy;
+    private bool _isBusy, _isDeferring, _hasDeferralTimer;
 
     /// <summary>Raised with the error of each failed commit.</summary>
     public event Action<string>? Failed;
@@ -45,7 +45,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     public bool IsFull { get; private set; }
 
     /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
-    public bool IsCommitting => _isBusy && Fault is null;
+    public bool IsCommitting => _batches.Count > 0 && Fault is null;
 
     /// <summary>Whether a message could still be refused.</summary>
     public bool HasNewMessages => _batches.Exists(batch => batch.HasNewMessages);
@@ -56,9 +56,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         {
             if (_batches is [] or [.., { IsStarted: true }])
                 _batches.Add(new Batch());
-            if (!_isBusy)
-                clock.Next(Commit);
-            _isBusy = true;
+            Schedule(_batches[^1]);
             return _batches[^1];
         }
     }
@@ -87,27 +85,47 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
 
     public long NewRow() => ++_lastRow;
 
+    /// <summary>Until the result is disposed, changes and callbacks wait up to 20 ms for the commit of others.</summary>
+    /// <param name="isWanted">False has no effect. A lone change has nothing to wait for.</param>
+    public Deferral Defer(bool isWanted = true)
+    {
+        Deferral deferral = new(this, _isDeferring);
+        _isDeferring |= isWanted;
+        return deferral;
+    }
+
+    /// <summary>Call it before the messages of a call, which then share a transaction however large that gets.</summary>
+    public void BeginMessages()
+    {
+        if (_batches is [.., { Bytes: >= BytesPerCommit }])
+            _batches.Add(new Batch());
+    }
+
     /// <summary>Adds a new message.</summary>
     /// <param name="body">Its content; null if the head has it.</param>
     /// <param name="onRefused">Gets the error if it cannot be stored, and must delete the row. Null: it is stored like a change.</param>
-    /// <param name="joinsPrevious">Whether it must share a transaction with the message that was just added, however large that gets.</param>
+    /// <param name="joinsPrevious">Whether it belongs to a call for which <see cref="BeginMessages"/> has been called.</param>
     public void Add(IJournaled row, byte[]? body, Action<string>? onRefused, bool joinsPrevious = false)
     {
-        if (!joinsPrevious && _batches is [.., { Bytes: >= BytesPerCommit }])
-            _batches.Add(new Batch());
-        Batch batch = Open;
-
-        // Heads are encoded when their commit starts, so an earlier batch would store the new head beside the old body.
-        foreach (Batch earlier in _batches)
-        {
-            if (!earlier.IsStarted && earlier.Changes.GetValueOrDefault(row.Row) is { Body: null })
-                earlier.Changes.Remove(row.Row);
-        }
-
-        batch.Changes[row.Row] = new(row, body, onRefused);
-        batch.Bytes += QueueQuota.Overhead + (body?.Length ?? 0);
+        if (!joinsPrevious)
+            BeginMessages();
+        Put(new Change(row, body, onRefused), QueueQuota.Overhead + (body?.Length ?? 0));
         if (body is not null)
             _bodies[row.Row] = body;
+    }
+
+    /// <summary>Saves a row whose body is encoded when its commit starts, as its head is.</summary>
+    /// <param name="row">The row.</param>
+    /// <param name="encodeBody">Returns its body, or an empty one to delete that.</param>
+    /// <param name="addedBytes">The size of the new message in it.</param>
+    /// <param name="onRefused">For a new message, as in <see cref="Add"/>. It replaces the row's earlier one.</param>
+    public void SaveWithBody(IJournaled row, Func<IJournaled, byte[]> encodeBody, int addedBytes, Action<string>? onRefused)
+    {
+        Change? earlier = Open.Changes.GetValueOrDefault(row.Row);
+        if (earlier?.EncodeBody is null || (onRefused is not null && onRefused != earlier.OnRefused))
+            Put(new Change(row, Body: null, onRefused) { EncodeBody = encodeBody }, addedBytes);
+        else
+            Open.Bytes += addedBytes;
     }
 
     public void Save(IJournaled row)
@@ -137,12 +155,18 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     /// <summary>Whether a row has a change that is not on the disk yet.</summary>
     public bool IsPending(long row) => _batches.Exists(batch => batch.Changes.ContainsKey(row));
 
+    /// <summary>Whether the next new message would share its transaction with the body of a row.</summary>
+    public bool HasOpenBody(long row) => _batches is [.., { IsStarted: false } open] && open.Changes.GetValueOrDefault(row)?.EncodeBody is not null;
+
+    /// <summary>Whether a row has a change that is encoded before the next new message would be.</summary>
+    public bool IsInEarlierCommit(long row) => _batches.SkipLast(1).Any(batch => !batch.IsStarted && batch.Changes.ContainsKey(row));
+
     public void SaveWithoutBody(IJournaled row) => Replace(row.Row, row, hasBody: true);
 
     public void Delete(long row, bool hasBody) => Replace(row, head: null, hasBody);
 
     /// <summary>Calls back when all earlier changes are on the disk or have been refused. Callbacks keep their order.</summary>
-    public void AfterCommit(Action then) => (_batches is [.., var last] ? last : Open).Callbacks.Add(then);
+    public void AfterCommit(Action then) => (_batches is [.., { IsStarted: true } running] ? running : Open).Callbacks.Add(then);
 
     /// <returns>Null if the body is damaged.</returns>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
@@ -174,6 +198,45 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         return fields;
     }
 
+    private void Put(Change change, int bytes)
+    {
+        Batch batch = Open;
+        long row = change.Head!.Row;
+
+        // Heads are encoded when their commit starts, so an earlier batch would store the new head beside the old body.
+        foreach (Batch earlier in _batches)
+        {
+            if (!earlier.IsStarted && earlier.Changes.GetValueOrDefault(row) is { Body: null, EncodeBody: null })
+                earlier.Changes.Remove(row);
+        }
+
+        batch.Changes[row] = change;
+        batch.Bytes += bytes;
+    }
+
+    private void Schedule(Batch batch)
+    {
+        if (!_isDeferring)
+        {
+            batch.IsDue = true;
+            if (!_isBusy)
+                clock.Next(Commit);
+            _isBusy = true;
+        }
+        else if (!batch.IsDue && !_hasDeferralTimer)
+        {
+            _hasDeferralTimer = true;
+            clock.Once(_batches, MaxDeferral, EndDeferral);
+        }
+    }
+
+    private void EndDeferral()
+    {
+        _hasDeferralTimer = false;
+        if (_batches is [.., { IsStarted: false } deferred])
+            Schedule(deferred);
+    }
+
     private void Replace(long row, IJournaled? head, bool hasBody)
     {
         _bodies.Remove(row);
@@ -186,7 +249,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         Committing?.Invoke();
         Batch batch = _batches[0];
         batch.IsStarted = true;
-        QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.Body))];
+        QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.BodyNow))];
         ArchiveBlock[]? blocks = batch.Blocks?.Values.ToArray();
         bool isEmpty = rows.Length == 0 && blocks is null;
         ValueTask<string?> write = isEmpty ? default : storage.WriteQueueAsync(network, rows, mayUseReserve: !batch.HasNewMessages, blocks);
@@ -231,7 +294,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         batch.Callbacks.ForEach(then => then());
         if (batch.Changes.Count > 0)
             Committed?.Invoke();
-        _isBusy = _batches.Count > 0;
+        _isBusy = _batches.Exists(later => later.IsDue);
         if (_isBusy)
             clock.Next(Commit);
     }
@@ -256,6 +319,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
             _batches[0].Append(later);
         _batches.RemoveRange(1, _batches.Count - 1);
         _batches[0].IsStarted = false;
+        _batches[0].IsDue = true;
         _batches[0].Bytes = 0;
         refusals.ForEach(refuse => refuse(error));
         Failed?.Invoke(error);
@@ -274,7 +338,18 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         }
     }
 
-    private sealed record Change(IJournaled? Head, byte[]? Body, Action<string>? OnRefused);
+    /// <summary>See <see cref="Defer"/>.</summary>
+    public readonly ref struct Deferral(QueueJournal journal, bool wasDeferring)
+    {
+        public void Dispose() => journal._isDeferring = wasDeferring;
+    }
+
+    private sealed record Change(IJournaled? Head, byte[]? Body, Action<string>? OnRefused)
+    {
+        public Func<IJournaled, byte[]>? EncodeBody { get; init; }
+
+        public byte[]? BodyNow => EncodeBody is null ? Body : EncodeBody(Head!);
+    }
 
     private sealed class Batch
     {
@@ -286,6 +361,9 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
 
         public long Bytes { get; set; }
 
+        /// <summary>False while it has only deferred changes.</summary>
+        public bool IsDue { get; set; }
+
         public bool IsStarted { get; set; }
 
         public bool HasNewMessages => Changes.Values.Any(change => change.OnRefused is not null);
@@ -293,7 +371,11 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
         public void Append(Batch later)
         {
             foreach ((long row, Change change) in later.Changes)
-                Changes[row] = change with { Body = change.Body ?? Changes.GetValueOrDefault(row)?.Body };
+            {
+                Change? earlier = change is { Body: null, EncodeBody: null } ? Changes.GetValueOrDefault(row) : null;
+                Changes[row] = earlier is null ? change : change with { Body = earlier.Body, EncodeBody = earlier.EncodeBody };
+            }
+
             foreach ((long number, ArchiveBlock block) in later.Blocks ?? [])
             {
                 Blocks ??= [];

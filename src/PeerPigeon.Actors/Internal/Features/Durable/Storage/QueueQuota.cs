@@ -22,6 +22,7 @@ internal sealed class QueueQuota(DurableSettings settings, Func<To, string> desc
 
     private readonly Dictionary<(To From, To To), long> _queues = [];
     private readonly Dictionary<To, long> _senders = [], _addressees = [];
+    private readonly List<Meter> _unsettled = [];
     private long _bytes;
 
     /// <summary>Whether it counts the messages of many senders to many addressees.</summary>
@@ -33,10 +34,10 @@ internal sealed class QueueQuota(DurableSettings settings, Func<To, string> desc
     public void Count(PeerId from, To to, long size)
     {
         _bytes += size;
-        Count(_queues, (from, to), size);
-        Count(_senders, from, size);
-        Count(_addressees, to, size);
+        CountShares(from, to, size);
     }
+
+    public Meter MeterOf(PeerId from, To to) => new(this, from, to);
 
     public bool Allows(PeerId from, To to, long size) => IsFarFromLimits(size) || FindLimit(from, to, size) == Limit.None;
 
@@ -68,6 +69,7 @@ internal sealed class QueueQuota(DurableSettings settings, Func<To, string> desc
     /// <summary>Describes a queue that has nearly reached one of its quotas; null if there is none.</summary>
     public string? FindShortage()
     {
+        Settle();
         foreach (((To from, To to), long bytes) in _queues)
         {
             long margin = (long)(bytes / NearlyFull) - bytes;
@@ -85,12 +87,26 @@ internal sealed class QueueQuota(DurableSettings settings, Func<To, string> desc
             counts.Remove(key);
     }
 
+    private void CountShares(PeerId from, To to, long size)
+    {
+        Count(_queues, (from, to), size);
+        Count(_senders, from, size);
+        Count(_addressees, to, size);
+    }
+
+    private void Settle()
+    {
+        _unsettled.ForEach(meter => meter.Settle());
+        _unsettled.Clear();
+    }
+
     // The usual case, which needs no lookup: below half of the quota, every queue is smaller than the free space.
     private bool IsFarFromLimits(long size) =>
         settings is { QueueAddresseeBytes: 0, QueueSenderBytes: 0 } && _bytes + Math.Max(size, 0) < settings.QueueBytes / 2;
 
     private Limit FindLimit(To from, To to, long size)
     {
+        Settle();
         Limit limit = FindFixedLimit(from, to, size);
         if (limit != Limit.None)
             return limit;
@@ -120,6 +136,26 @@ internal sealed class QueueQuota(DurableSettings settings, Func<To, string> desc
 
     private string Largest() => _addressees.Count == 0 ? "the message alone exceeds it" : "the most waits for " + string.Join(
         ", ", _addressees.OrderByDescending(queue => queue.Value).Take(3).Select(queue => $"{describe(queue.Key)} ({queue.Value} bytes)"));
+
+    /// <summary>Counts for one queue. Its share is updated only when a limit is near or a report is due.</summary>
+    public sealed class Meter(QueueQuota quota, PeerId from, To to)
+    {
+        private long? _change;
+
+        public void Count(long size)
+        {
+            quota._bytes += size;
+            if (_change is null)
+                quota._unsettled.Add(this);
+            _change = (_change ?? 0) + size;
+        }
+
+        internal void Settle()
+        {
+            quota.CountShares(from, to, _change!.Value);
+            _change = null;
+        }
+    }
 
     private enum Limit
     {

@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A sorted map from positions to small values, without an object for each entry.</summary>
@@ -12,6 +15,12 @@ internal sealed class RowIndex<T>
 
     /// <summary>The entries in order, for fast scans. No chunk is empty.</summary>
     public IReadOnlyList<List<Entry>> Chunks => _chunks;
+
+    /// <summary>The first entry of an index that is not empty.</summary>
+    public Entry First => _chunks[0][0];
+
+    /// <summary>The last entry of an index that is not empty.</summary>
+    public Entry Last => _chunks[^1][^1];
 
     public void Add(RowPosition position, T value = default!)
     {
@@ -45,6 +54,19 @@ internal sealed class RowIndex<T>
     }
 
     public Entry? Find(RowPosition position) => At(Locate(position)) is { } entry && entry.Position == position ? entry : null;
+
+    /// <summary>The value at a position, which is valid until the index changes; a null reference if there is none.</summary>
+    public ref T FindValue(RowPosition position)
+    {
+        (int chunk, int index) = Locate(position);
+        if (chunk == _chunks.Count)
+            return ref Unsafe.NullRef<T>();
+        ref Entry entry = ref CollectionsMarshal.AsSpan(_chunks[chunk])[index];
+        return ref entry.Position == position ? ref entry.Value : ref Unsafe.NullRef<T>();
+    }
+
+    /// <summary>The first entry that is not before a position.</summary>
+    public Entry? FirstFrom(RowPosition position) => At(Locate(position));
 
     /// <summary>The later entries in order. The index may change meanwhile.</summary>
     public IEnumerable<Entry> After(RowPosition position)
@@ -102,9 +124,18 @@ internal sealed class RowIndex<T>
     // Finds the first entry that is not before a position.
     private (int Chunk, int Index) Locate(RowPosition position)
     {
+        // Queues change at their ends.
+        if (_chunks.Count == 0 || Last.Position < position)
+            return (_chunks.Count, 0);
+        if (!(First.Position < position))
+            return (0, 0);
         int chunk = LowerBound(_chunks, position, static entries => entries[^1].Position);
-        return (chunk, chunk < _chunks.Count ? LowerBound(_chunks[chunk], position, static entry => entry.Position) : 0);
+        return (chunk, LowerBound(_chunks[chunk], position, static entry => entry.Position));
     }
 
-    public readonly record struct Entry(RowPosition Position, T Value);
+    public record struct Entry(RowPosition Position, T Value)
+    {
+        // A field, so that it can change in place.
+        public T Value = Value;
+    }
 }

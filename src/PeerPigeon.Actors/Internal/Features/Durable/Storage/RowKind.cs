@@ -26,6 +26,9 @@ internal enum RowKind
 
     /// <summary>One topic of a durable subscriber, or its deletion.</summary>
     Registration = 10,
+
+    /// <summary>Up to 64 pieces of work or events.</summary>
+    Segment = 11,
 }
 
 internal static class RowKinds

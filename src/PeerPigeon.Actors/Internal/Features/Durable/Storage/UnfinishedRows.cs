@@ -10,6 +10,8 @@ internal static class UnfinishedRows
     {
         var fields = new BinaryFieldReader(head);
         RowKind kind = RowKinds.Read(ref fields);
+        if (kind == RowKind.Segment)
+            return LogSegment.Read(row: 0, ref fields) is { Needed: not 0 and var needed } segment ? segment[Bits.First(needed)].Topic : null;
         if (kind == RowKind.FanOutPart)
             OutgoingMessage.ReadPart(ref fields);
 

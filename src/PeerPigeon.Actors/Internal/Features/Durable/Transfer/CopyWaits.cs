@@ -9,24 +9,32 @@ internal sealed class CopyWaits
 {
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
-    private readonly WorkDispatcher _dispatcher;
+    private readonly OutgoingTable _table;
+    private readonly WorkLog _log;
     private readonly List<Wait> _waits = [];
     private bool _isScheduled;
 
-    public CopyWaits(QueueContext context, Forwarder forwarder, WorkDispatcher dispatcher)
+    public CopyWaits(QueueContext context, Forwarder forwarder, OutgoingTable table, WorkLog log)
     {
         _context = context;
         _forwarder = forwarder;
-        _dispatcher = dispatcher;
+        _table = table;
+        _log = log;
         forwarder.Progressed += Review;
-        dispatcher.Progressed += Review;
+        log.Finished += _ => Review();
         context.Members.Changed += () => _waits.ForEach(Deposit);
     }
+
+    private int Scheduled => _table.Addressees.Values.Sum(queue => queue.Counts.Scheduled) + _log.Consumers.All.Sum(one => one.Counts.Scheduled);
+
+    /// <summary>The newest due job of each consumer, except the open parts of events.</summary>
+    private IEnumerable<(Consumer Consumer, JobPosition Last)> NewestJobs =>
+        _log.Consumers.All.Where(one => one.Unfinished.Count > 0 && one.To != To.Subscribers).Select(one => (one, one.Unfinished.Last!.Value));
 
     /// <summary>Calls back with null when the copies exist, or with the error.</summary>
     public void Begin(int members, TimeSpan within, Action<MeshProtocol.Refused?> then)
     {
-        if (_dispatcher.Backlog.Scheduled is > 0 and var scheduled)
+        if (Scheduled is > 0 and var scheduled)
         {
             then(new MeshProtocol.Refused(
                 MeshErrors.NotAcknowledged,
@@ -35,9 +43,9 @@ internal sealed class CopyWaits
             return;
         }
 
-        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Backlog.Newest], then)
+        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. NewestJobs], then)
         {
-            AwaitsSelection = _dispatcher.Backlog.OpenEvents > 0,
+            AwaitsSelection = _log.OpenEvents > 0,
         };
         if (wait.Flows.Count == 0 && wait.Work.Count == 0 && !wait.AwaitsSelection)
         {
@@ -60,7 +68,7 @@ internal sealed class CopyWaits
         _context.Clock.Next(() =>
         {
             _isScheduled = false;
-            if (_dispatcher.Backlog.OpenEvents == 0 && _waits.Exists(wait => wait.AwaitsSelection))
+            if (_log.OpenEvents == 0 && _waits.Exists(wait => wait.AwaitsSelection))
                 _context.Journal.AfterCommit(IncludeSelected);
             foreach (Wait wait in _waits.ToArray().Where(IsComplete))
                 End(wait, refused: null);
@@ -74,7 +82,7 @@ internal sealed class CopyWaits
     {
         foreach (Wait wait in _waits.Where(wait => wait.AwaitsSelection))
         {
-            wait.Work.AddRange(_dispatcher.Backlog.Newest.Where(work => work.Queue.IsForSubscribers));
+            wait.Work.AddRange(NewestJobs.Where(work => work.Consumer.To.IsForSubscribers));
             wait.AwaitsSelection = false;
         }
 
@@ -86,7 +94,8 @@ internal sealed class CopyWaits
 
     private To? WaitingWork(Wait wait) => wait.AwaitsSelection
         ? To.Subscribers
-        : wait.Work.Where(work => _dispatcher.Backlog.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
+        : wait.Work.Where(work => work.Consumer.Unfinished.First is { } first && !(work.Last < first))
+            .Select(work => (To?)work.Consumer.To).FirstOrDefault();
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
@@ -126,13 +135,14 @@ internal sealed class CopyWaits
     }
 
     private sealed class Wait(
-        int members, List<(FlowKey Key, QueueItem Last)> flows, List<(To Queue, DurableId Last)> work, Action<MeshProtocol.Refused?> then)
+        int members, List<(FlowKey Key, QueueItem Last)> flows, List<(Consumer Consumer, JobPosition Last)> work,
+        Action<MeshProtocol.Refused?> then)
     {
         public int Members => members;
 
         public List<(FlowKey Key, QueueItem Last)> Flows => flows;
 
-        public List<(To Queue, DurableId Last)> Work => work;
+        public List<(Consumer Consumer, JobPosition Last)> Work => work;
 
         /// <summary>Whether some events were open when it began, so that their parts are not among its work yet.</summary>
         public bool AwaitsSelection { get; set; }

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <param name="inbox">Takes messages and cancellations for this peer.</param>
 /// <param name="predecessor">Takes messages for a machine that this one has replaced.</param>
 /// <param name="outbox">Takes receipts for this peer.</param>
-/// <param name="dispatcher">Takes the receipts of work that another worker may be able to read.</param>
+/// <param name="dispatcher">Takes the receipts of work and events.</param>
 /// <param name="isBlocked">Whether the operator has blocked a member.</param>
 internal sealed class OfferIntake(
     QueueContext context, HeldItems held, DurableInbox inbox, PredecessorMessages predecessor, DurableOutbox outbox, WorkDispatcher dispatcher,
@@ -78,7 +78,7 @@ internal sealed class OfferIntake(
         if (context.Journal.Fault is not null || isBlocked(member) || !context.MayCarry(key))
             return;
 
-        outbox.OnReceipt(key, report.MessageId, new Outcome(QueueState.Handled, report.Attempts));
+        OnReceipt(key, report.MessageId, new Outcome(QueueState.Handled, report.Attempts));
         context.Journal.AfterCommit(() => context.Send(member, new QueuePacket.Confirmed(report.Id), channel));
     }
 
@@ -112,7 +112,12 @@ internal sealed class OfferIntake(
         if (fields.HasFailed || outcome.State is not (QueueState.Handled or QueueState.Rejected or QueueState.Dead))
             return;
 
-        if (!dispatcher.TryPassOn(key, outcome))
+        OnReceipt(key, messageId, outcome);
+    }
+
+    private void OnReceipt(ItemKey key, DurableId messageId, Outcome outcome)
+    {
+        if (!dispatcher.TryTakeReceipt(key, messageId, outcome))
             outbox.OnReceipt(key, messageId, outcome);
     }
 

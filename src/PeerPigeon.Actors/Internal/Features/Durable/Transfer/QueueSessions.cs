@@ -207,7 +207,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             if (!queue.TryDequeue(out (ReadOnlyMemory<byte> Packet, MonotonicTime At) next))
                 return null;
             QueuedBytes -= next.Packet.Length + PacketOverhead;
-            return new(Session.Now - next.At, next.Packet) { IsCiphertext = PacketSegment.IsSegment(next.Packet.Span) };
+            return new(Session.Now - next.At, next.Packet) { IsCiphertext = !QueuePacket.MayCompress(next.Packet.Span) };
         }
     }
 }

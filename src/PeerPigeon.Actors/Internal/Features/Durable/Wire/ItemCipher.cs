@@ -12,7 +12,9 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// </remarks>
 internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey? ownKey = null)
 {
-    private const int SaltBytes = ItemKeys.SaltBytes, TagBytes = ItemKeys.TagBytes, MaxPublicKeyBytes = 512;
+    public const int MaxPublicKeyBytes = 512;
+
+    private const int SaltBytes = ItemKeys.SaltBytes, TagBytes = ItemKeys.TagBytes;
 
     private readonly TwoGenerationDictionary<string, (PeerId Id, byte[] Secret)> _agreed = new(1024);
     private readonly ItemKeys _keys = new(network, () => mesh.Ports.NewRandom());

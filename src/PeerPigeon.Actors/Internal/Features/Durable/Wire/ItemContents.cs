@@ -29,28 +29,42 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
     public DeliveryTerms Terms =>
         (IsStrict ? DeliveryTerms.Strict : DeliveryTerms.None) | (TimeLimit is null ? DeliveryTerms.None : DeliveryTerms.TimeLimit);
 
+    /// <param name="bytes">Its payload stays in them.</param>
+    /// <param name="previous">A message whose topic and name it probably has, which need no second check.</param>
     /// <returns>Null if it is absent or malformed.</returns>
-    public static MessageContent? Read(ReadOnlyMemory<byte> bytes)
+    public static MessageContent? Read(ReadOnlyMemory<byte> bytes, MessageContent? previous = null)
     {
         var fields = new BinaryFieldReader(bytes);
         DurableId id = DurableId.Read(ref fields);
         DurableId? after = fields.ReadFlag() ? DurableId.Read(ref fields) : null;
         int maxAttempts = fields.ReadCount();
         bool isStrict = fields.ReadFlag();
-        string name = fields.ReadText(MaxNameBytes);
+        string name = fields.ReadText(MaxNameBytes, previous?.FromName ?? "");
         ImmutableSortedDictionary<string, string>? headers = fields.ReadFlag() ? MessageHeaders.Read(ref fields) : MessageHeaders.None;
-        TopicPayload payload = TopicPayload.Read(ref fields);
-        return fields.HasFailed || headers is null || Topics.Validate(payload.Topic, allowsWildcards: false) is not null
-            ? null
-            : new(id, Labels.ValidateName(name) is null ? name : null, payload.With(headers))
-            {
-                After = after, MaxAttempts = maxAttempts, IsStrict = isStrict,
-            };
+        TopicPayload payload = TopicPayload.ReadShared(ref fields, previous?.Payload.Topic ?? "");
+        bool hasValidTopic = payload.Topic == previous?.Payload.Topic || Topics.Validate(payload.Topic, allowsWildcards: false) is null;
+        if (fields.HasFailed || headers is null || !hasValidTopic)
+            return null;
+        bool hasValidName = name.Length > 0 && (name == previous?.FromName || Labels.ValidateName(name) is null);
+        return new(id, hasValidName ? name : null, payload.With(headers)) { After = after, MaxAttempts = maxAttempts, IsStrict = isStrict };
     }
 
     public ReadOnlyMemory<byte> Encode()
     {
         var output = new ArrayBufferWriter<byte>(Payload.Cost + 128);
+        Write(output);
+        return output.WrittenMemory;
+    }
+
+    /// <summary>Encodes it into an array of exactly its size.</summary>
+    public byte[] ToArray(ArrayBufferWriter<byte> scratch)
+    {
+        Write(scratch);
+        return scratch.WrittenSpan.ToArray();
+    }
+
+    private void Write(ArrayBufferWriter<byte> output)
+    {
         MessageId.Write(output);
         output.WriteFlag(After is not null);
         After?.Write(output);
@@ -61,7 +75,6 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         if (!Payload.Headers.IsEmpty)
             MessageHeaders.Write(output, Payload.Headers);
         Payload.Write(output);
-        return output.WrittenMemory;
     }
 }
 
@@ -96,6 +109,12 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
 
     public static Outcome Unreadable { get; } =
         new(QueueState.Rejected, Reason: "it is damaged, or cannot be decrypted", Cause: RejectionCause.Content);
+
+    /// <summary>Whether enqueueing with the deduplication key of its message sends that again.</summary>
+    public bool CanBeRevived => State is QueueState.Rejected or QueueState.Expired;
+
+    /// <summary>Whether the quota may take the room of its message. A rejection without a reason may not have been the application's.</summary>
+    public bool IsEvictable => State == QueueState.Expired || this is { State: QueueState.Rejected, Cause: RejectionCause.Application, Reason.Length: > 0 };
 
     /// <summary>The outcome of a delivery; null if the message should be delivered again.</summary>
     public static Outcome? Of(Delivery delivery, SessionMessage.Reply reply) => reply.Status switch

@@ -31,28 +31,8 @@ internal enum OfferAnswer
     Deferred,
 }
 
-/// <summary>The status that a worker reports for an assignment. The values are on the wire.</summary>
-internal enum WorkStatus
-{
-    /// <summary>The work has started.</summary>
-    Accepted,
-
-    /// <summary>The work has not run, because the worker has no receiver or no room for it.</summary>
-    Declined,
-    Failed,
-
-    /// <summary>The worker has finished it earlier.</summary>
-    Done,
-
-    /// <summary>The work waits for a receiver that is busy with other work.</summary>
-    Queued,
-
-    /// <summary>The work has waited too long, and is handed back.</summary>
-    Busy,
-}
-
 /// <summary>A packet of durable messaging (docs/internals/protocol.md, "Durable messages").</summary>
-internal abstract record QueuePacket
+internal abstract partial record QueuePacket
 {
     public const int MaxIds = 256;
 
@@ -63,16 +43,20 @@ internal abstract record QueuePacket
     }
 
     /// <summary>Whether the member's own packets pace it, and the member waits for it. It must not queue behind a backlog.</summary>
-    public bool IsAnswer => this is Answer or WorkReport or Handled or Confirmed;
+    public bool IsAnswer => this is Answer or WorkReport or WorkConfirmed or Handled or Confirmed or OutdatedWorkDeclined;
 
     /// <summary>False if it is large, or has an application's text in clear: a segment's length would show how similar two texts are.</summary>
     public bool MayShareSegment => this switch
     {
         Offer offer => !offer.IsUnsealed && offer.Body.Length <= MaxSharedBodyBytes,
-        Assign assign => assign.Body.Length <= MaxSharedBodyBytes,
-        WorkReport report => report.Reason.Length == 0,
-        _ => this is Answer or Release or Handled or Confirmed,
+        WorkReport report => report.Outcome.Reason.Length == 0 && report.Ids.Count <= DeltaEncoding.MaxEntries,
+        _ => this is Answer or Release or Handled or Confirmed or WorkConfirmed,
     };
+
+    protected virtual int SizeHint => 128;
+
+    /// <summary>Whether encoded packets may be compressed. The length of several texts together would show how similar they are.</summary>
+    public static bool MayCompress(ReadOnlySpan<byte> bytes) => !PacketSegment.IsSegment(bytes) && bytes is not [Run.Type, ..];
 
     /// <returns>Null if it is malformed or of an unknown type. Fields after the known ones are ignored.</returns>
     public static QueuePacket? Read(ReadOnlyMemory<byte> bytes)
@@ -92,20 +76,15 @@ internal abstract record QueuePacket
             4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
             5 => new Query(ReadIds(ref fields)) { Addressee = ReadAddressee(ref fields) },
             6 => new Finished(ReadIds(ref fields)) { Addressee = ReadAddressee(ref fields) },
-            7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock())
-            {
-                Subscriber = fields.Remaining.IsEmpty ? null : fields.ReadText(Registration.MaxNameBytes),
-            },
-            8 => new WorkReport(DurableId.Read(ref fields), fields.ReadCount(), (WorkStatus)fields.ReadNumber((long)WorkStatus.Busy))
-            {
-                Concurrency = fields.ReadCount(), MaxAttempts = fields.ReadCount(), RetryAfter = fields.ReadTime(), State = ReadState(ref fields),
-                Reason = Outcome.ReadReason(ref fields),
-            },
+            7 => new OutdatedWork(DurableId.Read(ref fields), fields.ReadCount()),
             9 => new Resend(),
             11 => ReadHandled(ref fields),
             12 => new Confirmed(DurableId.Read(ref fields)),
             14 => new RegistryQuery(fields.ReadNumber(), fields.ReadCount()),
             15 => new RegistryPage(fields.ReadNumber(), fields.ReadCount(), fields.ReadFlag(), ReadRegistrations(ref fields)),
+            Run.Type or Run.LoneType => ReadRun(ref fields),
+            18 => ReadWorkReport(ref fields) is { Ids.Count: > 0 } report ? report : null,
+            19 => new WorkConfirmed(fields.ReadNumber()),
             _ => null,
         };
         return fields.HasFailed ? null : packet;
@@ -113,7 +92,7 @@ internal abstract record QueuePacket
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var output = new ArrayBufferWriter<byte>(128);
+        var output = new ArrayBufferWriter<byte>(SizeHint);
         Write(output);
         return output.WrittenMemory;
     }
@@ -269,24 +248,6 @@ internal abstract record QueuePacket
         public override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(9);
     }
 
-    /// <summary>Gives a message of a work queue to a worker. The body is sealed for that worker.</summary>
-    public sealed record Assign(DurableId Id, int Attempt, TimeSpan TimeLeft, ReadOnlyMemory<byte> Body) : QueuePacket
-    {
-        /// <summary>For the part of an event, its subscriber. Only a member that announces that subscriber gets one.</summary>
-        public string? Subscriber { get; init; }
-
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            output.WriteNumber(7);
-            Id.Write(output);
-            output.WriteNumber(Attempt);
-            output.WriteTime(TimeLeft);
-            output.WriteBlock(Body.Span);
-            if (Subscriber is not null)
-                output.WriteText(Subscriber);
-        }
-    }
-
     /// <summary>Asks for a member's registry of subscribers, from an offset on. The digest is that of the asking peer's own.</summary>
     public sealed record RegistryQuery(long Digest, int Offset) : QueuePacket
     {
@@ -312,35 +273,6 @@ internal abstract record QueuePacket
             output.WriteNumber(Entries.Length);
             foreach (Registration entry in Entries)
                 entry.Write(output);
-        }
-    }
-
-    /// <summary>From a worker. A message that it has handled or rejected gets a receipt instead.</summary>
-    public sealed record WorkReport(DurableId Id, int Attempt, WorkStatus Status) : QueuePacket
-    {
-        /// <summary>How many messages the receiver runs at once.</summary>
-        public int Concurrency { get; init; }
-
-        /// <summary>The receiver's attempt limit, or 0.</summary>
-        public int MaxAttempts { get; init; }
-
-        public TimeSpan RetryAfter { get; init; }
-
-        public QueueState State { get; init; }
-
-        public string Reason { get; init; } = "";
-
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            output.WriteNumber(8);
-            Id.Write(output);
-            output.WriteNumber(Attempt);
-            output.WriteNumber((long)Status);
-            output.WriteNumber(Concurrency);
-            output.WriteNumber(MaxAttempts);
-            output.WriteTime(RetryAfter);
-            output.WriteNumber((long)State);
-            output.WriteText(Reason);
         }
     }
 }

@@ -58,6 +58,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     /// <inheritdoc cref="TopicMessage{T}.Subscriber" />
     public string? Subscriber { get; init; }
 
+    /// <summary>For work and events, the time of the call that enqueued it.</summary>
+    public DateTimeOffset? CreatedAt { get; init; }
+
     /// <inheritdoc cref="TopicMessage{T}.Attempt" />
     public int Attempt { get; init; }
 
@@ -108,7 +111,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             Attempt = Attempt,
             Handle = isPublication ? new() { ReachesEveryReplica = receiver.Options.Group is null } : new(this),
             DeduplicationKey = MessageMetadata.KeyOf(this),
-            CreatedAt = MessageId is null ? null : MessageMetadata.CreationOf(Payload),
+            CreatedAt = MessageId is null ? null : MessageMetadata.CreationOf(Payload) ?? CreatedAt,
             Headers = MessageMetadata.Strip(Payload.Headers),
             Missed = Missed,
             TimeLeft = timeLeft,

@@ -19,15 +19,46 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
 
     public List<WorkerSlots> CandidatesOf(WorkQueue queue) => queue.Candidates ??= FindCandidates(queue);
 
+    /// <summary>Makes a leaf follow the members that may take some work.</summary>
+    public void Follow(To selection, string topic)
+    {
+        if (!context.Members.IsLeaf)
+            return;
+        context.Members.Follow(selection.ToSelector(topic));
+        if (!selection.IsForSubscribers)
+            context.Members.Follow(selection.ToSelector() with { Subscribes = topic });
+    }
+
+    /// <summary>The patterns of all receivers and rights. Topics that match the same ones have the same candidates.</summary>
+    public IEnumerable<string> FindPatterns()
+    {
+        IEnumerable<TopicInterest> announced = context.Members.All.Select(member => member.Profile).OfType<MemberProfile>()
+            .SelectMany(profile => profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null)));
+        IEnumerable<AccessRule> rules = context.Managed?.Roster.Members.SelectMany(member => member.Rules) ?? [];
+        return announced.Select(interest => interest.Pattern).Concat(receivers.WorkPatterns)
+            .Concat(rules.Where(rule => rule.Permission is Permission.Publish or Permission.Subscribe).Select(rule => rule.Pattern));
+    }
+
+    private static bool IsOutdated(QueueMembers.Member member) => !PeerFeatures.Of(member.Fact!.Capabilities).TakesRuns;
+
     private List<WorkerSlots> FindCandidates(WorkQueue queue)
     {
-        context.Members.Follow(queue.To.ToSelector(queue.Topic));
-        if (!queue.To.IsForSubscribers)
-            context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
-        List<WorkerSlots> found = [.. context.Members.All.Select(member => SlotsOf(member, queue)).OfType<WorkerSlots>()];
+        Follow(queue.To, queue.Topic);
+        List<WorkerSlots> found = [];
+        PeerId? outdated = null;
+        foreach (QueueMembers.Member member in context.Members.All)
+        {
+            if (SlotsOf(member, queue) is not { } slots)
+                continue;
+            if (IsOutdated(member))
+                outdated ??= member.Id;
+            else
+                found.Add(slots);
+        }
 
         if (FindOwnSlots(queue) is { } own)
             found.Add(own);
+        TrackOutdated(queue, found.Count == 0 ? outdated : null);
         TrackUnhandled(queue, found);
         TrackWorkers(queue, hasWorker: found.Count > 0);
         WarnOfSplit(queue, found);
@@ -60,6 +91,14 @@ internal sealed class WorkerDirectory(QueueContext context, Receivers receivers)
 
         IEnumerable<string> groups = candidates.Select(slots => slots.Group).OfType<string>().Distinct().Order(StringComparer.Ordinal);
         MeshLog.WorkSplitBetweenGroups.To(context.Log, queue.Topic, string.Join(", ", groups.Select(group => $"'{group}'")));
+    }
+
+    private void TrackOutdated(WorkQueue queue, PeerId? member)
+    {
+        if (member == queue.OutdatedWorker)
+            return;
+        queue.OutdatedWorker = member;
+        receivers.OnBlocksChanged();
     }
 
     private void TrackWorkers(WorkQueue queue, bool hasWorker)

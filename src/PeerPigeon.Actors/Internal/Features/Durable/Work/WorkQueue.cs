@@ -3,18 +3,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>The work with one selection and topic. It chooses the next message for a worker.</summary>
-/// <param name="order">The waiting work of the selection, on all topics.</param>
-internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessage> order)
+/// <summary>The jobs of one consumer on one topic, or on several that have the same workers. It chooses the next job for a worker.</summary>
+/// <param name="consumer">Has the order of the jobs on all topics.</param>
+/// <param name="topic">The topic of its first job.</param>
+/// <param name="consumers">Reads the jobs.</param>
+internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable consumers)
 {
     // How many messages a worker that has failed them may pass. A broken worker spoils an attempt of no more than these.
     private const int Lookahead = 16;
 
     private const int ProbeLookahead = 1024;
-
-    // In the order of their ids, old jobs that keep failing would take every turn from later retries.
-    private static readonly Comparer<OutgoingMessage> ByDueTime = Comparer<OutgoingMessage>.Create((left, right) =>
-        left.NotBefore.At == right.NotBefore.At ? OutgoingMessage.InOrder.Compare(left, right) : left.NotBefore.At.CompareTo(right.NotBefore.At));
 
     // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
     private readonly Dictionary<PeerIdentity, (long Version, int Count, MonotonicTime Until)> _declined = [];
@@ -22,26 +20,43 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     // First attempts back off separately, so a few messages that always fail do not delay new ones.
     private readonly Dictionary<PeerIdentity, (Worker Worker, long Version, FailureStreak Fresh, FailureStreak All)> _streaks = [];
 
-    // The messages that are ready to be assigned.
-    private readonly SortedSet<OutgoingMessage> _fresh = new(OutgoingMessage.InOrder), _failed = new(ByDueTime);
-    private readonly SortedSet<OutgoingMessage> _suspects = new(OutgoingMessage.InOrder);
+    // The jobs that are ready. Retries are ordered by the end of their delay, or old jobs that keep failing would take every turn.
+    private readonly JobSet _fresh = new(), _failed = new(), _suspects = new();
 
-    public To To => to;
+    public Consumer Consumer => consumer;
+
+    public To To => consumer.To;
 
     public string Topic => topic;
 
-    public MessageOrder<OutgoingMessage> Order => order;
+    /// <summary>The patterns that its topics match, if it is shared by several; otherwise null.</summary>
+    public string? SharedKey { get; init; }
+
+    /// <summary>Whether its topics may no longer have the same workers, so that its jobs have to be placed again.</summary>
+    public bool IsOutdated { get; set; }
 
     public bool HasReady => _fresh.Count + _failed.Count + _suspects.Count > 0;
 
     public bool HasFirstAttempts => _fresh.Count > 0;
 
-    /// <summary>Since when the front of the queue has been due, on the wall clock; null if nothing is ready.</summary>
-    public long? DueSince => ((OutgoingMessage?[])[_fresh.Min, _failed.Min, _suspects.Min])
-        .Min(front => front is null ? (long?)null : Math.Max(front.EnqueuedAt, front.NotBefore.At));
+    public Job? FirstReady => (_fresh.First ?? _failed.First ?? _suspects.First) is { } first ? JobAt(first) : null;
 
-    /// <summary>The messages that some workers could not deserialize. A worker that has restarted or changed its receivers tries again.</summary>
-    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<(Worker, long Version)> Workers)> Unreadable { get; } = [];
+    /// <summary>Since when the front of the queue has been due, on the wall clock; null if nothing is ready.</summary>
+    public long? DueSince => ((JobPosition?[])[_fresh.First, _failed.First, _suspects.First]).OfType<JobPosition>().Select(JobAt)
+        .Min(front => (long?)Math.Max(front.EnqueuedAt, front.NotBefore.At));
+
+    /// <summary>The jobs that some workers could not deserialize. A worker that has restarted or changed its receivers tries again.</summary>
+    public Dictionary<JobPosition, (Outcome Outcome, HashSet<(Worker, long Version)> Workers)> Unreadable { get; } = [];
+
+    public IEnumerable<(Job Job, Outcome Outcome)> UnreadableJobs => Unreadable.Select(one => (JobAt(one.Key), one.Value.Outcome));
+
+    /// <summary>The jobs that wait for the end of a short delay.</summary>
+    public JobSet Resting { get; } = new();
+
+    public int Assigned { get; set; }
+
+    /// <summary>A member that would be a candidate if it were upgraded, while there is no other.</summary>
+    public PeerId? OutdatedWorker { get; set; }
 
     /// <summary>Null until they have been looked up again.</summary>
     public List<WorkerSlots>? Candidates { get; set; }
@@ -58,36 +73,44 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>The last worker that has given a reason for declining this work.</summary>
     public (Worker Worker, string Reason)? Refusal { get; set; }
 
-    /// <summary>The number of its messages that are ready, assigned or delayed.</summary>
-    public int Waiting { get; set; }
+    /// <summary>The number of its jobs that are ready, assigned or resting.</summary>
+    public int Waiting => _fresh.Count + _failed.Count + _suspects.Count + Assigned + Resting.Count;
 
     public bool IsDue { get; set; }
 
-    public void AddReady(OutgoingMessage message)
+    public void AddReady(Job job)
     {
-        RemoveReady(message);
-        if (WorkerLosses.IsSuspect(message))
-            _suspects.Add(message);
+        if (WorkerLosses.IsSuspect(job))
+            _suspects.Add(job.Position);
+        else if (WorkerLosses.IsRetry(job))
+            _failed.Add(RetryPositionOf(job));
         else
-            (WorkerLosses.IsRetry(message) ? _failed : _fresh).Add(message);
+            _fresh.Add(job.Position);
     }
 
-    public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message) || _suspects.Remove(message);
+    public bool RemoveReady(Job job) => _fresh.Remove(job.Position) || _failed.Remove(RetryPositionOf(job)) || _suspects.Remove(job.Position);
 
-    /// <summary>The next message for a worker. One that keeps failing gets a single message after each backoff.</summary>
-    public OutgoingMessage? NextFor(WorkerSlots slots, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
+    public bool IsReady(Job job) => _fresh.Contains(job.Position) || _failed.Contains(RetryPositionOf(job)) || _suspects.Contains(job.Position);
+
+    /// <summary>Forgets a job that is not assigned.</summary>
+    /// <returns>False if it was neither ready nor resting here.</returns>
+    public bool Remove(Job job)
     {
-        bool hasFailures = _failed.Count + _suspects.Count + _streaks.Count + Unreadable.Count > 0;
-        OutgoingMessage? first = hasFailures ? null : _fresh.Min;
-        return first is not null && order.Allows(first) && suits(first, slots.Worker) ? first : Search(slots, now, suits);
+        Unreadable.Remove(job.Position);
+        return RemoveReady(job) || Resting.Remove(job.Position);
     }
 
-    /// <summary>Whether a message that has failed elsewhere has a better chance at this worker.</summary>
-    public bool IsAlternative(Worker worker, OutgoingMessage message) =>
-        StreaksOf(worker).All is not { IsBackingOff: true } && !IsUnreadable(message, worker);
+    /// <summary>The next job for a worker. One that keeps failing gets a single job after each backoff.</summary>
+    public Job? NextFor(WorkerSlots slots, MonotonicTime now, Func<Job, Worker, bool> suits)
+    {
+        bool isUntroubled = _suspects.Count + _streaks.Count + Unreadable.Count == 0 && (_failed.Count == 0 || !slots.OwesRetries(now));
+        if (isUntroubled && _fresh.First is { } first && consumer.Allows(first) && JobAt(first) is var job && suits(job, slots.Worker))
+            return job;
+        return Search(slots, now, suits);
+    }
 
-    /// <summary>Whether first attempts keep failing at a worker.</summary>
-    public bool IsBackingOff(Worker worker) => StreaksOf(worker).Fresh is { IsBackingOff: true };
+    /// <summary>Whether a job that has failed elsewhere has a better chance at this worker.</summary>
+    public bool IsAlternative(Worker worker, Job job) => StreaksOf(worker).All is not { IsBackingOff: true } && !IsUnreadable(job.Position, worker);
 
     public MonotonicTime AvailableAt(Worker worker) => MonotonicTime.Later(DeclinesOf(worker).Until, worker.AvoidedUntil);
 
@@ -98,8 +121,12 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     /// <summary>Whether a worker has repeatedly had no receiver for this work.</summary>
     public bool IsRefusedBy(Worker worker) => DeclinesOf(worker).Count > RetryPolicy.PersistentFailures;
 
-    public void OnAssigned(Worker worker, bool isFirstAttempt, MonotonicTime now) =>
-        (isFirstAttempt ? StreaksOf(worker).Fresh : StreaksOf(worker).All)?.OnAssigned(now);
+    public void OnAssigned(Assignment assignment)
+    {
+        Assigned++;
+        if (_streaks.Count > 0)
+            (assignment.IsRetry ? StreaksOf(assignment.Worker).All : StreaksOf(assignment.Worker).Fresh)?.OnAssigned(assignment.SentAt);
+    }
 
     public void OnAccepted(PeerId worker) => _declined.Remove(worker);
 
@@ -129,33 +156,39 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
         _declined.Remove(worker.Id);
     }
 
-    public bool IsUnreadable(OutgoingMessage message, Worker worker) =>
-        Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains((worker, worker.Version));
+    public bool IsUnreadable(JobPosition position, Worker worker) =>
+        Unreadable.TryGetValue(position, out var tried) && tried.Workers.Contains((worker, worker.Version));
 
-    private OutgoingMessage? Search(WorkerSlots slots, MonotonicTime now, Func<OutgoingMessage, Worker, bool> suits)
+    private static JobPosition RetryPositionOf(Job job) => job.At(job.NotBefore.At);
+
+    private Job JobAt(JobPosition position) => consumers.JobAt(consumer, position);
+
+    private Job? Search(WorkerSlots slots, MonotonicTime now, Func<Job, Worker, bool> suits)
     {
         Worker worker = slots.Worker;
         (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
-        IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
-            messages.Where(message => !IsUnreadable(message, worker)).Take(count);
 
-        // Probes vary, because the messages at the front may be the reason for the failures.
-        IEnumerable<OutgoingMessage> failed = all switch
+        IEnumerable<Job> First(IEnumerable<JobPosition> positions, int count = Lookahead) =>
+            positions.Select(JobAt).Where(job => !IsUnreadable(job.Position, worker)).Take(count);
+
+        // Probes vary, because the jobs at the front may be the reason for the failures.
+        IEnumerable<Job> failed = all switch
         {
-            not { IsBackingOff: true } => First(_failed),
+            not { IsBackingOff: true } => First(_failed.OldestFirst()),
             _ when all.Until > now => [],
-            _ when all.Probes % 2 == 0 => First(_failed),
-            _ => First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed)),
+            _ when all.Probes % 2 == 0 => First(_failed.OldestFirst()),
+            _ => First(_failed.NewestFirst(), ProbeLookahead).OrderBy(job => job.Attempts).Concat(First(_failed.OldestFirst())),
         };
-        IEnumerable<OutgoingMessage> untried = fresh switch
+        IEnumerable<Job> untried = fresh switch
         {
-            not { IsBackingOff: true } => First(_fresh),
+            not { IsBackingOff: true } => First(_fresh.OldestFirst()),
             _ when fresh.Until > now => [],
-            _ => First(_fresh.Reverse()).Concat(First(_fresh)),
+            _ => First(_fresh.NewestFirst()).Concat(First(_fresh.OldestFirst())),
         };
-        IEnumerable<OutgoingMessage> retries = worker.RunsSuspect ? failed : First(_suspects).Concat(failed);
-        OutgoingMessage? FirstAllowed(IEnumerable<OutgoingMessage> messages) =>
-            messages.FirstOrDefault(message => order.Allows(message) && suits(message, worker));
+        IEnumerable<Job> retries = worker.RunsSuspect ? failed : First(_suspects.OldestFirst()).Concat(failed);
+
+        Job? FirstAllowed(IEnumerable<Job> jobs) =>
+            jobs.Where(job => consumer.Allows(job.Position) && suits(job, worker)).Select(job => (Job?)job).FirstOrDefault();
 
         if (slots.OwesRetries(now))
             return FirstAllowed(retries.Concat(untried));

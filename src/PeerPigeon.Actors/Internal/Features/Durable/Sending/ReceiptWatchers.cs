@@ -1,0 +1,42 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
+
+/// <summary>Tells those who wait for the outcomes of this peer's messages.</summary>
+internal sealed class ReceiptWatchers(QueueContext context)
+{
+    private readonly Dictionary<DurableId, TaskCompletionSource> _watched = [];
+
+    /// <summary>Whether <see cref="Notify"/> can have an effect.</summary>
+    public bool IsWatched => _watched.Count > 0 || context.Queue.IsFinishObserved;
+
+    public ReceiptState Watch(DurableId id)
+    {
+        _watched.TryAdd(id, new TaskCompletionSource());
+        return new(_watched[id].Task);
+    }
+
+    /// <param name="id">A message that has a new outcome.</param>
+    /// <param name="error">What waiting for its receipt gives; null for a success.</param>
+    public void Notify(DurableId id, MeshException? error)
+    {
+        if (_watched.Remove(id, out TaskCompletionSource? watcher))
+            watcher.SetResult();
+        if (context.Queue.IsFinishObserved)
+            context.Journal.AfterCommit(() => context.Queue.OnFinished(id, error));
+    }
+
+    public void End()
+    {
+        foreach (TaskCompletionSource watcher in _watched.Values)
+            watcher.SetResult();
+        _watched.Clear();
+    }
+}
