@@ -47,4 +47,17 @@ internal static class MessageHeaders
             headers = headers.SetItem(fields.ReadText(MaxBytes), fields.ReadText(MaxBytes));
         return fields.HasFailed || Validate(headers) is not null ? null : headers;
     }
+
+    /// <summary>The same, but it returns the headers of an earlier message if they are equal.</summary>
+    public static ImmutableSortedDictionary<string, string>? Read(ref BinaryFieldReader fields, ImmutableSortedDictionary<string, string> earlier)
+    {
+        BinaryFieldReader ahead = fields;
+        bool isSame = ahead.ReadNumber(MaxCount) == earlier.Count;
+        foreach ((string name, string value) in earlier)
+            isSame = isSame && Ascii.Equals(ahead.ReadBlock().Span, name) && Ascii.Equals(ahead.ReadBlock().Span, value);
+        if (!isSame || ahead.HasFailed)
+            return Read(ref fields);
+        fields = ahead;
+        return earlier;
+    }
 }

@@ -41,7 +41,7 @@ public sealed class EventDeliveryTests() : EventSpec("peerpigeon.storage.queue-w
         EnqueuedMessage[] sent = RaiseMany(10);
         Pass(2);
         AssertEachOnce("billing", Ten);
-        Assert.Equal(10, Bodies(Office));
+        Assert.Equal(1, Bodies(Office));
         Restart(Office);
         Pass(3600);
         Assert.Equal((10, 0), (StatusOf("shipping").Waiting, StatusOf("shipping").Replicas.Count));

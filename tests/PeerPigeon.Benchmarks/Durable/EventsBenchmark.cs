@@ -3,11 +3,21 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>The cost of an event with three subscribers, relative to a job for one worker, beside JetStream with three durable consumers.</summary>
 internal static class EventsBenchmark
 {
-    private const string Job = "Job, one worker", Event = "Event, three subscribers";
+    private const string Job = "Job, one worker", Event = "Event, three subscribers", WideEvent = "Event, ten subscribers";
+
+    // The ten subscribers share the three processes.
+    private static readonly int[] WideSubscribers = [4, 3, 3];
+
+    private static readonly (string Column, QueueLoad Load)[] OtherJobs =
+    [
+        ("Job", QueueLoad.Work), ("1 % fail once", QueueLoad.FailingWork), ("Deduplication keys", QueueLoad.KeyedWork),
+        ("10 kB", QueueLoad.LargeWork), ("A topic each", QueueLoad.WorkWithOwnTopics),
+    ];
 
     private static readonly Row[] Rows =
     [
         new("events-mesh", "PeerPigeon", QueueProduct.Unflushed),
+        new("events-flushed", "PeerPigeon, flushed", QueueProduct.Flushed),
         new("events-nats", "NATS, default", QueueProduct.JetStream),
         new("events-nats-matched", "NATS, matched", QueueProduct.JetStreamMatched),
     ];
@@ -19,6 +29,8 @@ internal static class EventsBenchmark
         The callers, messages and settings are those of the durable messages above, with batch handlers. A job goes to `To.Any`, and has one worker.
         An event goes to `To.Subscribers`, and has three subscribers, each in its own process. JetStream has one durable consumer for jobs, and three
         on a stream with interest retention for events. An event counts once, when all three have handled it.
+
+        In the last table, jobs have an ordinary handler, and a failed one is repeated at once. The ten subscribers share three processes.
         """,
         RunAsync)
     {
@@ -29,6 +41,7 @@ internal static class EventsBenchmark
     {
         await using QueueLab lab = new(run);
         List<Cell> cells = [];
+        List<Cell> otherCells = [];
         foreach (Row row in Rows.Where(row => run.Includes(row.Name)))
         {
             QueueLab.Pair pair = await lab.GetPairAsync(row.Product);
@@ -38,10 +51,12 @@ internal static class EventsBenchmark
                 await lab.StartClientAsync(row.Product, pair.Url, "third"),
             ];
             ClientProcess[] subscribers = [pair.Receiver, .. others];
-            foreach (ClientProcess subscriber in subscribers)
-                await subscriber.CallAsync(QueueClient.Subscribe);
+            foreach ((ClientProcess subscriber, int wide) in subscribers.Zip(WideSubscribers))
+                await subscriber.CallAsync(QueueClient.Subscribe, wide);
+            SizedRounds EventsOf(QueueLoad load) =>
+                new(run, count => PublishAsync(load, pair.Sender, subscribers, count), () => pair.CpuTime + CpuTimeOf(others));
 
-            SizedRounds events = new(run, count => PublishAsync(pair.Sender, subscribers, count), () => pair.CpuTime + CpuTimeOf(others));
+            SizedRounds events = EventsOf(QueueLoad.Event);
             SizedRounds jobs = new(run, count => pair.DeliverAsync(QueueLoad.BatchedWork, count), () => pair.CpuTime);
 
             // Four new processes share the cores, so .NET needs longer to optimize their code. That work would count against the events.
@@ -49,10 +64,20 @@ internal static class EventsBenchmark
             await jobs.WarmUpAsync(isFirstLoad: true);
             await events.WarmUpAsync(isFirstLoad: true);
             cells.AddRange(new Cell(row.Title, Job, jobs), new Cell(row.Title, Event, events));
+
+            // Cumulative acknowledgements cannot leave out a failed message.
+            if (row.Product == QueueProduct.JetStreamMatched)
+                continue;
+            foreach ((string column, QueueLoad load) in OtherJobs)
+                otherCells.Add(new Cell(row.Title, column, new(run, count => pair.DeliverAsync(load, count), () => pair.CpuTime)));
+            otherCells.Add(new Cell(row.Title, WideEvent, EventsOf(QueueLoad.WideEvent)));
         }
 
         ResultTable rates = run.AddTable("Handled messages/s");
         ResultTable costs = run.AddTable("CPU of all processes, µs per message", (Event, Job));
+        ResultTable otherRates = run.AddTable("Other loads, handled messages/s");
+        foreach (Cell cell in otherCells)
+            await cell.Rounds.WarmUpAsync(isFirstLoad: cell.Column == OtherJobs[0].Column);
         for (var round = 0; round < run.Rounds; round++)
         {
             foreach (Cell cell in cells)
@@ -61,14 +86,17 @@ internal static class EventsBenchmark
                 rates.Add(cell.Row, cell.Column, result.PerSecond);
                 costs.Add(cell.Row, cell.Column, result.CpuMicroseconds);
             }
+
+            foreach (Cell cell in otherCells)
+                otherRates.Add(cell.Row, cell.Column, (await cell.Rounds.MeasureAsync()).PerSecond);
         }
     }
 
-    private static async Task PublishAsync(ClientProcess sender, ClientProcess[] subscribers, int count)
+    private static async Task PublishAsync(QueueLoad load, ClientProcess sender, ClientProcess[] subscribers, int count)
     {
-        await sender.CallAsync($"{QueueLoad.Event}", count);
-        foreach (ClientProcess subscriber in subscribers)
-            await subscriber.CallAsync(QueueClient.Expect, count);
+        await sender.CallAsync($"{load}", count);
+        foreach ((ClientProcess subscriber, int wide) in subscribers.Zip(WideSubscribers))
+            await subscriber.CallAsync(QueueClient.Expect, load == QueueLoad.WideEvent ? wide * count : count);
         await sender.CallAsync(QueueClient.Receipts);
     }
 

@@ -8,11 +8,11 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>A JetStream stream in files that deletes acknowledged messages, with a durable pull consumer.</summary>
 internal sealed class JetStreamClient(string url, QueueProduct product) : QueueClient
 {
-    private const string Subject = "orders", EventSubject = "events";
+    private const string Subject = "orders", EventSubject = "events", WideSubject = "wide", FailingSubject = "orders.failing";
 
     private readonly NatsClient _nats = NatsClients.Create(url, usesNewtonsoft: product == QueueProduct.JetStreamMatched);
     private INatsJSContext _streams = null!;
-    private bool _hasPublishedEvents;
+    private string _lastStream = Subject;
 
     private bool AcknowledgesBatches => product == QueueProduct.JetStreamMatched;
 
@@ -32,27 +32,41 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
 
         // A work-queue stream requires an acknowledgement for each message.
         StreamConfigRetention retention = AcknowledgesBatches ? StreamConfigRetention.Interest : StreamConfigRetention.Workqueue;
-        await _streams.CreateStreamAsync(new StreamConfig(Subject, [Subject]) { Storage = StreamConfigStorage.File, Retention = retention });
+        StreamConfig config = new(Subject, [Subject, $"{Subject}.*"]) { Storage = StreamConfigStorage.File, Retention = retention };
+        await _streams.CreateStreamAsync(config);
         await StartConsumerAsync(Subject, Receiver);
     }
 
-    protected override async Task SubscribeAsync(string subscriber)
+    protected override async Task SubscribeAsync(string subscriber, QueueLoad load)
     {
-        StreamConfig config = new(EventSubject, [EventSubject]) { Storage = StreamConfigStorage.File, Retention = StreamConfigRetention.Interest };
+        string stream = StreamOf(load);
+        StreamConfig config = new(stream, [stream]) { Storage = StreamConfigStorage.File, Retention = StreamConfigRetention.Interest };
         await _streams.CreateStreamAsync(config);
-        await StartConsumerAsync(EventSubject, subscriber);
+        await StartConsumerAsync(stream, subscriber);
     }
 
     protected override async ValueTask EnqueueAsync(QueueLoad load)
     {
-        NatsJSPubOpts? options = load == QueueLoad.Keyed ? new() { MsgId = NextKey() } : null;
-        _hasPublishedEvents = load == QueueLoad.Event;
-        (await _streams.PublishAsync(load == QueueLoad.Event ? EventSubject : Subject, Message, opts: options)).EnsureSuccess();
+        NatsJSPubOpts? options = load is QueueLoad.Keyed or QueueLoad.KeyedWork ? new() { MsgId = NextKey() } : null;
+        _lastStream = StreamOf(load);
+        string subject = load switch
+        {
+            QueueLoad.FailingWork => FailingSubject,
+            QueueLoad.WorkWithOwnTopics => $"{Subject}.{NextKey()}",
+            _ => _lastStream,
+        };
+        (await _streams.PublishAsync(subject, load == QueueLoad.LargeWork ? LargeMessage : Message, opts: options)).EnsureSuccess();
     }
 
-    protected override async Task<bool> AwaitsReceiptsAsync() => _hasPublishedEvents
-        ? await _streams.ListConsumersAsync(EventSubject).AnyAsync(consumer => consumer.Info.NumAckPending > 0)
-        : (await _streams.GetConsumerAsync(Subject, Receiver)).Info.NumAckPending > 0;
+    protected override async Task<bool> AwaitsReceiptsAsync() =>
+        await _streams.ListConsumersAsync(_lastStream).AnyAsync(consumer => consumer.Info.NumAckPending > 0);
+
+    private static string StreamOf(QueueLoad load) => load switch
+    {
+        QueueLoad.Event => EventSubject,
+        QueueLoad.WideEvent => WideSubject,
+        _ => Subject,
+    };
 
     private async Task StartConsumerAsync(string stream, string name)
     {
@@ -68,6 +82,12 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
         var unacknowledged = 0;
         await foreach (INatsJSMsg<Sample> message in consumer.ConsumeAsync<Sample>())
         {
+            if (message.Subject == FailingSubject && IsFailing((long)message.Metadata!.Value.NumDelivered))
+            {
+                await message.NakAsync();
+                continue;
+            }
+
             OnHandled();
             unacknowledged++;
             if (unacknowledged < batchSize && message.Metadata?.NumPending > 0)

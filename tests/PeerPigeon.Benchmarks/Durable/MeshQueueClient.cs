@@ -11,7 +11,7 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
 
     protected static readonly To Addressee = To.Name(Receiver);
 
-    private const string EventTopic = "events";
+    private const string EventTopic = "events", WideTopic = "wide", FailingTopic = "failing", OwnTopics = "own";
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
@@ -27,7 +27,9 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
 
     protected static string TopicOf(QueueLoad load) => load switch
     {
-        QueueLoad.Ordered or QueueLoad.Work => Topic,
+        QueueLoad.Ordered or QueueLoad.Work or QueueLoad.KeyedWork or QueueLoad.LargeWork => Topic,
+        QueueLoad.FailingWork => FailingTopic,
+        QueueLoad.WideEvent => WideTopic,
         QueueLoad.Event => EventTopic,
         _ => BatchedTopic,
     };
@@ -49,17 +51,17 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
         }
 
         Mesh.Handle<bool, bool>("ping", (_, _) => Task.FromResult(true));
-        Mesh.Handle<Sample, bool>(Topic, (_, _) =>
-        {
-            OnHandled();
-            return Task.FromResult(true);
-        });
+        Mesh.Handle<Sample, bool>(Topic, (_, _) => OnMessage());
+        Mesh.Handle<Sample, bool>($"{OwnTopics}.*", (_, _) => OnMessage());
+        Mesh.Handle<Sample, bool>(
+            FailingTopic, (_, message, _) => IsFailing(message.Attempt) ? throw new IOException("the benchmark fails this attempt") : OnMessage(),
+            new ReceiveOptions { MaxRetryDelay = TimeSpan.FromMilliseconds(10) });
         Mesh.HandleBatch<Sample>(BatchedTopic, OnBatch);
     }
 
-    protected override Task SubscribeAsync(string subscriber)
+    protected override Task SubscribeAsync(string subscriber, QueueLoad load)
     {
-        Mesh.HandleBatch<Sample>(EventTopic, OnBatch, new ReceiveOptions { Subscriber = subscriber });
+        Mesh.HandleBatch<Sample>(TopicOf(load), OnBatch, new ReceiveOptions { Subscriber = subscriber });
         return Mesh.Queue.WaitUntilSubscribedAsync();
     }
 
@@ -67,8 +69,9 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
 
     protected override ValueTask EnqueueAsync(QueueLoad load)
     {
-        CallOptions? options = load == QueueLoad.Keyed ? new() { DeduplicationKey = NextKey() } : null;
-        return new(Mesh.EnqueueAsync(AddresseeOf(load), TopicOf(load), Message, Lifetime, options));
+        CallOptions? options = load is QueueLoad.Keyed or QueueLoad.KeyedWork ? new() { DeduplicationKey = NextKey() } : null;
+        string topic = load == QueueLoad.WorkWithOwnTopics ? $"{OwnTopics}.{NextKey()}" : TopicOf(load);
+        return new(Mesh.EnqueueAsync(AddresseeOf(load), topic, load == QueueLoad.LargeWork ? LargeMessage : Message, Lifetime, options));
     }
 
     protected override Task SetConnectedAsync(bool isConnected) => isConnected ? Mesh.ConnectAsync() : Mesh.DisconnectAsync();
@@ -77,10 +80,17 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
 
     private static To AddresseeOf(QueueLoad load) => load switch
     {
-        QueueLoad.Work or QueueLoad.BatchedWork => To.Any,
-        QueueLoad.Event => To.Subscribers,
+        QueueLoad.Work or QueueLoad.FailingWork or QueueLoad.KeyedWork or QueueLoad.LargeWork or QueueLoad.WorkWithOwnTopics => To.Any,
+        QueueLoad.BatchedWork => To.Any,
+        QueueLoad.Event or QueueLoad.WideEvent => To.Subscribers,
         _ => Addressee,
     };
+
+    private Task<bool> OnMessage()
+    {
+        OnHandled();
+        return Task.FromResult(true);
+    }
 
     private Task OnBatch(IReadOnlyList<TopicMessage<Sample>> batch, CancellationToken cancellationToken)
     {

@@ -10,16 +10,17 @@ internal abstract class QueueClient : IAsyncDisposable
     /// <summary>The commands, beside each <see cref="QueueLoad"/>. Each has a number as its argument, and is answered with a number.</summary>
     public const string Expect = "expect", Receipts = "receipts", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
 
-    /// <summary>The command that makes a client a durable subscriber of the events, under its own name.</summary>
+    /// <summary>The command that makes a client a durable subscriber of the events, and so many subscribers of the wide events.</summary>
     public const string Subscribe = "subscribe";
 
-    private const int Callers = 64, ListLength = 100;
+    private const int Callers = 64, ListLength = 100, FailureInterval = 100;
 
-    protected static readonly Sample Message = new(0, new('x', 80));
+    protected static readonly Sample Message = new(0, new('x', 80)), LargeMessage = new(0, new('x', 10_000));
 
     private long _handled;
     private long _expected;
     private long _lastKey;
+    private long _firstAttempts;
 
     public static async Task RunAsync(QueueProduct product, string url, string name, string directory)
     {
@@ -40,7 +41,7 @@ internal abstract class QueueClient : IAsyncDisposable
                 Expect => client.ExpectAsync(count),
                 Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
-                Subscribe => client.SubscribeAsync(name),
+                Subscribe => client.SubscribeAllAsync(name, count),
                 Heap => Task.CompletedTask,
                 _ => client.SendAsync(Enum.Parse<QueueLoad>(words[0]), count),
             });
@@ -63,7 +64,7 @@ internal abstract class QueueClient : IAsyncDisposable
     /// <summary>Completes when the product has confirmed that the message is stored.</summary>
     protected abstract ValueTask EnqueueAsync(QueueLoad load);
 
-    protected abstract Task SubscribeAsync(string subscriber);
+    protected abstract Task SubscribeAsync(string subscriber, QueueLoad load);
 
     protected virtual Task SetConnectedAsync(bool isConnected) => throw new NotSupportedException();
 
@@ -73,6 +74,16 @@ internal abstract class QueueClient : IAsyncDisposable
     protected string NextKey() => $"order-{Interlocked.Increment(ref _lastKey)}";
 
     protected void OnHandled(int count = 1) => Interlocked.Add(ref _handled, count);
+
+    /// <summary>Whether a delivery of <see cref="QueueLoad.FailingWork"/> has to fail.</summary>
+    protected bool IsFailing(long attempt) => attempt == 1 && Interlocked.Increment(ref _firstAttempts) % FailureInterval == 0;
+
+    private async Task SubscribeAllAsync(string name, int wide)
+    {
+        await SubscribeAsync(name, QueueLoad.Event);
+        for (var i = 0; i < wide; i++)
+            await SubscribeAsync($"{name}-{i}", QueueLoad.WideEvent);
+    }
 
     private async Task WaitForReceiptsAsync()
     {

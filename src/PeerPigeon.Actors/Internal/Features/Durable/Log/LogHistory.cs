@@ -32,7 +32,8 @@ internal sealed class LogHistory(QueueContext context, WorkLog log, KeyArchive a
 
         // The caller still uses the message that it has finished, and may use others.
         _isTrimDue = true;
-        context.Clock.Next(Trim);
+        bool mayDefer = context.Journal.IsDeferring;
+        context.Clock.Next(() => Trim(mayDefer));
     }
 
     private static OutgoingMessage RecordOf(long row, Job work) => new(row, work.Entry.Id, work.To, work.Topic)
@@ -62,10 +63,10 @@ internal sealed class LogHistory(QueueContext context, WorkLog log, KeyArchive a
             ? message
             : null;
 
-    private void Trim()
+    private void Trim(bool mayDefer)
     {
         _isTrimDue = false;
-        using QueueJournal.Deferral _ = context.Journal.Defer();
+        using QueueJournal.Deferral _ = context.Journal.Defer(mayDefer);
         foreach (Queue<Item> history in (ReadOnlySpan<Queue<Item>>)[_handled, _others])
         {
             while (history.Count > OutgoingHistory.Length)

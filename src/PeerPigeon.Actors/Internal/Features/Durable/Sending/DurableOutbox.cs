@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Actors.Internal.Base.Queues;
@@ -30,6 +31,7 @@ internal sealed class DurableOutbox
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
+    private (long Time, ImmutableSortedDictionary<string, string> Headers) _lastCreation;
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, OutgoingQuota quota)
     {
@@ -368,7 +370,7 @@ internal sealed class DurableOutbox
         if (dueAt > 0)
             payload = MessageMetadata.CreatedAt(payload, DateTimeOffset.FromUnixTimeMilliseconds(dueAt));
         else if (!isInLog && messageId.Sequence - _context.Now > MaxSequenceLead)
-            payload = MessageMetadata.WithCreation(payload, DateTimeOffset.FromUnixTimeMilliseconds(_context.Now));
+            payload = payload with { Headers = AddCreation(payload.Headers) };
         return new(messageId, _context.View.Status.Name, payload)
         {
             MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
@@ -425,6 +427,18 @@ internal sealed class DurableOutbox
     {
         if (to.MemberId is { } id && _context.Managed?.Access.DenyAddressee(id, topic) is { } denied)
             throw denied;
+    }
+
+    // The messages of a burst that have no other headers share one instance.
+    private ImmutableSortedDictionary<string, string> AddCreation(ImmutableSortedDictionary<string, string> headers)
+    {
+        long now = _context.Now;
+        if (headers.IsEmpty && _lastCreation.Time == now)
+            return _lastCreation.Headers;
+        ImmutableSortedDictionary<string, string> added = MessageMetadata.AddCreation(headers, DateTimeOffset.FromUnixTimeMilliseconds(now));
+        if (headers.IsEmpty)
+            _lastCreation = (now, added);
+        return added;
     }
 
     // This clock alone must not expire a copy, and a successor may still need the copy of a removed addressee's dead letter.

@@ -22,7 +22,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     private readonly Queue<(long Row, int Bytes)> _cached = [];
     private readonly ArrayBufferWriter<byte> _head = new();
     private long _lastRow, _lastOldRow, _cachedBytes;
-    private bool _isBusy, _isDeferring, _hasDeferralTimer;
+    private bool _isBusy, _hasDeferralTimer;
 
     /// <summary>Raised with the error of each failed commit.</summary>
     public event Action<string>? Failed;
@@ -46,6 +46,9 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
 
     /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
     public bool IsCommitting => _batches.Count > 0 && Fault is null;
+
+    /// <summary>Whether a result of <see cref="Defer"/> is in effect.</summary>
+    public bool IsDeferring { get; private set; }
 
     /// <summary>Whether a message could still be refused.</summary>
     public bool HasNewMessages => _batches.Exists(batch => batch.HasNewMessages);
@@ -89,8 +92,8 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     /// <param name="isWanted">False has no effect. A lone change has nothing to wait for.</param>
     public Deferral Defer(bool isWanted = true)
     {
-        Deferral deferral = new(this, _isDeferring);
-        _isDeferring |= isWanted;
+        Deferral deferral = new(this, IsDeferring);
+        IsDeferring |= isWanted;
         return deferral;
     }
 
@@ -216,7 +219,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
 
     private void Schedule(Batch batch)
     {
-        if (!_isDeferring)
+        if (!IsDeferring)
         {
             batch.IsDue = true;
             if (!_isBusy)
@@ -341,7 +344,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     /// <summary>See <see cref="Defer"/>.</summary>
     public readonly ref struct Deferral(QueueJournal journal, bool wasDeferring)
     {
-        public void Dispose() => journal._isDeferring = wasDeferring;
+        public void Dispose() => journal.IsDeferring = wasDeferring;
     }
 
     private sealed record Change(IJournaled? Head, byte[]? Body, Action<string>? OnRefused)

@@ -19,6 +19,7 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     private readonly TwoGenerationDictionary<string, (PeerId Id, byte[] Secret)> _agreed = new(1024);
     private readonly ItemKeys _keys = new(network, () => mesh.Ports.NewRandom());
     private readonly ArrayBufferWriter<byte> _prefix = new();
+    private readonly WeakReference<MessageContent?> _lastOpened = new(null);
     private string _lastAuthor = "";
 
     private IPeerKey Own => ownKey ?? mesh.Ports.Key!;
@@ -87,8 +88,13 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey
     }
 
     /// <returns>Null unless it is a well-formed message that its author has sealed for this peer.</returns>
-    public OpenedMessage? OpenMessage(ItemKey key, ReadOnlyMemory<byte> body) =>
-        MessageContent.Read(Open(key, body)) is { } content ? new OpenedMessage(content, PublicKeyOf(body)) : null;
+    public OpenedMessage? OpenMessage(ItemKey key, ReadOnlyMemory<byte> body)
+    {
+        if (MessageContent.Read(Open(key, body), _lastOpened.TryGetTarget(out MessageContent? last) ? last : null) is not { } content)
+            return null;
+        _lastOpened.SetTarget(content);
+        return new OpenedMessage(content, PublicKeyOf(body));
+    }
 
     public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. _keys.ContextOf(key), .. Split(body).Signed.Span]);
 

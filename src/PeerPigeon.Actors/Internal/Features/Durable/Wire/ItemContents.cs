@@ -30,7 +30,7 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         (IsStrict ? DeliveryTerms.Strict : DeliveryTerms.None) | (TimeLimit is null ? DeliveryTerms.None : DeliveryTerms.TimeLimit);
 
     /// <param name="bytes">Its payload stays in them.</param>
-    /// <param name="previous">A message whose topic and name it probably has, which need no second check.</param>
+    /// <param name="previous">A message whose topic, name and headers it probably has, which need no second check.</param>
     /// <returns>Null if it is absent or malformed.</returns>
     public static MessageContent? Read(ReadOnlyMemory<byte> bytes, MessageContent? previous = null)
     {
@@ -40,7 +40,8 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         int maxAttempts = fields.ReadCount();
         bool isStrict = fields.ReadFlag();
         string name = fields.ReadText(MaxNameBytes, previous?.FromName ?? "");
-        ImmutableSortedDictionary<string, string>? headers = fields.ReadFlag() ? MessageHeaders.Read(ref fields) : MessageHeaders.None;
+        ImmutableSortedDictionary<string, string>? headers =
+            fields.ReadFlag() ? MessageHeaders.Read(ref fields, previous?.Payload.Headers ?? MessageHeaders.None) : MessageHeaders.None;
         TopicPayload payload = TopicPayload.ReadShared(ref fields, previous?.Payload.Topic ?? "");
         bool hasValidTopic = payload.Topic == previous?.Payload.Topic || Topics.Validate(payload.Topic, allowsWildcards: false) is null;
         if (fields.HasFailed || headers is null || !hasValidTopic)

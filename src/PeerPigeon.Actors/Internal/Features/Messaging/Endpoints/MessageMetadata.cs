@@ -67,9 +67,9 @@ internal static class MessageMetadata
     public static TopicPayload CreatedAt(TopicPayload payload, DateTimeOffset time) =>
         payload with { Headers = AddRequired(payload.Headers.Remove(CreatedHeader), CreatedHeader, Format(time)) };
 
-    /// <summary>Gives a message its time of creation, unless it has one or its headers are full.</summary>
-    public static TopicPayload WithCreation(TopicPayload payload, DateTimeOffset time) =>
-        payload.Headers.ContainsKey(CreatedHeader) ? payload : payload with { Headers = AddIfValid(payload.Headers, CreatedHeader, Format(time)) };
+    /// <summary>Adds the time of creation, unless the headers have one or are full.</summary>
+    public static ImmutableSortedDictionary<string, string> AddCreation(ImmutableSortedDictionary<string, string> headers, DateTimeOffset time) =>
+        headers.ContainsKey(CreatedHeader) ? headers : AddIfValid(headers, CreatedHeader, Format(time));
 
     /// <summary>The encoded baggage of a message. In "global" it is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
