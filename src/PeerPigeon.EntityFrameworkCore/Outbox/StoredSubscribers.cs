@@ -13,19 +13,21 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// </remarks>
 /// <param name="prefix">Begins the keys of its rows.</param>
 /// <param name="mesh">Has the registry.</param>
-internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh)
+/// <param name="expectations">Null unless the mesh is a room.</param>
+internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, StoredExpectations? expectations = null)
 {
-    public const string DeclaredPrefix = "sub:mesh:";
+    public const string Prefix = "sub:", DeclaredPrefix = Prefix + "mesh:";
 
     // With it, a row's name is no longer than those of the other rows.
     private const int HashLength = 16;
 
     private long _storedDigest;
+    private int _storedDismissals;
 
     /// <summary>Whether the registry or the database may have something that the other lacks. Without subscribers, no query is made.</summary>
     public bool IsDue => Queue.Registry.Digest != 0 && !IsStored;
 
-    private bool IsStored => Queue.HasRestoredRegistry && Queue.Registry.Digest == _storedDigest;
+    private bool IsStored => Queue.HasRestoredRegistry && Queue.Registry.Digest == _storedDigest && Queue.Dismissals == _storedDismissals;
 
     private QueueView Queue => mesh.QueueView;
 
@@ -49,7 +51,9 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh)
         List<LeaseRow> rows = await RowsOf(db, prefix).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
         Dictionary<SubscriberTopic, long> versions = rows.Select(Parse).OfType<Registration>().GroupBy(entry => entry.Topic)
             .ToDictionary(topic => topic.Key, topic => topic.Max(entry => entry.Version));
-        await mesh.RestoreRegistryAsync(home, versions, cancel);
+        int dismissals = Queue.Dismissals;
+        SubscriberTopic[] expected = expectations is null ? [] : await expectations.SyncAsync(db, network, Queue, isNew: rows.Count == 0, cancel);
+        await mesh.RestoreRegistryAsync(home, new(versions, expected), cancel);
 
         RegistrationSet registry = Queue.Registry;
         if (mesh.OriginalNetworkName != home)
@@ -62,6 +66,15 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh)
         if (outdated.Length > 0)
             await db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => outdated.Contains(row.Network)), cancel);
         _storedDigest = registry.Digest;
+        _storedDismissals = dismissals;
+    }
+
+    /// <summary>Inserts a row with a text about a network, unless it exists.</summary>
+    public static Task InsertAsync(DbContext db, string prefix, string text, Guid network, CancellationToken cancel)
+    {
+        string name = prefix + $"{Tables.Hash($"{network} {text}"):N}"[..HashLength];
+        LeaseRow row = new() { Network = name, Holder = text, Version = network };
+        return db.TryInsertAsync(row, db.AllRows<LeaseRow>().Where(other => other.Network == name), cancel);
     }
 
     private static bool IsOutdated(Registration stored, RegistrationSet registry) => registry.Find(stored.Topic)?.Version > stored.Version;
@@ -87,8 +100,6 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh)
             return;
         }
 
-        string name = prefix + $"{Tables.Hash($"{network} {text}"):N}"[..HashLength];
-        LeaseRow row = new() { Network = name, Holder = text, Version = network };
-        await db.TryInsertAsync(row, db.AllRows<LeaseRow>().Where(other => other.Network == name), cancel);
+        await InsertAsync(db, prefix, text, network, cancel);
     }
 }

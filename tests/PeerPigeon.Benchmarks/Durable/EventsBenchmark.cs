@@ -4,13 +4,14 @@ namespace PeerPigeon.Benchmarks;
 internal static class EventsBenchmark
 {
     private const string Job = "Job, one worker", Event = "Event, three subscribers", WideEvent = "Event, ten subscribers";
+    private const string Failing = "1 % fail once";
 
     // The ten subscribers share the three processes.
     private static readonly int[] WideSubscribers = [4, 3, 3];
 
     private static readonly (string Column, QueueLoad Load)[] OtherJobs =
     [
-        ("Job", QueueLoad.Work), ("1 % fail once", QueueLoad.FailingWork), ("Deduplication keys", QueueLoad.KeyedWork),
+        ("Job", QueueLoad.Work), (Failing, QueueLoad.FailingWork), ("Deduplication keys", QueueLoad.KeyedWork),
         ("10 kB", QueueLoad.LargeWork), ("A topic each", QueueLoad.WorkWithOwnTopics),
     ];
 
@@ -30,7 +31,7 @@ internal static class EventsBenchmark
         An event goes to `To.Subscribers`, and has three subscribers, each in its own process. JetStream has one durable consumer for jobs, and three
         on a stream with interest retention for events. An event counts once, when all three have handled it.
 
-        In the last table, jobs have an ordinary handler, and a failed one is repeated at once. The ten subscribers share three processes.
+        In the last table, jobs have an ordinary handler, and a failed one is repeated after a second. The ten subscribers share three processes.
         """,
         RunAsync)
     {
@@ -88,7 +89,13 @@ internal static class EventsBenchmark
             }
 
             foreach (Cell cell in otherCells)
+            {
                 otherRates.Add(cell.Row, cell.Column, (await cell.Rounds.MeasureAsync()).PerSecond);
+
+                // The next load must not wait for the last retries.
+                if (cell.Column == Failing)
+                    await Task.Delay(TimeSpan.FromSeconds(1.2), run.Stop);
+            }
         }
     }
 

@@ -82,9 +82,10 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
         var unacknowledged = 0;
         await foreach (INatsJSMsg<Sample> message in consumer.ConsumeAsync<Sample>())
         {
-            if (message.Subject == FailingSubject && IsFailing((long)message.Metadata!.Value.NumDelivered))
+            if (message.Subject == FailingSubject)
             {
-                await message.NakAsync();
+                bool isHandled = OnAttempt((long)message.Metadata!.Value.NumDelivered);
+                await (isHandled ? message.AckAsync() : message.NakAsync(new AckOpts { NakDelay = TimeSpan.FromSeconds(1) }));
                 continue;
             }
 

@@ -53,9 +53,8 @@ internal class MeshQueueClient(string hub, QueueProduct product, string name, st
         Mesh.Handle<bool, bool>("ping", (_, _) => Task.FromResult(true));
         Mesh.Handle<Sample, bool>(Topic, (_, _) => OnMessage());
         Mesh.Handle<Sample, bool>($"{OwnTopics}.*", (_, _) => OnMessage());
-        Mesh.Handle<Sample, bool>(
-            FailingTopic, (_, message, _) => IsFailing(message.Attempt) ? throw new IOException("the benchmark fails this attempt") : OnMessage(),
-            new ReceiveOptions { MaxRetryDelay = TimeSpan.FromMilliseconds(10) });
+        Mesh.Handle<Sample, bool>(FailingTopic, (_, message, _) =>
+            OnAttempt(message.Attempt) ? Task.FromResult(true) : throw new IOException("the benchmark fails this attempt"));
         Mesh.HandleBatch<Sample>(BatchedTopic, OnBatch);
     }
 

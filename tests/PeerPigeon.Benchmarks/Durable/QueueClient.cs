@@ -20,7 +20,6 @@ internal abstract class QueueClient : IAsyncDisposable
     private long _handled;
     private long _expected;
     private long _lastKey;
-    private long _firstAttempts;
 
     public static async Task RunAsync(QueueProduct product, string url, string name, string directory)
     {
@@ -75,8 +74,9 @@ internal abstract class QueueClient : IAsyncDisposable
 
     protected void OnHandled(int count = 1) => Interlocked.Add(ref _handled, count);
 
-    /// <summary>Whether a delivery of <see cref="QueueLoad.FailingWork"/> has to fail.</summary>
-    protected bool IsFailing(long attempt) => attempt == 1 && Interlocked.Increment(ref _firstAttempts) % FailureInterval == 0;
+    /// <summary>Counts a delivery of <see cref="QueueLoad.FailingWork"/>. A round ends with its first attempts, and retries run in the next.</summary>
+    /// <returns>False if it has to fail.</returns>
+    protected bool OnAttempt(long attempt) => attempt > 1 || Interlocked.Increment(ref _handled) % FailureInterval != 0;
 
     private async Task SubscribeAllAsync(string name, int wide)
     {

@@ -65,7 +65,8 @@ internal sealed class QueueLab(SectionRun run) : IAsyncDisposable
         {
             await Sender.CallAsync($"{load}", count);
             await Receiver.CallAsync(QueueClient.Expect, count);
-            await Sender.CallAsync(QueueClient.Receipts);
+            if (load != QueueLoad.FailingWork)
+                await Sender.CallAsync(QueueClient.Receipts);
         }
     }
 }

@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors;
@@ -28,6 +29,9 @@ public sealed partial class MeshRegistry
 
     /// <summary>The names of the rooms that are opening now.</summary>
     internal IEnumerable<string> Opening => _rooms.Values.Where(room => room is { IsOpen: false, IsClosing: false }).Select(room => room.Name);
+
+    /// <summary>The durable messages of the rooms that are open or opening.</summary>
+    internal IEnumerable<QueueView> Queues => _rooms.Values.Where(room => !room.IsClosing).Select(room => room.Queue).OfType<QueueView>();
 
     /// <summary>The configuration that was passed to <c>WithPeerPigeonRooms</c>.</summary>
     internal MeshConfiguration? RoomConfiguration { get; set; }

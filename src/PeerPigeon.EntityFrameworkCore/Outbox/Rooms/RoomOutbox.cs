@@ -28,7 +28,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     private PeerPigeonMesh Peer => (PeerPigeonMesh)Mesh;
 
-    private StoredSubscribers Subscribers => field ??= new(_rows.SubscriberPrefix, Peer);
+    private StoredSubscribers Subscribers => field ??= new(_rows.SubscriberPrefix, Peer, new StoredExpectations(_rows.Tag));
 
     private MeshOutboxOptions Options => Environment.Options;
 

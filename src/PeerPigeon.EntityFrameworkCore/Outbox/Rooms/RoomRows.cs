@@ -25,7 +25,7 @@ internal sealed class RoomRows(string room)
     public string RecordName => $"room:{Tag}";
 
     /// <summary>Begins the keys of the rows of <see cref="StoredSubscribers"/>.</summary>
-    public string SubscriberPrefix => $"sub:{Tag}";
+    public string SubscriberPrefix => StoredSubscribers.Prefix + Tag;
 
     private string Label => $"{AnyRoomLabel}\"{Tag}\"";
 
@@ -162,6 +162,7 @@ internal sealed class RoomRows(string room)
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
         await db.DeleteAsync(leases.Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
         await db.DeleteAsync(StoredSubscribers.RowsOf(db, SubscriberPrefix), cancel);
+        await db.DeleteAsync(new StoredExpectations(Tag).RowsOf(db), cancel);
         await db.DeleteInPagesAsync(messages, row => row.Sequence, row => row.Sequence, cancel);
         IQueryable<LeaseRow> keys = leases.Where(key => key.Network.StartsWith(keyPrefix) && !remaining.Any(row => row.Id == key.Version));
         await db.DeleteInPagesAsync(keys, key => key.Network, key => key.Network, cancel);

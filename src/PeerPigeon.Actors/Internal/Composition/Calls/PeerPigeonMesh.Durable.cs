@@ -21,8 +21,8 @@ public sealed partial class PeerPigeonMesh
     internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
 
     /// <inheritdoc cref="RestoreRegistry" />
-    internal Task RestoreRegistryAsync(NetworkName home, IReadOnlyDictionary<SubscriberTopic, long> versions, CancellationToken cancellationToken) =>
-        CallQueuesAsync<Done>(new RestoreRegistry(versions), home, cancellationToken);
+    internal Task RestoreRegistryAsync(NetworkName home, RestoreRegistry stored, CancellationToken cancellationToken) =>
+        CallQueuesAsync<Done>(stored, home, cancellationToken);
 
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)
     {

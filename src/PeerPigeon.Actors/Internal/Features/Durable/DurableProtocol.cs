@@ -71,8 +71,8 @@ internal static class DurableProtocol
     /// <summary>Deletes one topic of a subscriber, or all. Answered with an array of the deleted topics.</summary>
     public sealed record DeleteSubscriber(To Subscriber, string? Topic) : IQueueCommand;
 
-    /// <summary>Adds the registrations that an outbox has kept, with their versions. Answered with <see cref="Done"/>.</summary>
-    public sealed record RestoreRegistry(IReadOnlyDictionary<SubscriberTopic, long> Versions) : IQueueCommand;
+    /// <summary>Adds the registrations and the expected subscribers that an outbox has kept. Answered with <see cref="Done"/>.</summary>
+    public sealed record RestoreRegistry(IReadOnlyDictionary<SubscriberTopic, long> Versions, SubscriberTopic[] Expected) : IQueueCommand;
 
     /// <summary>Without a task, the wait is over. Otherwise ask again when the task completes.</summary>
     public sealed record ReceiptState(Task? Changed);

@@ -57,7 +57,7 @@ internal sealed class DurableQueues
         _loader = new(context, _outbox);
         _log = new(context, quota, _outbox.Ids, _outbox.Table.Archive);
         LogReports jobs = new(context, _log, _watchers);
-        _dispatcher = new(context, _log, _receivers, _held);
+        _dispatcher = new(context, _log, _receivers, _held, _watchers);
         _logLoader = new(context, _log, _outbox.Ids, _dispatcher.Backlog);
         _runner = new(context, _inbox, _receivers);
         _events = new(context, _log, jobs);
@@ -252,6 +252,7 @@ internal sealed class DurableQueues
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
             RowKind.Registration => _events.Registry.Load(row.Number, ref fields),
+            RowKind.ExpectedSubscriber => _events.Expected.Load(row.Number, ref fields),
             _ => !fields.HasFailed,      // from a later version
         };
     }

@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal sealed class OtherNetworkQueues
 {
     private readonly Dictionary<ulong, NetworkName> _streams = [];
+    private readonly List<Registration> _registrations = [];
 
     // The storage has only the derived name of a private network, and an application's own storage cannot list its queues.
     private ImmutableArray<NetworkName> _homes = [];
@@ -17,6 +18,10 @@ internal sealed class OtherNetworkQueues
     /// <inheritdoc cref="MeshStatus.WaitingInOtherNetworks" />
     public ImmutableSortedDictionary<string, int> Waiting { get; private set; } =
         ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
+
+    /// <summary>The subscribers of those networks, unless one of them has deleted it.</summary>
+    public IEnumerable<SubscriberTopic> Subscribers =>
+        _registrations.GroupBy(entry => entry.Topic).Where(same => !same.Any(entry => entry.IsDeleted)).Select(same => same.Key);
 
     /// <summary>The error for a message that was enqueued in another network; null for any other id.</summary>
     public MeshException? Explain(DurableId? id) => id is not null && _streams.TryGetValue(id.Origin.Replica, out NetworkName network)
@@ -56,6 +61,8 @@ internal sealed class OtherNetworkQueues
             // Archived messages are not read, but the ledger has their streams.
             if (kind == RowKind.Outcomes && fields.ReadPeer() == OutcomeLedger.Own)
                 _streams[fields.ReadFixed()] = network;
+            if (kind == RowKind.Registration && Registration.Read(ref fields) is { } registration)
+                _registrations.Add(registration);
             if (kind == RowKind.Segment && LogSegment.Read(row.Number, ref fields) is { } segment)
                 waiting += Add(network, segment);
             if (kind == RowKind.FanOutPart)

@@ -195,7 +195,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
             case ForgetMembers m: Former.Forget(m.Members, reply); break;
             case GetRegistration: reply(Events.Own.GetState()); break;
             case DeleteSubscriber m: Events.Deletions.Delete(m, reply); break;
-            case RestoreRegistry m: Events.Restore(m.Versions, () => reply(new Done())); break;
+            case RestoreRegistry m: Events.Restore(m, () => reply(new Done())); break;
             case CommitQueue: CommitAll(reply); break;
             default: ReplyAfterCommit(Apply(command), reply); break;
         }

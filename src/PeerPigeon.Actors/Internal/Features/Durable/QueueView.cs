@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Messaging;
@@ -32,10 +33,16 @@ internal sealed class QueueView
     /// <summary>The subscribers of the home network, for an outbox that keeps them in its database.</summary>
     internal volatile RegistrationSet Registry = RegistrationSet.Empty;
 
+    /// <summary>The queues of the host's other rooms; null unless this mesh is a room.</summary>
+    internal volatile Func<IEnumerable<QueueView>>? OtherRooms;
+
     /// <summary>Whether there is such an outbox, and whether it has supplied those that its database had.</summary>
     internal volatile bool HasOutbox, HasRestoredRegistry;
 
-    /// <summary>Raised on the durable actor when <see cref="Registry"/> has changed.</summary>
+    // The guessed topics, with whether each is still expected.
+    private volatile ImmutableDictionary<SubscriberTopic, bool> _expected = [];
+
+    /// <summary>Raised on the durable actor when <see cref="Registry"/> or the expected subscribers have changed.</summary>
     public event Action? RegistryChanged;
 
     /// <summary>
@@ -56,6 +63,23 @@ internal sealed class QueueView
 
     /// <inheritdoc cref="QueueSnapshot.Warnings" />
     public string[] Warnings => Snapshot.Warnings;
+
+    /// <summary>The number of expected topics that an operator has deleted.</summary>
+    public int Dismissals => _expected.Count(topic => !topic.Value);
+
+    private IEnumerable<SubscriberTopic> KnownSubscribers => Registry.Registered.Select(entry => entry.Topic)
+        .Concat(_expected.Where(topic => topic.Value && Registry.Find(topic.Key) is null).Select(topic => topic.Key));
+
+    public bool IsDismissed(SubscriberTopic topic) => !_expected.GetValueOrDefault(topic, true);
+
+    /// <summary>The topics that all other rooms of the host know, apart from those without any.</summary>
+    public SubscriberTopic[] FindCommonSubscribers() => ExpectedSubscribers.CommonTo(OtherRooms?.Invoke().Select(room => room.KnownSubscribers) ?? []);
+
+    public void SetExpected(ImmutableDictionary<SubscriberTopic, bool> expected)
+    {
+        _expected = expected;
+        RegistryChanged?.Invoke();
+    }
 
     public void SetRegistry(RegistrationSet registry)
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Features.Durable;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -37,6 +38,9 @@ internal sealed class Room
 
     public bool IsOpen => _hasOpened && !IsClosing;
 
+    /// <summary>Null until the mesh has started.</summary>
+    public QueueView? Queue => _mesh?.Mesh.QueueView;
+
     private IEnumerable<IRoomParticipant> Participants => _environment.Services?.GetServices<IRoomParticipant>() ?? [];
 
     public Task<MeshHandle> OpenAsync(MeshOptions options, string? defaultNetwork, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
@@ -71,6 +75,7 @@ internal sealed class Room
                 _mesh = await _environment.StartAsync(Name, options);
                 Handle = new(this, _mesh, _environment.Services);
                 _mesh.Mesh.View.Messaging.LogScope = RoomLogScope.Create(_environment.Services, Name);
+                _mesh.Mesh.QueueView.OtherRooms = () => _registry.Queues.Where(other => other != Queue);
                 _mesh.Mesh.View.Ending.Ended.UnsafeRegister(static room => _ = ((Room)room!).CloseAsync(), this);
                 ThrowIfClosing(cancellationToken);
 

@@ -9,20 +9,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>The subscribers for which this peer keeps its events: those of the registry, and those that its host expects.</summary>
-/// <remarks>An expected subscriber is never announced, and the registry overrides it with a registration or a deletion.</remarks>
+/// <summary>The subscribers for which this peer keeps its events: those of the registry, and the expected ones.</summary>
 internal sealed class Audience
 {
     private const int MaxCachedTopics = 4096;
 
     private readonly SubscriberRegistry _registry;
+    private readonly ExpectedSubscribers _expected;
     private readonly Dictionary<string, ImmutableArray<To>> _matches = [];
     private (SubscriberTopic Topic, To Subscriber)[]? _all;
 
-    public Audience(SubscriberRegistry registry)
+    public Audience(SubscriberRegistry registry, ExpectedSubscribers expected)
     {
         _registry = registry;
+        _expected = expected;
         registry.Changed += OnChanged;
+        expected.Changed += OnChanged;
     }
 
     /// <summary>Raised for a subscriber that has a further topic.</summary>
@@ -31,7 +33,24 @@ internal sealed class Audience
     public IEnumerable<SubscriberTopic> Topics => All.Select(one => one.Topic);
 
     private (SubscriberTopic Topic, To Subscriber)[] All => _all ??=
-        [.. _registry.Current.Registered.Select(entry => entry.Topic).Concat(_registry.Expected).Select(one => (one, To.ParseSubscriber(one.Subscriber)))];
+    [
+        .. _registry.Current.Registered.Select(entry => entry.Topic).Concat(_expected.Topics).Order(SubscriberTopic.ByName)
+            .Select(topic => (topic, To.ParseSubscriber(topic.Subscriber))),
+    ];
+
+    /// <summary>The topics that have been deleted, in the registry or here.</summary>
+    public IEnumerable<SubscriberTopic> Deleted =>
+        _registry.Current.Entries.Values.Where(entry => entry.IsDeleted).Select(entry => entry.Topic).Concat(_expected.Dismissed);
+
+    /// <summary>Deletes a topic for the application. The deletion of an expected one is not announced either.</summary>
+    /// <returns>False if the registry is full.</returns>
+    public bool TryDelete(SubscriberTopic topic)
+    {
+        if (_registry.Current.Find(topic) is not null)
+            return _registry.TryChange(topic, isDeleted: true);
+        _expected.Dismiss(topic);
+        return true;
+    }
 
     /// <summary>The subscribers of a topic.</summary>
     public ImmutableArray<To> Match(string topic)

@@ -18,15 +18,17 @@ internal sealed class DurableEvents
         _log = log;
         RegistrationRights rights = new(context);
         Registry = new(context);
-        _audience = new(Registry);
+        Expected = new(context, Registry);
+        _audience = new(Registry, Expected);
         Sync = new(context, Registry, rights);
         Own = new(context, Registry, Sync, rights);
         _arriving = new(context, Registry, Review);
         Selection = new(context, log, _audience, IsCaughtUp) { OnPublishing = OnPublishing };
-        Deletions = new(context, Registry, Sync, Own, rights, new EventDiscards(context, log, Registry, _audience)) { BeginSync = BeginSync };
-        Reports = new(context, log, reports, Registry, Sync, Own);
+        Deletions = new(context, _audience, Sync, Own, rights, new EventDiscards(context, log, _audience)) { BeginSync = BeginSync };
+        Reports = new(context, log, reports, _audience, Registry, Sync, Own);
         Registry.Committed += Review;
         Registry.Deleted += Deletions.OnDeleted;
+        Expected.Changed += Deletions.OnExpectedChanged;
         Sync.Progressed += Review;
         Own.TimedOut += Review;
     }
@@ -35,6 +37,8 @@ internal sealed class DurableEvents
     public event Action? Changed;
 
     public SubscriberRegistry Registry { get; }
+
+    public ExpectedSubscribers Expected { get; }
 
     public RegistrySync Sync { get; }
 
@@ -53,6 +57,7 @@ internal sealed class DurableEvents
         _context.Endpoints.Changed += OnEndpointsChanged;
         _context.Journal.Committed += OnCommitted;
         _context.Queue.SetRegistry(Registry.Stored);
+        Expected.Start();
         Deletions.Start();
 
         // The last run may have ended before a subscriber had all of its parts.
@@ -61,10 +66,11 @@ internal sealed class DurableEvents
     }
 
     /// <inheritdoc cref="DurableProtocol.RestoreRegistry" />
-    public void Restore(IReadOnlyDictionary<SubscriberTopic, long> versions, Action then)
+    public void Restore(DurableProtocol.RestoreRegistry stored, Action then)
     {
-        foreach ((SubscriberTopic topic, long version) in versions)
+        foreach ((SubscriberTopic topic, long version) in stored.Versions)
             Registry.TryWrite(topic, version);
+        Expected.Add(stored.Expected);
         _context.Queue.HasRestoredRegistry = true;
         Review();
         _context.Journal.AfterCommit(then);
@@ -73,6 +79,8 @@ internal sealed class DurableEvents
     /// <summary>Call it when the members, the links or the roster have changed.</summary>
     public void Review()
     {
+        if (Registry.Current.Digest != 0)
+            Expected.Guess(isFinal: false);
         if (_log.OpenEvents > 0)
             Sync.BeginPublishing();
         Sync.Review();
@@ -88,6 +96,7 @@ internal sealed class DurableEvents
         _context.Endpoints.Changed -= OnEndpointsChanged;
         _context.Queue.HasRestoredRegistry = false;
         _context.Queue.SetRegistry(RegistrationSet.Empty);
+        _context.Queue.SetExpected([]);
         Own.End();
     }
 
@@ -107,6 +116,7 @@ internal sealed class DurableEvents
     // This peer's own handlers get their events even while it is offline.
     private void OnPublishing()
     {
+        Expected.Guess(isFinal: true);
         BeginSync();
         if (Own.HasUnregistered)
             Own.Review(mayWait: false);

@@ -9,7 +9,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Cancels the waiting and the failed parts on the topics that a subscriber no longer has.</summary>
-internal sealed class EventDiscards(QueueContext context, WorkLog log, SubscriberRegistry registry, Audience audience)
+internal sealed class EventDiscards(QueueContext context, WorkLog log, Audience audience)
 {
     private const int PartsPerCommit = 256;
 
@@ -47,5 +47,5 @@ internal sealed class EventDiscards(QueueContext context, WorkLog log, Subscribe
 
     // A missing entry proves nothing, because its row may have been damaged.
     private bool IsDeleted(Job part) => !audience.Match(part.Topic).Contains(part.To)
-        && registry.Current.Entries.Keys.Any(one => one.Subscriber == part.To.SubscriberName && Topics.Matches(one.Pattern, part.Topic));
+        && audience.Deleted.Any(one => one.Subscriber == part.To.SubscriberName && Topics.Matches(one.Pattern, part.Topic));
 }

@@ -14,9 +14,14 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(3), MaxRetry = TimeSpan.FromMinutes(10);
 
+    // Each announced digest goes to all members, and each of them fetches it.
+    private static readonly TimeSpan AnnouncementPause = TimeSpan.FromMilliseconds(500);
+
     private readonly Dictionary<long, Copy> _copies = [];
     private readonly Dictionary<long, Fetch> _fetches = [];      // by the announced digest
     private MemberFact[] _keepers = [];
+    private RegistryAnnouncement? _announced;
+    private MonotonicTime _mayAnnounceAt = MonotonicTime.MinValue;
     private bool _publishes, _hasReached;
 
     /// <summary>Raised when an answer has arrived, or is overdue.</summary>
@@ -70,8 +75,14 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         ILookup<long, MemberFact> present = _keepers.Where(member => !member.IsSuspected).ToLookup(DigestOf);
         IGrouping<long, MemberFact>[] wanted = IsKeeper && context.Members.HasLinks ? [.. present.Where(IsWanted)] : [];
         Prune(present, wanted);
-        foreach (IGrouping<long, MemberFact> sources in wanted)
-            Request(sources);
+
+        // One new fetch runs at a time, because the other digests are often replaced meanwhile. An overdue one does not count.
+        foreach (IGrouping<long, MemberFact> sources in wanted.OrderByDescending(sources => (_fetches.ContainsKey(sources.Key), sources.Count())))
+        {
+            if (_fetches.ContainsKey(sources.Key) || _fetches.Values.All(fetch => fetch.Attempts > 1))
+                Request(sources);
+        }
+
 
         HasMerged = KnowsMembers && context.Managed is not { MayBeOutdated: true } && present.All(sources => IsMerged(sources.Key));
         Announce();
@@ -224,7 +235,21 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         RegistrationSet own = registry.Stored;
         bool isAnnounced = own.Digest != 0 || (context.Members.IsLeaf && IsKeeper);
         bool isSpreading = context.Mesh.Settings.NodeType == NodeType.Server && own.Digest != 0 && FindLagging([.. own.Registered]).Any();
-        context.Endpoints.ReportRegistry(isAnnounced ? new RegistryAnnouncement(context.Network, own.Digest, isSpreading) : null);
+        RegistryAnnouncement? current = isAnnounced ? new(context.Network, own.Digest, isSpreading) : null;
+        MonotonicTime now = context.Clock.Now;
+        if (current is not null && current != _announced)
+        {
+            if (now < _mayAnnounceAt)
+            {
+                context.Clock.Once(this, _mayAnnounceAt - now, Announce);
+                return;
+            }
+
+            _mayAnnounceAt = now + AnnouncementPause;
+        }
+
+        _announced = current;
+        context.Endpoints.ReportRegistry(current);
     }
 
     /// <summary>A member's registry that this peer has merged.</summary>

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Deletes subscribers for the application, and discards the events of those that any member has deleted.</summary>
 internal sealed class SubscriberDeletions(
-    QueueContext context, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own, RegistrationRights rights, EventDiscards discards)
+    QueueContext context, Audience audience, RegistrySync sync, OwnSubscribers own, RegistrationRights rights, EventDiscards discards)
 {
     private const int MaxListedNames = 20;
 
@@ -25,22 +25,21 @@ internal sealed class SubscriberDeletions(
             return;
         }
 
-        SubscriberTopic[] topics = [.. registry.Current.Registered.Select(entry => entry.Topic).Where(topic => IsSelected(topic, command))];
+        SubscriberTopic[] topics = [.. audience.Topics.Where(topic => IsSelected(topic, command))];
         if (FindObstacle(command, topics) is { } obstacle)
         {
             reply(new MeshProtocol.Refused(obstacle.Code, obstacle.Message));
             return;
         }
 
-        string[] deleted = [.. topics.Where(topic => registry.TryChange(topic, isDeleted: true)).Select(topic => topic.Pattern)];
+        string[] deleted = [.. topics.Where(audience.TryDelete).Select(topic => topic.Pattern)];
         context.Journal.AfterCommit(() => reply(deleted));
     }
 
     /// <summary>Continues the discards that the last run has not finished.</summary>
     public void Start()
     {
-        IEnumerable<Registration> deletions = registry.Current.Entries.Values.Where(entry => entry.IsDeleted);
-        foreach (string subscriber in deletions.Select(entry => entry.Topic.Subscriber).Distinct())
+        foreach (string subscriber in audience.Deleted.Select(topic => topic.Subscriber).Distinct())
             discards.Begin(subscriber);
     }
 
@@ -48,6 +47,12 @@ internal sealed class SubscriberDeletions(
     {
         MeshLog.SubscriberDeleted.To(context.Log, context.View.LabelOf(deletion.Author), deletion.Topic.Subscriber, deletion.Topic.Pattern);
         discards.Begin(deletion.Topic.Subscriber);
+    }
+
+    public void OnExpectedChanged(SubscriberTopic topic, bool isAdded)
+    {
+        if (!isAdded)
+            discards.Begin(topic.Subscriber);
     }
 
     private static bool IsSelected(SubscriberTopic topic, DeleteSubscriber command) =>
@@ -85,7 +90,7 @@ internal sealed class SubscriberDeletions(
     private MeshException NotFound(DeleteSubscriber command)
     {
         string name = command.Subscriber.SubscriberName!;
-        SubscriberTopic[] all = [.. registry.Current.Registered.Select(entry => entry.Topic)];
+        SubscriberTopic[] all = [.. audience.Topics];
         string[] patterns = [.. all.Where(topic => topic.Subscriber == name).Select(topic => topic.Pattern)];
         string reason = patterns.Length > 0
             ? $"the subscriber '{name}' is not registered for '{command.Topic}'; its topics are {List(patterns)}"

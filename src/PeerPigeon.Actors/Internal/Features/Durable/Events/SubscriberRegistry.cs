@@ -8,12 +8,11 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 internal sealed class SubscriberRegistry(QueueContext context)
 {
     private readonly Dictionary<SubscriberTopic, EntryRow> _rows = [];
-    private readonly Dictionary<SubscriberTopic, long> _expected = [];
 
     /// <summary>Raised when <see cref="Stored"/> has changed.</summary>
     public event Action? Committed;
 
-    /// <summary>Raised when a topic has been added to the registered and expected ones (true), or removed from them.</summary>
+    /// <summary>Raised when a topic has changed, with whether it was not registered before and is now.</summary>
     public event Action<SubscriberTopic, bool>? Changed;
 
     /// <summary>Raised for a deletion of a topic that was registered here.</summary>
@@ -23,9 +22,6 @@ internal sealed class SubscriberRegistry(QueueContext context)
 
     /// <summary>The entries that are on the disk. Other members see only these.</summary>
     public RegistrationSet Stored { get; private set; } = RegistrationSet.Empty;
-
-    /// <summary>The topics that the host expects in this network, and of which the registry has neither a registration nor a deletion.</summary>
-    public IEnumerable<SubscriberTopic> Expected => _expected.Keys.Where(topic => Current.Find(topic) is null);
 
     public bool Load(long number, ref BinaryFieldReader fields)
     {

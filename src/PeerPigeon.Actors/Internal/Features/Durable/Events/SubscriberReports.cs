@@ -4,7 +4,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Describes the subscribers for operators, and reports events that are not getting to them.</summary>
 internal sealed class SubscriberReports(
-    QueueContext context, WorkLog log, LogReports jobs, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
+    QueueContext context, WorkLog log, LogReports jobs, Audience audience, SubscriberRegistry registry, RegistrySync sync, OwnSubscribers own)
 {
     // The backlog of a subscriber can reach half of the quota before events are refused.
     private const int QuotaDivisor = 16;
@@ -25,8 +25,7 @@ internal sealed class SubscriberReports(
     // While this peer is offline, that is the problem to report.
     private bool IsOnline => context.Members.HasLinks || sync.KnowsMembers;
 
-    public SubscriberStatus[] Measure() =>
-        [.. registry.Current.Registered.GroupBy(entry => entry.Topic.Subscriber, entry => entry.Topic.Pattern).Select(Describe)];
+    public SubscriberStatus[] Measure() => [.. audience.Topics.GroupBy(topic => topic.Subscriber, topic => topic.Pattern).Select(Describe)];
 
     /// <summary>Describes the first problem; null if there is none.</summary>
     public string? Review(IReadOnlyList<SubscriberStatus> subscribers)

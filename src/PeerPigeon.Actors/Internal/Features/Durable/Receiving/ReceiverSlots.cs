@@ -13,6 +13,9 @@ internal sealed class ReceiverSlots(QueueContext context)
     /// <summary>Raised when a run has become long, or a long one has ended.</summary>
     public event Action? LongRunsChanged;
 
+    /// <summary>The slots in use. Other threads read it as a hint.</summary>
+    public int Running { get; private set; }
+
     public ReceiverTurns Turns => field ??= new(context, Wake);
 
     public static int CapacityOf(Endpoint endpoint) => endpoint is RequestHandler ? endpoint.Options.MaxConcurrency : 1;
@@ -31,7 +34,11 @@ internal sealed class ReceiverSlots(QueueContext context)
 
     public bool IsFull(Endpoint endpoint) => _endpoints.GetValueOrDefault(endpoint)?.Used >= CapacityOf(endpoint);
 
-    public void Take(Endpoint endpoint) => Of(endpoint).Used++;
+    public void Take(Endpoint endpoint)
+    {
+        Of(endpoint).Used++;
+        Running++;
+    }
 
     /// <summary>Calls back once, when the receiver may have room. The callback must take a slot at once to keep its turn.</summary>
     public void Await(Endpoint endpoint, Action then)
@@ -58,6 +65,7 @@ internal sealed class ReceiverSlots(QueueContext context)
     {
         Slots slots = Of(endpoint);
         slots.Used--;
+        Running--;
         if (wasLong)
         {
             slots.Long--;

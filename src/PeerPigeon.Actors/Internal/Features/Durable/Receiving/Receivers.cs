@@ -6,10 +6,14 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Finds the one handler or subscription that gets a durable message.</summary>
 internal sealed class Receivers
 {
+    private const int MinGathered = 4;
+
     private static readonly TimeSpan DeniedRetry = TimeSpan.FromMinutes(1);
 
     private readonly QueueContext _context;
     private readonly OrderedDictionary<DeliveryAttempt, (string Topic, MonotonicTime Since)> _abandoned = [];
+    private readonly Lock _gate = new();
+    private List<(Action<AttemptResult[]> Then, AttemptResult[] Results)> _returned = [];
     private volatile bool _isUsed;
 
     public Receivers(QueueContext context)
@@ -91,7 +95,18 @@ internal sealed class Receivers
             ? await endpoint.DeliverAsync(batch[0], cancel)
             : new(0, batch[0].Decline is null ? ReplyStatus.Busy : ReplyStatus.Forbidden);
         AttemptResult[] results = Array.ConvertAll(batch, delivery => AttemptResult.Of(delivery, delivery.OwnReply ?? reply));
-        _context.Clock.Next(() => then(results));
+        if (turn is not null || Slots.Running < MinGathered)
+        {
+            _context.Clock.Next(() => then(results));
+            return;
+        }
+
+        if (!AddReturned(then, results))
+            return;
+
+        // The handlers that are queued on the thread pool go first, so that one message wakes the actor for all of them.
+        await Task.Yield();
+        _context.Clock.Next(TakeReturned);
     }
 
     public void OnAbandoned(DeliveryAttempt attempt, string topic)
@@ -120,6 +135,28 @@ internal sealed class Receivers
 
     private static Endpoint? FindPlainTwin(Endpoint handler, Endpoint[] others) =>
         Array.Find(others, other => other is RequestHandler { Options.Subscriber: null } && Topics.Comparer.Equals(other.Pattern, handler.Pattern));
+
+    /// <returns>Whether it is the first since <see cref="TakeReturned"/>.</returns>
+    private bool AddReturned(Action<AttemptResult[]> then, AttemptResult[] results)
+    {
+        lock (_gate)
+        {
+            _returned.Add((then, results));
+            return _returned.Count == 1;
+        }
+    }
+
+    private void TakeReturned()
+    {
+        List<(Action<AttemptResult[]> Then, AttemptResult[] Results)> returned;
+        lock (_gate)
+        {
+            returned = _returned;
+            _returned = [];
+        }
+
+        returned.ForEach(static one => one.Then(one.Results));
+    }
 
     private Endpoint? RetryAfter(TimeSpan delay)
     {

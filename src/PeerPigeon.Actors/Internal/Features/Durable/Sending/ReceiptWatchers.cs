@@ -14,8 +14,11 @@ internal sealed class ReceiptWatchers(QueueContext context)
 {
     private readonly Dictionary<DurableId, TaskCompletionSource> _watched = [];
 
+    /// <summary>Whether a caller awaits a receipt.</summary>
+    public bool HasWaiters => _watched.Count > 0;
+
     /// <summary>Whether <see cref="Notify"/> can have an effect.</summary>
-    public bool IsWatched => _watched.Count > 0 || context.Queue.IsFinishObserved;
+    public bool IsWatched => HasWaiters || context.Queue.IsFinishObserved;
 
     public ReceiptState Watch(DurableId id)
     {

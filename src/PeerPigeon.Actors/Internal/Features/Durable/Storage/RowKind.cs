@@ -29,6 +29,9 @@ internal enum RowKind
 
     /// <summary>Up to 64 pieces of work or events.</summary>
     Segment = 11,
+
+    /// <summary>One topic of a subscriber that a room expects.</summary>
+    ExpectedSubscriber = 12,
 }
 
 internal static class RowKinds

@@ -24,7 +24,7 @@ internal sealed class WorkBacklog
 
     // Stored work waits for the receipts of the last run, which need much less time than the documents may.
     private static readonly TimeSpan MaxCatchUpWait = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10), IdleTime = TimeSpan.FromMilliseconds(50);
 
     private readonly QueueContext _context;
     private readonly WorkLog _log;
@@ -297,12 +297,20 @@ internal sealed class WorkBacklog
             }
 
             if (queue.Waiting == 0)
-                Forget(queue);
+                ForgetUnlessFlowing(queue);
         }
     }
 
-    private void Forget(WorkQueue queue)
+    // The next jobs of a burst find the queue with its candidates.
+    private void ForgetUnlessFlowing(WorkQueue queue)
     {
+        if (_context.Clock.Now - queue.AssignedAt < IdleTime && queue.Candidates?.Exists(static slots => slots.Prefetch > 0) == true)
+        {
+            if (!_context.Clock.IsRunning(queue))
+                WakeAfter(queue, IdleTime);
+            return;
+        }
+
         _context.Clock.Cancel(queue);
         Lanes lanes = LanesOf(queue.Consumer);
         Dictionary<string, WorkQueue> queues = queue.SharedKey is null ? lanes.ByTopic : lanes.Shared;

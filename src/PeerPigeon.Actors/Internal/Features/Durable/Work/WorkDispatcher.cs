@@ -11,15 +11,21 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>Chooses a worker for each of this peer's jobs, and takes the workers' outcomes.</summary>
 internal sealed class WorkDispatcher
 {
+    // While a fast worker is busy with a burst, further jobs wait for more, so that they share a packet, a report and a wake-up.
+    private const int GatheredJobs = 256, MinBurst = 8;
+    private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(5);
+
     private readonly QueueContext _context;
+    private readonly ReceiptWatchers _watchers;
     private readonly WorkLog _log;
     private readonly Receivers _receivers;
     private readonly WorkerDirectory _workers;
     private bool _hasPatterns;
 
-    public WorkDispatcher(QueueContext context, WorkLog log, Receivers receivers, HeldItems held)
+    public WorkDispatcher(QueueContext context, WorkLog log, Receivers receivers, HeldItems held, ReceiptWatchers watchers)
     {
         _context = context;
+        _watchers = watchers;
         _log = log;
         _receivers = receivers;
         _workers = new(context, receivers);
@@ -208,6 +214,8 @@ internal sealed class WorkDispatcher
     {
         DispatchTime time = new(_context);
         RejectUnreadable(queue);
+        if (TryGather(queue, time.Now))
+            return;
         if (queue is { HasReady: true, IsOutdated: false })
             AssignReady(queue, time);
 
@@ -222,6 +230,41 @@ internal sealed class WorkDispatcher
         if (wakeTimes.Min(at => at > time.Now ? at : (MonotonicTime?)null) is { } next)
             Backlog.WakeAfter(queue, next - time.Now);
     }
+
+    /// <returns>Whether the ready jobs wait for more.</returns>
+    private bool TryGather(WorkQueue queue, MonotonicTime now)
+    {
+        if (queue.GatheringUntil is { } until)
+        {
+            if (now < until && MayGather(queue))
+                return true;
+            queue.GatheringUntil = null;
+            return false;
+        }
+
+        bool followsClosely = now - queue.AssignedAt < GatherTime && (queue.Assigned > 0 || queue.Ready >= MinBurst);
+        if (!followsClosely || !MayGather(queue))
+            return false;
+        queue.GatheringUntil = now + GatherTime;
+
+        // The timer of a wait that has ended early serves the next one too.
+        if (!_context.Clock.IsRunning((queue, nameof(GatherTime))))
+            _context.Clock.Once((queue, nameof(GatherTime)), GatherTime, () => EndGathering(queue));
+        return true;
+    }
+
+    private void EndGathering(WorkQueue queue)
+    {
+        if (queue.GatheringUntil is null)
+            return;
+        queue.GatheringUntil = MonotonicTime.MinValue;
+        Backlog.Wake(queue);
+    }
+
+    // A caller that awaits a receipt, and the successors of an ordered job, would be slowed down by each wait.
+    private bool MayGather(WorkQueue queue) => queue is { Ready: > 0 and < GatheredJobs, Candidates: [_, ..] candidates }
+        && candidates.TrueForAll(static slots => slots.Prefetch > 0) && !_watchers.HasWaiters
+        && queue.FirstReady is { IsOrdered: false, Entry.Size: < BurstGathering.LargeBytes / MinBurst };
 
     private void RejectUnreadable(WorkQueue queue)
     {

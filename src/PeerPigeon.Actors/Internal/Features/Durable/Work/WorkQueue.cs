@@ -35,7 +35,14 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     /// <summary>Whether its topics may no longer have the same workers, so that its jobs have to be placed again.</summary>
     public bool IsOutdated { get; set; }
 
-    public bool HasReady => _fresh.Count + _failed.Count + _suspects.Count > 0;
+    public int Ready => _fresh.Count + _failed.Count + _suspects.Count;
+
+    public bool HasReady => Ready > 0;
+
+    public MonotonicTime AssignedAt { get; private set; } = MonotonicTime.Start;
+
+    /// <summary>Until when its ready jobs wait for more; null if they do not.</summary>
+    public MonotonicTime? GatheringUntil { get; set; }
 
     public bool HasFirstAttempts => _fresh.Count > 0;
 
@@ -74,7 +81,7 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     public (Worker Worker, string Reason)? Refusal { get; set; }
 
     /// <summary>The number of its jobs that are ready, assigned or resting.</summary>
-    public int Waiting => _fresh.Count + _failed.Count + _suspects.Count + Assigned + Resting.Count;
+    public int Waiting => Ready + Assigned + Resting.Count;
 
     public bool IsDue { get; set; }
 
@@ -124,6 +131,7 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     public void OnAssigned(Assignment assignment)
     {
         Assigned++;
+        AssignedAt = assignment.SentAt;
         if (_streaks.Count > 0)
             (assignment.IsRetry ? StreaksOf(assignment.Worker).All : StreaksOf(assignment.Worker).Fresh)?.OnAssigned(assignment.SentAt);
     }
