@@ -91,7 +91,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.EndsWith("use --member-role", _error, StringComparison.Ordinal);
         Assert.Equal("shop-1: 0 waiting, 1 failed, 0 incoming, 0 blocked topics", (await RunAsync(0, "queue --member-role shop"))[0]);
         await RunAsync(1, "queue list --member shop-1 --content --json");
-        Assert.EndsWith("(forbidden)", _error, StringComparison.Ordinal);
+        Assert.EndsWith("(bad_command)", _error, StringComparison.Ordinal);
 
         Volatile.Write(ref isFixed, true);
         Assert.Equal(["shop-1: 1 message retried", "shop-2: 0 messages retried"], await RunAsync(0, "queue retry --all --role shop"));
