@@ -134,11 +134,39 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         });
         await UntilAsync(() => billing.Database.Booked.Length == 350);
         MeshHandle neighbour = backend.Rooms.Rooms.Single(room => room.Name == other.Name);
-        Assert.Empty((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers);
+        Assert.DoesNotContain((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers, subscriber => subscriber.Waiting > 0);
         await SubscribeAsync(billing, "shipping", offset: 1000);
         await UntilSentAsync(acme);
 
         Assert.Equal([.. Enumerable.Range(0, 350), .. Enumerable.Range(1000, 350)], billing.Database.Booked.Order());
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task New_tenant_keeps_events_for_a_stopped_subscriber_of_the_other_tenants(Provider provider)
+    {
+        Tenant acme = AddTenant("acme", await NewDatabaseAsync(provider));
+        Backend before = await StartBackendAsync(acme);
+        Site stopped = await StartTillAsync(acme);
+        await SubscribeAsync(stopped, "shipping", offset: 1000);
+        await UntilAsync(() => StoredSubscribers(acme) is ["shipping order.paid"]);
+        await stopped.Machine.StopAsync();
+        await before.Machine.StopAsync();
+
+        Tenant globex = AddTenant("globex", acme.Database);
+        Backend backend = await StartBackendAsync(acme, globex);
+        Site till = await StartTillAsync(globex);
+        await SubscribeAsync(till, "billing", offset: 0);
+        await backend.UseAsync(globex, (outbox, db) =>
+        {
+            outbox.Add(db, To.Subscribers, Paid, 7);
+            return db.SaveChangesAsync();
+        });
+        await UntilAsync(() => till.Database.Booked is [7]);
+        Assert.Equal("billing", Assert.Single((await till.Mesh.Queue.GetUsageAsync()).Subscribers).Name);
+        await SubscribeAsync(till, "shipping", offset: 1000);
+        await UntilSentAsync(globex);
+
+        Assert.Equal([7, 1007], till.Database.Booked);
     }
 
     [Fact]

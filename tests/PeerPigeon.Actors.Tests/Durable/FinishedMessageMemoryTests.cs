@@ -66,6 +66,18 @@ public sealed class FinishedMessageMemoryTests(ITestOutputHelper output) : IAsyn
     }
 
     [Theory]
+    [InlineData("bursts")]
+    [InlineData("singles")]
+    public async Task Million_waiting_jobs_fit_also_after_a_restart(string step)
+    {
+        int count = 10_000 * Percent;
+        _settings = ["--PeerPigeon:Storage:QueueBytes=4 GiB", "--PeerPigeon:Dht:Store:FileBytes=4 GiB", "--PeerPigeon:Dht:Store:Sync=normal"];
+
+        await RunSenderAsync(count, isForAll: false, step);
+        await RunSenderAsync(count, isForAll: false, "waiting");
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Hundred_thousand_failed_messages_are_listed_retried_and_purged(bool isForAll)

@@ -17,11 +17,9 @@ using IHost host = builder.Build();
 await host.StartAsync();
 IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
 await using IAsyncDisposable echo = peer.Handle<int, int>("echo", (number, _) => Task.FromResult(number));
-await using IAsyncDisposable orders = peer.Handle<int, bool>("orders", (number, message, _) =>
-{
-    File.AppendAllText($"{state}.handled", $"{number} {message.MessageId}\n");
-    return Task.FromResult(true);
-});
+await using IAsyncDisposable orders = peer.Handle<int, bool>("orders", Note);
+await using IAsyncDisposable? jobs = name == "worker" ? peer.Handle<int, bool>("jobs", Note) : null;
+await using IAsyncDisposable? events = name == "subscriber" ? peer.Handle<int, bool>("events", Note, new() { Subscriber = name }) : null;
 TimeSpan lifetime = TimeSpan.FromDays(1), timeout = TimeSpan.FromSeconds(20);
 
 while (await Console.In.ReadLineAsync() is { } line)
@@ -40,6 +38,13 @@ while (await Console.In.ReadLineAsync() is { } line)
 }
 await host.StopAsync();
 
+Task<bool> Note(int number, TopicMessage message, System.Threading.CancellationToken cancel)
+{
+    lock (state)
+        File.AppendAllText($"{state}.handled", $"{number} {message.MessageId}\n");
+    return Task.FromResult(true);
+}
+
 async Task<JToken> RunAsync(string verb, string text, int number)
 {
     switch (verb)
@@ -47,7 +52,7 @@ async Task<JToken> RunAsync(string verb, string text, int number)
         case "enqueue": return (await peer.EnqueueAsync(To.Name(text), "orders", number, lifetime)).MessageId;
         case "copies": await peer.Storage.WaitForCopiesAsync(1, timeout); return true;
         case "receipt": await peer.WaitForReceiptAsync(text); return true;
-        case "stream": _ = StreamAsync(To.Name(text), number); return true;
+        case "stream": _ = StreamAsync(text, number); return true;
         case "waiting":
             QueueUsage usage = await peer.Queue.GetUsageAsync();
             return usage.Outgoing.Concat(usage.Incoming).Concat(usage.Custody).Sum(depth => depth.Waiting);
@@ -56,12 +61,18 @@ async Task<JToken> RunAsync(string verb, string text, int number)
 }
 
 // Enqueues consecutive numbers below a limit. After a crash it repeats the call that was interrupted.
-async Task StreamAsync(To to, int limit)
+async Task StreamAsync(string receiver, int limit)
 {
+    (To to, string topic) = receiver switch
+    {
+        "worker" => (To.Any, "jobs"),
+        "subscriber" => (To.Subscribers, "events"),
+        _ => (To.Name(receiver), "orders"),
+    };
     string accepted = $"{state}.accepted";
     for (int number = File.Exists(accepted) ? File.ReadLines(accepted).Count() : 0; number < limit; number++)
     {
-        await peer.EnqueueAsync(to, "orders", number, lifetime, new CallOptions { DeduplicationKey = $"{number}" });
+        await peer.EnqueueAsync(to, topic, number, lifetime, new CallOptions { DeduplicationKey = $"{number}" });
         File.AppendAllText(accepted, $"{number}\n");
     }
 }

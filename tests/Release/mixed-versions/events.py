@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Events between this version and the previous release, and through an upgrade of their publisher (docs/internals/test-suites.md).
+"""Work and events through the upgrade of their sender and their receivers (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/events.py OLD NEW
 
-OLD and NEW are directories with a built pigeon.dll. Exit 0: the subscribers of both versions handle every event, in the order of its key.
+OLD and NEW are directories with a built pigeon.dll. Exit 0: between the versions they wait and are reported. Once both ends are
+upgraded, each is handled at its first attempt, in the order of its key.
 """
 import glob
 import json
@@ -12,7 +13,7 @@ import tempfile
 
 from peers import JsonPeer, expect, start_hub, stop_all, until
 
-PAID = "order.paid"
+PAID, JOB = "order.paid", "invoice"
 
 
 def start(binaries: str, name: str, *known: str) -> JsonPeer:
@@ -24,6 +25,8 @@ def start(binaries: str, name: str, *known: str) -> JsonPeer:
 def subscribe(binaries: str, name: str) -> JsonPeer:
     subscriber = start(binaries, name)
     subscriber("serve", topic=PAID, subscriber=name)
+    if name == "shipping":
+        subscriber("serve", topic=JOB)
     subscriber("waitUntilSubscribed")
     return subscriber
 
@@ -32,35 +35,50 @@ def publish(publisher: JsonPeer, numbers: range) -> dict[int, str]:
     return {number: publisher.enqueue(PAID, number, subscribers=True, orderingKey="order-1") for number in numbers}
 
 
-def expect_handled(publisher: JsonPeer, subscribers: dict[str, JsonPeer], events: dict[int, str]) -> None:
-    for name, subscriber in subscribers.items():
-        for number, event in events.items():
-            request = subscriber.wait_for("request", topic=PAID, content=number)
-            expect("the event and its subscriber", (request["messageId"], request["subscriber"]), (event, name))
-            subscriber("answer", requestId=request["requestId"], content=None)
-        expect(f"the events at {name}", [request["content"] for request in subscriber.received(PAID, "request")], list(events))
-    for event in events.values():
-        publisher.expect_state(event, "handled")
+def handle(receiver: JsonPeer, topic: str, messages: dict[int, str], subscriber: str | None) -> None:
+    for number, message in messages.items():
+        request = receiver.wait_for("request", topic=topic, content=number)
+        expect("the message and its subscriber", (request["messageId"], request.get("subscriber")), (message, subscriber))
+        receiver("answer", requestId=request["requestId"], content=None)
+    expect(f"the order of {topic}", [request["content"] for request in receiver.received(topic, "request")], list(messages))
+
+
+def expect_problem(sender: JsonPeer, text: str) -> None:
+    until(lambda: text in json.dumps(sender("status")["problems"]), lambda: f"no problem says '{text}': {sender('status')['problems']}")
+
+
+def stop(peer: JsonPeer) -> None:
+    peer("quit")
+    peer.process.wait()
 
 
 def play(old: str, new: str) -> None:
-    versions = {"billing": old, "shipping": new}
-    subscribers = {name: subscribe(binaries, name) for name, binaries in versions.items()}
-    ordering = start(old, "ordering", *versions)
-    expect_handled(ordering, subscribers, publish(ordering, range(3)))
-    print("ok   the events of the previous release reach both versions", flush=True)
+    billing, shipping = subscribe(old, "billing"), subscribe(new, "shipping")
+    ordering = start(old, "ordering", "billing", "shipping")
+    first = publish(ordering, range(3))
+    jobs = {number: ordering.enqueue(JOB, number, orderingKey="order-1", maxAttempts=1) for number in range(3)}
+    handle(billing, PAID, first, "billing")
+    expect_problem(ordering, "upgrade")
+    expect("what has crossed the versions", shipping.received(PAID, "request") + shipping.received(JOB, "request"), [])
+    print("ok   the previous release keeps and reports what is for an upgraded receiver", flush=True)
 
-    for subscriber in subscribers.values():
-        subscriber("quit")
-        subscriber.process.wait()
-    waiting = publish(ordering, range(3, 6))
+    until(lambda: "subscriber:billing" not in json.dumps(ordering("queueList", state="waiting")), "billing's outcomes do not arrive")
     ordering.kill()
-    ordering = start(new, "ordering")
-    waiting |= publish(ordering, range(6, 9))
-    subscribers = {name: subscribe(binaries, name) for name, binaries in versions.items()}
-    expect_handled(ordering, subscribers, waiting)
+    ordering = start(new, "ordering", "billing", "shipping")
+    later = publish(ordering, range(3, 6))
+    handle(shipping, PAID, first | later, "shipping")
+    handle(shipping, JOB, jobs, None)
+    print("ok   the upgraded sender delivers what has waited before its own", flush=True)
+
+    expect_problem(ordering, "upgrade member 'billing'")
+    expect("the events at the previous release", len(billing.received(PAID, "request")), len(first))
+    stop(billing)
+    handle(subscribe(new, "billing"), PAID, later, "billing")
+    for message in [*(first | later).values(), *jobs.values()]:
+        ordering.expect_state(message, "handled")
+    expect("the attempts of the jobs", [ordering("queueGet", messageId=job)["attempts"] for job in jobs.values()], [1] * len(jobs))
     expect("reported damage", glob.glob(f"{root}/*/*.losses") + glob.glob(f"{root}/*/*.damaged-*"), [])
-    print("ok   the upgraded publisher delivers the waiting events before its own", flush=True)
+    print("ok   this version keeps and reports what is for an old receiver, until that is upgraded", flush=True)
 
 
 if len(sys.argv) != 3:

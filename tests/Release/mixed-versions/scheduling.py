@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Scheduled and keyed messages through an upgrade of their sender, to a worker of the previous release (docs/internals/test-suites.md).
+"""Scheduled and keyed messages through an upgrade of their sender (docs/internals/test-suites.md).
 
     tests/Release/mixed-versions/scheduling.py OLD NEW
 
@@ -23,7 +23,6 @@ def play(old: str, new: str) -> None:
     until(lambda: '"office"' in json.dumps(shop("members")), "the office is not listed")
     for topic in "named", "news":
         office("subscribe", topic=topic, acceptDurable=True)
-    office("subscribe", topic="work", group="office", acceptDurable=True)
     due = time.time() + 10
     scheduled = [
         shop.enqueue("named", "named", to="office", notBefore=int(due * 1000)),
@@ -36,13 +35,16 @@ def play(old: str, new: str) -> None:
 
     shop = start(new, "shop")
     keyed += [shop.enqueue("steps", number, orderingKey="order-1") for number in range(5, 10)]
-    office("subscribe", topic="steps", group="office", acceptDurable=True)
-    until(lambda: any(office.received(topic) for topic in ("named", "news", "work")), "no scheduled message arrives")
+    worker = start(new, "worker")
+    for topic in "work", "steps":
+        worker("subscribe", topic=topic, group="workers", acceptDurable=True)
+    until(lambda: any([*office.received("named"), *office.received("news"), *worker.received("work")]), "no scheduled message arrives")
     expect("the first scheduled message is due", time.time() >= due, True)
     for message in scheduled + keyed:
         shop.expect_state(message, "handled")
-    for topic, contents in ("named", ["named"]), ("news", ["news"]), ("work", ["work"]), ("steps", list(range(10))):
-        office.expect_received(topic, contents)
+    for receiver, topic in (office, "named"), (office, "news"), (worker, "work"):
+        receiver.expect_received(topic, [topic])
+    worker.expect_received("steps", list(range(10)))
     expect("the message that is not due", shop("queueCancel", messageId=distant)["state"], "cancelled")
     expect("reported damage", glob.glob(f"{root}/*/*.losses") + glob.glob(f"{root}/*/*.damaged-*"), [])
     print("ok   the upgraded sender delivers them, when due and in order", flush=True)

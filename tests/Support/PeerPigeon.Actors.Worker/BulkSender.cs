@@ -14,6 +14,9 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
         {
             "send" => await SendAsync(),
             "schedule" => await ScheduleAsync(),
+            "bursts" => await AddJobsAsync(Batch),
+            "singles" => await AddJobsAsync(perCommit: 1),
+            "waiting" => await CountWaitingAsync(),
             "scheduled" => await CountScheduledAsync(),
             "repeat" => await RepeatAsync(),
             "list" => await ListAsync(),
@@ -44,6 +47,16 @@ internal sealed class BulkSender(IPeerPigeonMesh mesh, To to, int count)
         await DrainAsync();
         return added;
     }
+
+    // No member handles the jobs, and each has a topic of its own.
+    private async Task<int> AddJobsAsync(int perCommit)
+    {
+        foreach (int[] numbers in Enumerable.Range(0, count).Chunk(perCommit))
+            await mesh.EnqueueBatchAsync(numbers.Select(number => new MeshPubSub.Enqueue(To.Any, $"jobs.{number}", number, TimeSpan.FromDays(7))));
+        return await CountWaitingAsync();
+    }
+
+    private async Task<int> CountWaitingAsync() => (await mesh.Queue.GetUsageAsync()).Outgoing.Sum(queue => queue.Waiting);
 
     // The due times are scattered over a day.
     private async Task<int> ScheduleAsync()

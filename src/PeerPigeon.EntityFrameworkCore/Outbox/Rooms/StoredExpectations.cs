@@ -4,7 +4,9 @@ using PeerPigeon.Actors.Internal.Features.Durable;
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Guesses the <see cref="ExpectedSubscribers"/> of a room once, and keeps them in the outbox's database for all replicas.</summary>
-/// <remarks>Each is a <see cref="LeaseRow"/> with the subscriber and the pattern in its <c>Holder</c>, and the network's hash in its <c>Version</c>.</remarks>
+/// <remarks>
+/// Each is a <see cref="LeaseRow"/> with the subscriber and the pattern in its <c>Holder</c>, and the network's hash in its <c>Version</c>.
+/// </remarks>
 /// <param name="tag">The <see cref="RoomRows.Tag"/>.</param>
 internal sealed class StoredExpectations(string tag)
 {
@@ -30,7 +32,9 @@ internal sealed class StoredExpectations(string tag)
     }
 
     private static SubscriberTopic? Parse(LeaseRow row) =>
-        row.Holder.Split(' ') is [.., var subscriber, var pattern] && new SubscriberTopic(subscriber, pattern) is { IsValid: true } topic ? topic : null;
+        row.Holder.Split(' ') is [.., var subscriber, var pattern] && new SubscriberTopic(subscriber, pattern) is { IsValid: true } topic
+            ? topic
+            : null;
 
     private static IEnumerable<SubscriberTopic> TopicsOf(IEnumerable<LeaseRow> rows) => rows.Select(Parse).OfType<SubscriberTopic>().Distinct();
 

@@ -57,7 +57,8 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
     public static DurableId Read(ref BinaryFieldReader fields) =>
         new(fields.ReadNumber(MaxField), new Dot(fields.ReadFixed(), fields.ReadNumber(MaxField)), fields.ReadNumber(MaxField));
 
-    public static DateTimeOffset TimeOf(long expires) => expires >= Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(expires);
+    public static DateTimeOffset TimeOf(long expires) =>
+        expires >= Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(expires);
 
     public void Write(ArrayBufferWriter<byte> output)
     {

@@ -73,7 +73,8 @@ internal sealed class QueueView
     public bool IsDismissed(SubscriberTopic topic) => !_expected.GetValueOrDefault(topic, true);
 
     /// <summary>The topics that all other rooms of the host know, apart from those without any.</summary>
-    public SubscriberTopic[] FindCommonSubscribers() => ExpectedSubscribers.CommonTo(OtherRooms?.Invoke().Select(room => room.KnownSubscribers) ?? []);
+    public SubscriberTopic[] FindCommonSubscribers() =>
+        ExpectedSubscribers.CommonTo(OtherRooms?.Invoke().Select(room => room.KnownSubscribers) ?? []);
 
     public void SetExpected(ImmutableDictionary<SubscriberTopic, bool> expected)
     {

@@ -117,9 +117,11 @@ internal sealed class LogIndex
     }
 
     private IEnumerable<LogMessage> Load(RowIndex<ValueTuple> index, long sequence) => index.WithSequence(sequence)
-        .Select(entry => new LogMessage(_segments.Get(entry.Position.Row / LogSegment.MaxEntries), (int)(entry.Position.Row % LogSegment.MaxEntries)));
+        .Select(entry => entry.Position.Row)
+        .Select(place => new LogMessage(_segments.Get(place / LogSegment.MaxEntries), (int)(place % LogSegment.MaxEntries)));
 
-    private bool MayPass(long row, ulong filter) => ((_segments.FindInMemory(row) is { } segment ? Summarize(segment) : _summaries[row]) & filter) != 0;
+    private bool MayPass(long row, ulong filter) =>
+        ((_segments.FindInMemory(row) is { } segment ? Summarize(segment) : _summaries[row]) & filter) != 0;
 
     private ulong Summarize(LogSegment segment)
     {

@@ -74,7 +74,8 @@ internal sealed class LogReports
     }
 
     public IEnumerable<QueueDepth> Depths() =>
-        _log.Consumers.All.Where(consumer => consumer.Counts.HasCounted).Select(consumer => consumer.Counts.Describe(consumer.To.Label, null, AgeOf(consumer)));
+        _log.Consumers.All.Where(consumer => consumer.Counts.HasCounted)
+            .Select(consumer => consumer.Counts.Describe(consumer.To.Label, null, AgeOf(consumer)));
 
     /// <summary>For how long the oldest due job has waited; null if there is none.</summary>
     public TimeSpan? AgeOf(Consumer consumer) =>
@@ -84,7 +85,9 @@ internal sealed class LogReports
         states.Contains(job.State) && (selection is not { } wanted || OutboxReports.IsSelectedWork(job.To, wanted));
 
     private static DateTimeOffset? DueTimeOf(Job job) =>
-        job.IsScheduled || job is { IsOpenPart: true, IsWaiting: true, Entry.DueAt: > 0 } ? DateTimeOffset.FromUnixTimeMilliseconds(job.Entry.DueAt) : null;
+        job.IsScheduled || job is { IsOpenPart: true, IsWaiting: true, Entry.DueAt: > 0 }
+            ? DateTimeOffset.FromUnixTimeMilliseconds(job.Entry.DueAt)
+            : null;
 
     private static QueuedMessage Describe(Job job) => new(job.MessageId.ToString(), job.To.Label, job.Topic, job.State)
     {

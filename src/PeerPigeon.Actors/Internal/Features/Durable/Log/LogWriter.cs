@@ -86,7 +86,8 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
         ? found.Segment.IsEvent || !found.Work.Outcome.CanBeRevived
         : outbox.FindRecord(duplicate.Id) is not null;
 
-    private static PlannedJob DuplicateOf(Enqueue request, DurableId id, DateTimeOffset expiresAt) => new(request, id, expiresAt) { IsDuplicate = true };
+    private static PlannedJob DuplicateOf(Enqueue request, DurableId id, DateTimeOffset expiresAt) =>
+        new(request, id, expiresAt) { IsDuplicate = true };
 
     private LogMessage? FindByKey(UInt128 hash)
     {

@@ -38,7 +38,9 @@ internal sealed class WorkLog
     /// <summary>Raised for a due job before it finishes or is removed.</summary>
     public event Action<Job>? Leaving;
 
-    /// <summary>Raised for a job that is no longer the first of its key, because a subscriber that was selected late has got an earlier one.</summary>
+    /// <summary>
+    /// Raised for a job that is no longer the first of its key, because a subscriber that was selected late has got an earlier one.
+    /// </summary>
     public event Action<Consumer, JobPosition>? Overtaken;
 
     /// <summary>Raised when a job has a new outcome.</summary>

@@ -9,7 +9,9 @@ using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
-/// <summary>Takes this peer's messages to members from their first commit to their outcome, which a late receipt or a retry can still change.</summary>
+/// <summary>
+/// Takes this peer's messages to members from their first commit to their outcome, which a late receipt or a retry can still change.
+/// </summary>
 internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";

@@ -11,7 +11,9 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// <summary>The rules about the lifetime of this peer's messages, for named ones and for jobs.</summary>
 internal static class MessageTimes
 {
-    /// <summary>Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.</summary>
+    /// <summary>
+    /// Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
+    /// </summary>
     public const long ReceiptGrace = 30_000;
 
     // No sender is switched off for so long, whereas a dead clock usually starts at an earlier date.

@@ -115,7 +115,8 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
     public bool CanBeRevived => State is QueueState.Rejected or QueueState.Expired;
 
     /// <summary>Whether the quota may take the room of its message. A rejection without a reason may not have been the application's.</summary>
-    public bool IsEvictable => State == QueueState.Expired || this is { State: QueueState.Rejected, Cause: RejectionCause.Application, Reason.Length: > 0 };
+    public bool IsEvictable =>
+        State == QueueState.Expired || this is { State: QueueState.Rejected, Cause: RejectionCause.Application, Reason.Length: > 0 };
 
     /// <summary>The outcome of a delivery; null if the message should be delivered again.</summary>
     public static Outcome? Of(Delivery delivery, SessionMessage.Reply reply) => reply.Status switch

@@ -52,7 +52,8 @@ internal abstract partial record QueuePacket
             bool isLikePrevious = fields.ReadFlag();
             leases[i] = previous = isLikePrevious
                 ? previous with { Id = id, Content = fields.ReadBlock() }
-                : new(id, fields.ReadCount(), fields.ReadFlag(), fields.ReadNumber(DurableId.MaxField), fields.ReadNumber(DurableId.Never), fields.ReadBlock());
+                : new(id, fields.ReadCount(), fields.ReadFlag(), fields.ReadNumber(DurableId.MaxField),
+                    fields.ReadNumber(DurableId.Never), fields.ReadBlock());
         }
 
         return new(leases) { Subscriber = subscriber.Length > 0 ? subscriber : null, SenderKey = senderKey };

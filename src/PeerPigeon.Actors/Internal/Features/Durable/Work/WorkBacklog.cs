@@ -108,7 +108,8 @@ internal sealed class WorkBacklog
     }
 
     /// <summary>The queue in which a job is ready; null if it is in none.</summary>
-    public WorkQueue? FindQueue(Job job) => LanesOf(_log.Consumers.Of(job.Progress)).Candidates(job.Topic).FirstOrDefault(queue => queue.IsReady(job));
+    public WorkQueue? FindQueue(Job job) =>
+        LanesOf(_log.Consumers.Of(job.Progress)).Candidates(job.Topic).FirstOrDefault(queue => queue.IsReady(job));
 
     /// <summary>Takes the patterns that tell topics with different workers apart, and sorts the shared queues again if one is new.</summary>
     public void AddPatterns(IEnumerable<string> patterns)

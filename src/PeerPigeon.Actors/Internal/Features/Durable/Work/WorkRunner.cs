@@ -90,7 +90,8 @@ internal sealed class WorkRunner
         _context.Send(sender, new QueuePacket.OutdatedWorkDeclined(work, reason), channel);
     }
 
-    public void OnConfirmed(PeerId sender, QueuePacket.WorkConfirmed confirmed) => _reporters.GetValueOrDefault(sender)?.OnConfirmed(confirmed.Number);
+    public void OnConfirmed(PeerId sender, QueuePacket.WorkConfirmed confirmed) =>
+        _reporters.GetValueOrDefault(sender)?.OnConfirmed(confirmed.Number);
 
     /// <inheritdoc cref="WorkReporter.StoreUnconfirmed" />
     public void StoreUnconfirmed(PeerId sender) => _reporters.GetValueOrDefault(sender)?.StoreUnconfirmed();

@@ -57,7 +57,8 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, Wo
         ? $"the work {id} on '{topic}' keeps losing its worker, and may be what ends the process; fix its handler, or cancel it (pigeon queue cancel)"
         : null;
 
-    private string? DescribeTimeouts() => _timeouts.Values.FirstOrDefault(one => one.Count >= RetryPolicy.PersistentFailures) is ({ } topic, var limit, _)
+    private string? DescribeTimeouts() =>
+        _timeouts.Values.FirstOrDefault(one => one.Count >= RetryPolicy.PersistentFailures) is ({ } topic, var limit, _)
         ? $"work on '{topic}' keeps timing out: {RetryPolicy.TimeLimitReason(limit)}; {RetryPolicy.TimeLimitRemedy}"
         : null;
 
