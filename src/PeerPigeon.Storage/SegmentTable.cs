@@ -38,9 +38,6 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
     /// <summary>Called when a write replaces a damaged row, which may have had other entries.</summary>
     public Action? DamageOverwritten { get; init; }
 
-    /// <summary>Whether the last write has stored a row that layout 2 does not have.</summary>
-    public bool HasWrittenSegment { get; private set; }
-
     /// <summary>The entries after a number, in order. A damaged row is one empty entry.</summary>
     public IEnumerable<RowEntry> ReadAfter(NetworkName network, long after) =>
         Scan(network, after).SelectMany(row => row.Entries ?? [new RowEntry(row.Number, [])]).Where(entry => entry.Number > after);
@@ -52,7 +49,6 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
     /// <summary>Applies changes that are sorted by number, with one read and one write for each row that they touch.</summary>
     public void Write(NetworkName network, ReadOnlySpan<RowEntry> changes)
     {
-        HasWrittenSegment = false;
         while (!changes.IsEmpty && Find(network, changes[0].Number, wanted: null) is { } row)
         {
             int before = CountBelow(changes, row.First);
@@ -168,7 +164,6 @@ internal sealed class SegmentTable(SqliteConnection connection, string name, int
             Bind(_put, network, number).ExecuteNonQuery();
 
             Cache.Add(new SegmentRow(number, entries[..count].ToArray()));
-            HasWrittenSegment |= count > 1;
             entries = entries[count..];
         }
     }

@@ -1,9 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Durable;
-using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -149,7 +145,7 @@ internal sealed class WorkMigration(QueueContext context, long lastBlock)
         AddForgottenParts(whole, old);
     }
 
-    private LogEntry EntryOf(DurableId id, OutgoingMessage old, byte[]? content, UInt128 keyHash, long orderingKey)
+    private static LogEntry EntryOf(DurableId id, OutgoingMessage old, byte[]? content, UInt128 keyHash, long orderingKey)
     {
         MessageContent? read = MessageContent.Read(content);
         return new(id, old.Topic)

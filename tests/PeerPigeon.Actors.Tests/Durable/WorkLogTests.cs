@@ -124,8 +124,8 @@ public sealed class WorkLogTests : EventSpec
     {
         foreach (int[] values in Enumerable.Range(0, count).Chunk(500))
         {
-            MeshPubSub.Enqueue[] jobs = [.. values.Select(value => new MeshPubSub.Enqueue(to ?? To.Any, topicOf(value), value, TimeSpan.FromDays(1)))];
-            World.Run(() => Office.Mesh.EnqueueBatchAsync(jobs));
+            World.Run(() => Office.Mesh.EnqueueBatchAsync(
+                values.Select(value => new MeshPubSub.Enqueue(to ?? To.Any, topicOf(value), value, TimeSpan.FromDays(1)))));
         }
     }
 }

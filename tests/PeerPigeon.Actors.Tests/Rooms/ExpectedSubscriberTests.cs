@@ -16,7 +16,7 @@ public sealed class ExpectedSubscriberTests : IAsyncLifetime
     {
         _publisher = await TenantReplica.StartAsync(_world.AddMachine("ordering"), _tenants);
         (TenantReplica billing, IPeerPigeonMesh mesh) = await JoinAsync("billing", "acme");
-        Subscribe(mesh, "billing");
+        _ = Subscribe(mesh, "billing");
         await _world.WaitUntilAsync(async () => (await SubscribersOfAsync(_publisher.Registry.Get("acme"))).Length == 1);
         await billing.StopAsync();
     }

@@ -11,8 +11,6 @@ internal sealed class MessageOrder<T>(IComparer<T> comparer) where T : class
 
     public T? Last => _all.Max;
 
-    public bool HasStrict => _strict.Count > 0;
-
     public bool Add(T message, bool isStrict)
     {
         if (isStrict)

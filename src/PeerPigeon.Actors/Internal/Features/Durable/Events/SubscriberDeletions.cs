@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;

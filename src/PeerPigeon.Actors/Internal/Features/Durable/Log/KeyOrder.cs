@@ -1,11 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Messaging;
-using PeerPigeon.Core;
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The order of one consumer's waiting jobs for each <see cref="CallOptions.OrderingKey"/>. It keeps 24 bytes for each job.</summary>

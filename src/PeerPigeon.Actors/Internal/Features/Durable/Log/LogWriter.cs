@@ -1,11 +1,5 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Messaging;
-using PeerPigeon.Core;
-using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -182,7 +176,7 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
         return message;
     }
 
-    private void AddParts(LogMessage whole, PlannedJob planned)
+    private static void AddParts(LogMessage whole, PlannedJob planned)
     {
         foreach (To subscriber in planned.Parts)
             AddWaiting(whole.Segment.GetConsumer(subscriber), whole);

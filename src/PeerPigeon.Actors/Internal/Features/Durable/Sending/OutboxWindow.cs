@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;

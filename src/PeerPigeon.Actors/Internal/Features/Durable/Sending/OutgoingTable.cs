@@ -1,6 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Memory;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;
@@ -92,7 +91,7 @@ internal sealed class CopyWaits
     private bool IsComplete(Wait wait) =>
         WaitingWork(wait) is null && wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members);
 
-    private To? WaitingWork(Wait wait) => wait.AwaitsSelection
+    private static To? WaitingWork(Wait wait) => wait.AwaitsSelection
         ? To.Subscribers
         : wait.Work.Where(work => work.Consumer.Unfinished.First is { } first && !(work.Last < first))
             .Select(work => (To?)work.Consumer.To).FirstOrDefault();

@@ -1,9 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Messaging;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Features.Durable;

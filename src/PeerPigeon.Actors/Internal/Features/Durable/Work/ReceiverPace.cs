@@ -1,11 +1,3 @@
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Messaging;
-using PeerPigeon.Core;
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Measures how many jobs a receiver finishes in a moment. Only so many are sent ahead of its slots.</summary>
