@@ -164,7 +164,7 @@ internal sealed class QueueDocumentMigration(QueueContext context, DurableOutbox
         if (context.IsCatchingUp || content.Predecessors.Any(IsWaiting))
             return false;
         MessageContent message = new(item.Id, content.Envelope.FromName, content.Envelope.Payload);
-        byte[] body = context.Cipher.Seal(item, content.OtherKey, message.Encode().Span);
+        byte[] body = context.Cipher.Seal(item, content.OtherKey, message.Encode(context));
         if (context.Journal.Fault is not null || !inbox.Quota.Allows(item.From, item.To, body.Length + QueueQuota.Overhead))
             return false;
         inbox.Intake.Add(item, message, body, item.Id.Expires - context.ClockStep, onRefused: () => Schedule(RetryDelay));

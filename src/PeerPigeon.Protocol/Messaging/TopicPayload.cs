@@ -14,7 +14,13 @@ internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, st
     public ImmutableSortedDictionary<string, string> Headers
     {
         get;
-        init => (field, _headerCost) = (value, value.Sum(header => header.Key.Length + header.Value.Length + 64));
+        init
+        {
+            field = value;
+            _headerCost = 0;
+            foreach ((string name, string text) in value)
+                _headerCost += name.Length + text.Length + 64;
+        }
     } = MessageHeaders.None;
 
     /// <summary>The approximate memory that the message takes in a queue.</summary>

@@ -31,7 +31,7 @@ public sealed class DurableCostTests(ITestOutputHelper output) : DurableSpec
     {
         Edge.Mesh.Handle<string, bool>("sales", (_, _) => Task.FromResult(true));
 
-        Measure(To.Any).AssertAtMost(bytes: 23_000, turns: 4);
+        Measure(To.Any).AssertAtMost(bytes: 12_500, turns: 1.3);
     }
 
     private MessageCost Measure(To to)

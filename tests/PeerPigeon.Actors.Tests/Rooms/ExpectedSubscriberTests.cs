@@ -70,7 +70,7 @@ public sealed class ExpectedSubscriberTests : IAsyncLifetime
     private async Task<IPeerPigeonMesh> OpenWithNewKeyAsync(string tenant)
     {
         _tenants.Keys[tenant] = TenantTable.NewKey();
-        await _publisher.Registry.RefreshAsync();
+        await (_publisher.OpenRooms.Contains(tenant) ? _publisher.Registry.ReopenAsync(tenant) : _publisher.Registry.RefreshAsync());
         return _publisher.Registry.Get(tenant);
     }
 

@@ -62,7 +62,7 @@ def play(old: str, new: str) -> None:
     expect("what has crossed the versions", shipping.received(PAID, "request") + shipping.received(JOB, "request"), [])
     print("ok   the previous release keeps and reports what is for an upgraded receiver", flush=True)
 
-    until(lambda: "subscriber:billing" not in json.dumps(ordering("queueList", state="waiting")), "billing's outcomes do not arrive")
+    until(lambda: "subscriber:billing" not in json.dumps(ordering("queue", state="waiting")), "billing's outcomes do not arrive")
     ordering.kill()
     ordering = start(new, "ordering", "billing", "shipping")
     later = publish(ordering, range(3, 6))
@@ -70,7 +70,7 @@ def play(old: str, new: str) -> None:
     handle(shipping, JOB, jobs, None)
     print("ok   the upgraded sender delivers what has waited before its own", flush=True)
 
-    expect_problem(ordering, "upgrade member 'billing'")
+    expect_problem(ordering, "upgrade member billing")
     expect("the events at the previous release", len(billing.received(PAID, "request")), len(first))
     stop(billing)
     handle(subscribe(new, "billing"), PAID, later, "billing")

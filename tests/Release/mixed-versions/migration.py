@@ -25,7 +25,7 @@ def start(binaries: str, name: str) -> JsonPeer:
 
 
 def enqueue(sender: JsonPeer, number: int) -> str:
-    return sender.enqueue("steps", [number, PADDING], orderingKey="order-1", deduplicationKey=f"{number}")
+    return sender.enqueue("steps", [number, PADDING], orderingKey="order-1", dedupKey=f"{number}")
 
 
 def count_bodies() -> int:

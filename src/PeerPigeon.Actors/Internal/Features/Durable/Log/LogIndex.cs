@@ -68,8 +68,19 @@ internal sealed class LogIndex
         Load(_byId, id.Sequence).Where(message => message.Entry.Id == id).Select(message => (LogMessage?)message).FirstOrDefault();
 
     /// <summary>Finds a listed job by either of its ids.</summary>
-    public Job? FindJob(DurableId id) => Load(_byId, id.Sequence).SelectMany(message => message.Listed)
-        .Where(job => job.MessageId == id || job.Id == id).Select(job => (Job?)job).FirstOrDefault();
+    public Job? FindJob(DurableId id)
+    {
+        // The outcome of every named message is looked up here too.
+        if (!_byId.HasSequence(id.Sequence))
+            return null;
+        foreach (Job job in Load(_byId, id.Sequence).SelectMany(static message => message.Listed))
+        {
+            if (job.MessageId == id || job.Id == id)
+                return job;
+        }
+
+        return null;
+    }
 
     /// <summary>The messages with a deduplication key, even if it has ended.</summary>
     public IEnumerable<LogMessage> WithKey(UInt128 hash) => _byKey.HasSequence(KeyArchive.TagOf(hash))

@@ -136,7 +136,7 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
         long now = context.Now;
         DurableId id = outbox.Ids.Next(request.To, request.Lifetime, now);
         MessageContent content = outbox.ContentOf(earlier?.Id ?? id, request, dueAt, isInLog: true);
-        ReadOnlyMemory<byte> encoded = content.ToArray(context.Scratch(content.Payload.Cost));
+        ReadOnlyMemory<byte> encoded = content.Encode(context).ToArray();
         LogEntry entry = new(content.MessageId, request.Payload.Topic)
         {
             Content = encoded, Size = encoded.Length + QueueQuota.Overhead, EnqueuedAt = earlier?.EnqueuedAt ?? CreationTimeOf(request, now),

@@ -76,7 +76,7 @@ internal sealed class DurableOutbox
     {
         OutgoingMessage message = Adopted(to, content.MessageId, content.Payload.Topic);
         message.PublicKey = publicKey;
-        byte[] body = _context.Cipher.Seal(message.Key, publicKey, content.Encode().Span);
+        byte[] body = _context.Cipher.Seal(message.Key, publicKey, content.Encode(_context));
         message.Size = body.Length + QueueQuota.Overhead;
         Table.Add(message);
         _context.Journal.Add(message, body, _ =>
@@ -221,7 +221,8 @@ internal sealed class DurableOutbox
         if (message.Parent is null)
         {
             ItemKey key = message.Key with { To = addressee.Id };
-            _context.Journal.Add(message, _context.Cipher.Seal(key, addressee.Key, (content with { After = after }).Encode().Span), onRefused: null);
+            byte[] body = _context.Cipher.Seal(key, addressee.Key, (content with { After = after }).Encode(_context));
+            _context.Journal.Add(message, body, onRefused: null);
         }
 
         // Otherwise this peer would tell a restarted addressee that the message has finished.
@@ -409,10 +410,10 @@ internal sealed class DurableOutbox
     }
 
     public byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) =>
-        _context.Cipher.Seal(new ItemKey(_context.Self, to.MemberId ?? _context.Self, id), publicKey, content.Encode().Span);
+        _context.Cipher.Seal(new ItemKey(_context.Self, to.MemberId ?? _context.Self, id), publicKey, content.Encode(_context));
 
     public byte[] Seal(FanOut fanOut, MessageContent content) =>
-        _context.Cipher.Seal(fanOut.Key, _context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);
+        _context.Cipher.Seal(fanOut.Key, _context.Mesh.Ports.Key!.PublicKey, content.Encode(_context));
 
     /// <summary>Stores and sends new parts of a fan-out that this transaction also stores.</summary>
     public void AddParts(params ReadOnlySpan<OutgoingMessage> parts)

@@ -217,7 +217,7 @@ internal sealed class OutboxWindow
         public override byte[]? ReadBody(QueueContext context)
         {
             Signature = null;
-            return open(part) is { } content ? context.Cipher.Seal(Key, AddresseeKey!, content.Encode().Span) : null;
+            return open(part) is { } content ? context.Cipher.Seal(Key, AddresseeKey!, content.Encode(context)) : null;
         }
     }
 }

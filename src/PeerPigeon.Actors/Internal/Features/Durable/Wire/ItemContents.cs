@@ -50,22 +50,10 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         return new(id, hasValidName ? name : null, payload.With(headers)) { After = after, MaxAttempts = maxAttempts, IsStrict = isStrict };
     }
 
-    public ReadOnlyMemory<byte> Encode()
+    /// <returns>It is valid until the next use of <see cref="QueueContext.Scratch"/>.</returns>
+    public ReadOnlySpan<byte> Encode(QueueContext context)
     {
-        var output = new ArrayBufferWriter<byte>(Payload.Cost + 128);
-        Write(output);
-        return output.WrittenMemory;
-    }
-
-    /// <summary>Encodes it into an array of exactly its size.</summary>
-    public byte[] ToArray(ArrayBufferWriter<byte> scratch)
-    {
-        Write(scratch);
-        return scratch.WrittenSpan.ToArray();
-    }
-
-    private void Write(ArrayBufferWriter<byte> output)
-    {
+        ArrayBufferWriter<byte> output = context.Scratch(Payload.Cost + 128);
         MessageId.Write(output);
         output.WriteFlag(After is not null);
         After?.Write(output);
@@ -76,6 +64,7 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         if (!Payload.Headers.IsEmpty)
             MessageHeaders.Write(output, Payload.Headers);
         Payload.Write(output);
+        return output.WrittenSpan;
     }
 }
 
