@@ -24,8 +24,12 @@ def start(binaries: str, name: str) -> JsonPeer:
     return JsonPeer(binaries, hub, "--network", "shop", "--no-fallback", "--link", "direct", "--name", name, "--state", f"{root}/{name}")
 
 
-def enqueue(sender: JsonPeer, number: int) -> str:
-    return sender.enqueue("steps", [number, PADDING], orderingKey="order-1", dedupKey=f"{number}")
+def enqueue_all(sender: JsonPeer) -> list[str]:
+    calls = [
+        sender.send("enqueue", topic="steps", content=[number, PADDING], expiresInSeconds=3600, orderingKey="order-1", dedupKey=f"{number}")
+        for number in range(JOBS)
+    ]
+    return [sender.result(call)["messageId"] for call in calls]
 
 
 def count_bodies() -> int:
@@ -50,7 +54,7 @@ def kill_during_migration(binaries: str) -> None:
 
 def play(old: str, new: str) -> None:
     sender = start(old, "sender")
-    jobs = [enqueue(sender, number) for number in range(JOBS)]
+    jobs = enqueue_all(sender)
     sender("quit")
     sender.process.wait()
 
@@ -59,7 +63,7 @@ def play(old: str, new: str) -> None:
         kill_during_migration(new)
         bodies.append(count_bodies())
     sender = start(new, "sender")
-    expect("the ids for the same keys", [enqueue(sender, number) for number in range(JOBS)], jobs)
+    expect("the ids for the same keys", enqueue_all(sender), jobs)
     bodies.append(count_bodies())
     expect("each start has migrated a part", bodies, sorted(set(bodies), reverse=True))
 
