@@ -18,6 +18,7 @@ from peers import HANG_GUARD, JsonPeer, expect, start_hub, stop_all, until
 
 JOBS, KILLS = 2000, 3
 PADDING = "." * 10_000  # so that the migration takes many transactions
+BYTES_BEFORE_KILL = 12 << 20  # more than the recovery from the previous kill writes
 
 
 def start(binaries: str, name: str) -> JsonPeer:
@@ -47,7 +48,7 @@ def kill_during_migration(binaries: str) -> None:
             return int(dict(line.split(": ") for line in counters)["wchar"])
 
     sender, deadline = start(binaries, "sender"), time.monotonic() + HANG_GUARD
-    while written() < 4 << 20 and time.monotonic() < deadline:
+    while written() < BYTES_BEFORE_KILL and time.monotonic() < deadline:
         os.sched_yield()
     sender.kill()
 
