@@ -79,6 +79,34 @@ public sealed class WorkLogTests : EventSpec
         Assert.All(attempts, attempt => Assert.Equal(1, attempt));
     }
 
+    [Fact]
+    public void Job_that_cannot_be_prefetched_gets_a_slot_during_a_burst_on_another_topic()
+    {
+        List<int> handled = Serve(Edge, "work.*", seconds: 0.001, new ReceiveOptions { MaxConcurrency = 4 });
+        Pass(10);
+        AddJobs(5000, _ => "work.burst");
+        World.WaitUntil(() => handled.Count >= 500);
+
+        AwaitReceipt(Enqueue(-1, "work.once", to: To.Any, options: new CallOptions { MaxAttempts = 1 }));
+
+        Assert.InRange(handled.IndexOf(-1), 500, 4000);
+    }
+
+    [Fact]
+    public void Topic_that_only_a_summary_of_the_handlers_covers_does_not_hold_back_the_others()
+    {
+        List<int>[] handled = [.. Enumerable.Range(0, 200).Select(number => Serve(Edge, $"tasks.with-a-long-name-{number}"))];
+        Pass(10);
+        AddJobs(100, value => $"nobody.{value}");
+        AddJobs(100, _ => "tasks.misspelt");
+
+        EnqueuedMessage job = Enqueue(7, "tasks.with-a-long-name-7", to: To.Any);
+        Pass(30);
+
+        Assert.Equal(QueueState.Handled, Describe(job).State);
+        Assert.Equal([7], handled[7]);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

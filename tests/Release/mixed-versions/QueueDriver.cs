@@ -38,7 +38,7 @@ while (await Console.In.ReadLineAsync() is { } line)
 }
 await host.StopAsync();
 
-Task<bool> Note(int number, TopicMessage message, System.Threading.CancellationToken cancel)
+Task<bool> Note(int number, TopicMessage<int> message, System.Threading.CancellationToken cancel)
 {
     lock (state)
         File.AppendAllText($"{state}.handled", $"{number} {message.MessageId}\n");

@@ -30,14 +30,20 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
     public void EndPlanning() => _byKey.Clear();
 
     /// <summary>Sends the rejected and expired parts of a repeated event again. They keep their content, which the other parts share.</summary>
+    /// <returns>Whether it has any.</returns>
     /// <exception cref="MeshException">The content is damaged, or the disk fails.</exception>
-    public void ReviveParts(PlannedJob repeated)
+    public bool ReviveParts(PlannedJob repeated)
     {
         if (repeated is not { IsDuplicate: true, To.IsForSubscribers: true } || log.Index.FindMessage(repeated.Id) is not { } whole)
-            return;
-        foreach (Job part in whole.Jobs.Where(part => part is { IsFailed: true, Outcome.CanBeRevived: true }).ToArray())
+            return false;
+        Job[] failed = [.. whole.Jobs.Where(part => part is { IsFailed: true, Outcome.CanBeRevived: true })];
+        foreach (Job part in failed)
             log.Retry(part, repeated.Request.Lifetime);
+        return failed.Length > 0;
     }
+
+    /// <summary>Keeps later events out of the segment of a call that has also revived parts, because its place is ahead of theirs.</summary>
+    public void EndEventSegment() => log.Tails.Close(To.Subscribers);
 
     /// <summary>Adds a planned message to the open commit. <see cref="OnStored"/> or <see cref="OnRefused"/> follows.</summary>
     public void Store(PlannedJob planned, Action<string> onRefused)

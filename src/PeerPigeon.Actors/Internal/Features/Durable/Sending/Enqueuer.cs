@@ -36,19 +36,25 @@ internal sealed class Enqueuer
         }
 
         MakeRoom(call.Messages);
-        ReviveParts(call);
+        bool hasRevived = ReviveParts(call);
         Store(call);
+        if (hasRevived)
+            _writer.EndEventSegment();
     }
 
     private static EnqueuedMessage[] Describe(Call call) => Array.ConvertAll(call.Messages, planned => planned.Describe());
 
-    private void ReviveParts(Call call)
+    /// <returns>Whether there were any.</returns>
+    private bool ReviveParts(Call call)
     {
+        var hasRevived = false;
         foreach (PlannedMessage planned in call.Messages)
         {
             if (planned is PlannedJob job)
-                _writer.ReviveParts(job);
+                hasRevived |= _writer.ReviveParts(job);
         }
+
+        return hasRevived;
     }
 
     // Evictions cannot be undone, so none happens before the whole batch is known to fit.

@@ -124,6 +124,13 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, S
     /// <param name="onRefused">For a new message, as in <see cref="Add"/>. It replaces the row's earlier one.</param>
     public void SaveWithBody(IJournaled row, Func<IJournaled, byte[]> encodeBody, int addedBytes, Action<string>? onRefused)
     {
+        // The callbacks of an earlier batch count on its head, so that batch stores the body too.
+        for (var index = 0; index < _batches.Count - 1; index++)
+        {
+            if (_batches[index] is { IsStarted: false } batch && batch.Changes.GetValueOrDefault(row.Row) is { EncodeBody: null } head)
+                batch.Changes[row.Row] = head with { EncodeBody = encodeBody };
+        }
+
         Change? earlier = Open.Changes.GetValueOrDefault(row.Row);
         if (earlier?.EncodeBody is null || (onRefused is not null && onRefused != earlier.OnRefused))
             Put(new Change(row, Body: null, onRefused) { EncodeBody = encodeBody }, addedBytes);

@@ -69,9 +69,10 @@ internal sealed class WorkAssignments(
                 Decline(assignment, report.RetryAfter > TimeSpan.Zero ? report.RetryAfter : WorkRunner.MaxWait / 4);
                 break;
             case WorkStatus.Declined:
+                WorkQueue declined = backlog.Separate(assignment.Job, assignment.Queue);
                 if (report.Outcome.Reason.Length > 0)
-                    assignment.Queue.Refusal = (assignment.Worker, report.Outcome.Reason);
-                Decline(assignment);
+                    declined.Refusal = (assignment.Worker, report.Outcome.Reason);
+                Decline(assignment, queue: declined);
                 break;
             case WorkStatus.Failed:
                 OnArrived(assignment, report.Receiver);
@@ -324,9 +325,9 @@ internal sealed class WorkAssignments(
         backlog.Place(job, queue);
     }
 
-    private void Decline(Assignment assignment, TimeSpan? avoidFor = null)
+    private void Decline(Assignment assignment, TimeSpan? avoidFor = null, WorkQueue? queue = null)
     {
-        assignment.Queue.OnDeclined(assignment.Worker, Now, avoidFor);
+        (queue ?? assignment.Queue).OnDeclined(assignment.Worker, Now, avoidFor);
         TakeBack(assignment);
         assignment.Job.Progress.SetWorker(assignment.Job.Index, null);
     }

@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors.Internal.Features.Durable;
 /// </remarks>
 internal sealed class WorkBacklog
 {
-    private const int MaxTopicQueues = 64, MaxPatterns = 4096, JobsPerTurn = 2048;
+    private const int MaxTopicQueues = 64, MaxSeparatedTopics = 1024, MaxPatterns = 4096, JobsPerTurn = 2048;
 
     // Stored work waits for the receipts of the last run, which need much less time than the documents may.
     private static readonly TimeSpan MaxCatchUpWait = TimeSpan.FromSeconds(10);
@@ -86,6 +86,18 @@ internal sealed class WorkBacklog
         queue = QueueOf(lanes, job);
         queue.AddReady(job);
         Wake(queue);
+    }
+
+    /// <summary>Gives a topic a queue of its own, because a worker has declined it. An announced pattern may be wider than the handlers.</summary>
+    /// <returns>That queue, or the given one if it is not shared or there are too many.</returns>
+    public WorkQueue Separate(Job job, WorkQueue queue)
+    {
+        if (queue.SharedKey is null)
+            return queue;
+        Lanes lanes = LanesOf(queue.Consumer);
+        if (lanes.ByTopic.Count < MaxSeparatedTopics)
+            lanes.ByTopic.TryAdd(job.Topic, new(lanes.Consumer, job.Topic, _log.Consumers));
+        return lanes.ByTopic.GetValueOrDefault(job.Topic, queue);
     }
 
     /// <summary>Takes a job out of whatever it waits in, before it changes.</summary>

@@ -308,8 +308,10 @@ internal sealed class WorkDispatcher
                 continue;
 
             // No later job passes one that needs a slot of its own, or it would never get one.
-            if (!slots.IsFull || WorkerLosses.MayPrefetch(job, slots.MaxAttempts))
+            if (!slots.IsFull || (!slots.IsPrefetchPaused && WorkerLosses.MayPrefetch(job, slots.MaxAttempts)))
                 chosen = (job, slots);
+            else
+                slots.AwaitFreeSlot(queue);
         }
 
         return chosen;

@@ -204,7 +204,7 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
             return firstAttempt;
         if (slots.HasSpareForRetries(this))
             return FirstAllowed(retries);
-        slots.DeferRetries(this);
+        slots.Defer(this);
         return null;
     }
 

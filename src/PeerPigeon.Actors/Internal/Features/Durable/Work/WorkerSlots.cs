@@ -36,6 +36,9 @@ internal sealed class WorkerSlots(Worker worker)
 
     public bool HasRoom => Load < Window + Prefetch && !worker.IsLineFull;
 
+    /// <summary>Whether a job waits for a slot of its own, which it would never get while others are prefetched.</summary>
+    public bool IsPrefetchPaused { get; private set; }
+
     public void Apply(ReceiverTerms receiver)
     {
         if (receiver.Concurrency == 0)
@@ -63,14 +66,23 @@ internal sealed class WorkerSlots(Worker worker)
     }
 
     /// <summary>Wakes a queue when the next assignment ends. Waking it for the free slot would only make it decline that again.</summary>
-    public void DeferRetries(WorkQueue queue)
+    public void Defer(WorkQueue queue)
     {
         if (!_deferred.Contains(queue))
             _deferred.Add(queue);
     }
 
+    /// <summary>Prefetches nothing until a slot is free, and then wakes a queue.</summary>
+    public void AwaitFreeSlot(WorkQueue queue)
+    {
+        IsPrefetchPaused = true;
+        Defer(queue);
+    }
+
+    /// <summary>Call it when an assignment has ended.</summary>
     public WorkQueue[] TakeDeferred()
     {
+        IsPrefetchPaused &= IsFull;
         if (_deferred.Count == 0)
             return [];
         WorkQueue[] deferred = [.. _deferred];
