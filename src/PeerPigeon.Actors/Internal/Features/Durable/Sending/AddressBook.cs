@@ -257,7 +257,8 @@ internal sealed partial class AddressBook(QueueContext context, AddressNotes not
     }
 
     public static MeshException NoState(string who) => new(
-        MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
+        MeshErrors.NoState,
+        $"{who} has no state directory, which the sender and the named addressee of a durable message need; start it with StatePath or --state");
 
     private (PeerId Id, string Key) ResolveAndPin(To to, bool acceptsChange)
     {
