@@ -12,7 +12,6 @@ internal static class DurableBenchmark
     [
         new("ordered", "To one addressee, in order", QueueLoad.Ordered, [Unflushed, Flushed, JetStreamOnePending]),
         new("batch", "With a batch handler", QueueLoad.Batched, [Unflushed, Flushed, JetStream, JetStreamMatched]),
-        new("work", "Work queue", QueueLoad.Work, [Unflushed, Flushed, JetStream]),
         new("one-caller", "Batch handler, one caller", QueueLoad.OneCaller, [Unflushed, Flushed, JetStream]),
         new("lists", "Batch handler, one caller, lists of 100", QueueLoad.Lists, [Unflushed, Flushed]),
         new("keys", "Batch handler, deduplication keys", QueueLoad.Keyed, [Unflushed, Flushed, JetStream]),
