@@ -134,7 +134,7 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         });
         await UntilAsync(() => billing.Database.Booked.Length == 350);
         MeshHandle neighbour = backend.Rooms.Rooms.Single(room => room.Name == other.Name);
-        Assert.DoesNotContain((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers, subscriber => subscriber.Waiting > 0);
+        Assert.Empty((await neighbour.Mesh.Queue.GetUsageAsync()).Subscribers);
         await SubscribeAsync(billing, "shipping", offset: 1000);
         await UntilSentAsync(acme);
 

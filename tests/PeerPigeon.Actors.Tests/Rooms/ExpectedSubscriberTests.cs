@@ -52,6 +52,7 @@ public sealed class ExpectedSubscriberTests : IAsyncLifetime
         await _publisher.StopAsync();
         TenantReplica restarted = await TenantReplica.StartAsync(_publisher.Machine, _tenants);
 
+        await restarted.Registry.Get("globex").EnqueueAsync(To.Subscribers, Paid, 8, TimeSpan.FromDays(1));
         Assert.Empty(await SubscribersOfAsync(restarted.Registry.Get("globex")));
         Assert.Equal(["billing"], await SubscribersOfAsync(restarted.Registry.Get("acme")));
     }

@@ -48,7 +48,7 @@ internal sealed class StoredExpectations(string tag)
         ILookup<string, LeaseRow> byRoom = known.ToLookup(row => string.Concat(row.Network.Skip(Prefix.Length).Take(tag.Length)));
         if (byRoom.Contains(tag))
             return [.. TopicsOf(byRoom[tag])];
-        return byRoom.Count > 0 ? ExpectedSubscribers.CommonTo(byRoom.Select(TopicsOf)) : queue.FindCommonSubscribers();
+        return byRoom.Count > 0 ? queue.FindCommonSubscribers(byRoom.Select(TopicsOf)) : queue.FindCommonSubscribers();
     }
 
     // After a crash, the guess is made again, because the registrations are stored only after it.

@@ -33,6 +33,9 @@ internal sealed class QueueView
     /// <summary>The subscribers of the home network, for an outbox that keeps them in its database.</summary>
     internal volatile RegistrationSet Registry = RegistrationSet.Empty;
 
+    /// <summary>The topics of the subscribers that this peer runs.</summary>
+    internal volatile SubscriberTopic[] OwnTopics = [];
+
     /// <summary>The queues of the host's other rooms; null unless this mesh is a room.</summary>
     internal volatile Func<IEnumerable<QueueView>>? OtherRooms;
 
@@ -72,9 +75,13 @@ internal sealed class QueueView
 
     public bool IsDismissed(SubscriberTopic topic) => !_expected.GetValueOrDefault(topic, true);
 
-    /// <summary>The topics that all other rooms of the host know, apart from those without any.</summary>
-    public SubscriberTopic[] FindCommonSubscribers() =>
-        ExpectedSubscribers.CommonTo(OtherRooms?.Invoke().Select(room => room.KnownSubscribers) ?? []);
+    /// <summary>The guess from the host's other rooms.</summary>
+    public SubscriberTopic[] FindCommonSubscribers() => FindCommonSubscribers(OtherRooms?.Invoke().Select(room => room.KnownSubscribers) ?? []);
+
+    /// <summary>The topics that all of some rooms have, apart from those without any.</summary>
+    /// <remarks>One that this host runs is left out. It is no stopped service, and its name may be meant for one tenant.</remarks>
+    public SubscriberTopic[] FindCommonSubscribers(IEnumerable<IEnumerable<SubscriberTopic>> rooms) =>
+        [.. ExpectedSubscribers.CommonTo(rooms).Except(OtherRooms?.Invoke().SelectMany(room => room.OwnTopics) ?? [])];
 
     public void SetExpected(ImmutableDictionary<SubscriberTopic, bool> expected)
     {

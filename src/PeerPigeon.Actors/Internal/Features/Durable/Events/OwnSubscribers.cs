@@ -74,6 +74,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         _isConfirmed &= !topics.Except(_topics).Any();
         _handlers = handlers;
         _topics = topics;
+        context.Queue.OwnTopics = topics;
         _refusal = null;
         _isOverdue = false;
         context.Clock.Cancel(this);

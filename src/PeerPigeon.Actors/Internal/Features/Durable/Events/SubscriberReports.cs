@@ -25,7 +25,12 @@ internal sealed class SubscriberReports(
     // While this peer is offline, that is the problem to report.
     private bool IsOnline => context.Members.HasLinks || sync.KnowsMembers;
 
-    public SubscriberStatus[] Measure() => [.. audience.Topics.GroupBy(topic => topic.Subscriber, topic => topic.Pattern).Select(Describe)];
+    /// <summary>A subscriber that is only expected is listed once it has a backlog, because its name comes from another room.</summary>
+    public SubscriberStatus[] Measure() =>
+    [
+        .. audience.Topics.GroupBy(topic => topic.Subscriber, topic => topic.Pattern).Select(Describe)
+            .Where(subscriber => subscriber.Waiting + subscriber.Failed > 0 || IsRegistered(subscriber)),
+    ];
 
     /// <summary>Describes the first problem; null if there is none.</summary>
     public string? Review(IReadOnlyList<SubscriberStatus> subscribers)
@@ -35,6 +40,9 @@ internal sealed class SubscriberReports(
         string? abandoned = IsOnline ? ReviewAbsent([.. subscribers.Where(one => one is { Replicas.Count: 0, Waiting: > 0 })]) : null;
         return own.Warning ?? open ?? abandoned;
     }
+
+    private bool IsRegistered(SubscriberStatus subscriber) =>
+        subscriber.Topics.Any(pattern => registry.Current.Find(new SubscriberTopic(subscriber.Name, pattern)) is not null);
 
     private SubscriberStatus Describe(IGrouping<string, string> topics)
     {
