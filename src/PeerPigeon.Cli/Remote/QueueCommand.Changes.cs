@@ -267,9 +267,8 @@ internal static partial class QueueCommand
     private static async Task RetryAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue retry";
-        // With --all, --role cannot select a work queue.
-        string? alias = parsed.GetValue(All) ? parsed.GetValue(Role) : null, role = ReadMemberRole(Name, parsed, alias);
-        (string[] ids, JObject selection) = ReadFailed(Name, parsed, RetriedState, ReadLifetime(Name, parsed, NewExpiresIn), alias is not null);
+        string? role = ReadMemberRole(Name, parsed);
+        (string[] ids, JObject selection) = ReadFailed(Name, parsed, RetriedState, ReadLifetime(Name, parsed, NewExpiresIn));
         Change retry = new("retry", "retried", QueueState.Waiting);
         if (ids.Length > 0)
         {
@@ -339,13 +338,10 @@ internal static partial class QueueCommand
         env.Error.WriteLine("pigeon queue decrypt: keep the directory, because members that are offline may have further messages for its key");
     }
 
-    private static (string[] Ids, JObject Selection) ReadFailed(
-        string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime, bool isRoleOfMembers = false)
+    private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)
     {
         string[] ids = parsed.GetValue(FailedIds) ?? [];
         JObject selection = ReadSelection(verb, parsed);
-        if (isRoleOfMembers)
-            selection.Remove("role");
         if (parsed.GetValue(All))
             selection["all"] = true;
         if (selection.Count != (ids.Length == 0 ? 1 : 0))

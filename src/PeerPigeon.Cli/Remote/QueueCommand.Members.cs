@@ -38,10 +38,11 @@ internal static partial class QueueCommand
     }
 
     /// <summary>The role whose members are to run the verb, or null.</summary>
-    private static string? ReadMemberRole(string verb, ParseResult parsed, string? alias = null)
+    private static string? ReadMemberRole(string verb, ParseResult parsed)
     {
-        string[] roles = [.. new[] { parsed.GetValue(MemberRole), alias }.OfType<string>()];
-        return roles.Length + (parsed.GetValue(MemberOption.Option) is null ? 0 : 1) <= 1 ? roles.FirstOrDefault()
+        string? role = parsed.GetValue(MemberRole);
+        return role is null || parsed.GetValue(MemberOption.Option) is null
+            ? role
             : throw Usage.Error(verb, "give either one member with --member, or one role of members");
     }
 

@@ -49,8 +49,9 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     public async Task Unclear_choice_of_members_is_a_usage_error()
     {
         foreach (string line in (string[])["queue purge --all --member shop", "queue --member shop purge --all", "queue --member-role shop purge --all",
-            "queue show 1 --member shop", "queue retry --all --member ..", "queue retry --all --member shop --role shop", "queue cancel 1 --topic a",
-            "hubs set", "hubs set a.example:3000", "servers set", "ask work 1 --require-all"])
+            "queue show 1 --member shop", "queue retry --all --member ..", "queue retry --all --member shop --member-role shop",
+            "queue retry --all --role shop", "queue cancel 1 --topic a", "hubs set", "hubs set a.example:3000", "servers set",
+            "ask work 1 --require-all"])
         {
             Assert.Empty(await RunAsync(2, line));
         }

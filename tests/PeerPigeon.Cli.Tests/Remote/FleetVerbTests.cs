@@ -94,7 +94,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.EndsWith("(bad_command)", _error, StringComparison.Ordinal);
 
         Volatile.Write(ref isFixed, true);
-        Assert.Equal(["shop-1: 1 message retried", "shop-2: 0 messages retried"], await RunAsync(0, "queue retry --all --role shop"));
+        Assert.Equal(["shop-1: 1 message retried", "shop-2: 0 messages retried"], await RunAsync(0, "queue retry --all --member-role shop"));
         await MeshOf(_shop).WaitForReceiptAsync(id);
         Assert.Equal(["0 messages retried"], await RunAsync(0, "queue retry --all --member shop-1"));
 
@@ -108,11 +108,11 @@ public sealed class FleetVerbTests : IAsyncLifetime
             ids.Add((await MeshOf(_shop).EnqueueAsync(To.Role("printer"), topic, 1, TimeSpan.FromHours(1))).MessageId);
 
         Assert.Equal([$"{ids[0]} cancelled"], await RunAsync(0, $"queue --member shop-1 cancel {ids[0]}"));
-        Assert.Equal(["shop-1: 1 message cancelled", "shop-2: 0 messages cancelled"], await RunAsync(0, $"queue cancel {ids[1]} --role shop"));
-        JObject line = Screen.Parse(Assert.Single(await RunAsync(0, "queue cancel --topic reports --role shop --json")));
+        Assert.Equal(["shop-1: 1 message cancelled", "shop-2: 0 messages cancelled"], await RunAsync(0, $"queue cancel {ids[1]} --member-role shop"));
+        JObject line = Screen.Parse(Assert.Single(await RunAsync(0, "queue cancel --topic reports --member-role shop --json")));
         Assert.Equal((ids[2], "shop-1"), ((string?)line["messageId"], (string?)line["member"]));
         Assert.Equal(ids[3], Assert.Single(await MeshOf(_shop).Queue.ListAsync(new() { State = QueueState.Waiting })).MessageId);
-        await RunAsync(1, $"queue cancel {ids[3]} --role admin");
+        await RunAsync(1, $"queue cancel {ids[3]} --member-role admin");
         Assert.Contains("no member of the role has message", _error, StringComparison.Ordinal);
         await RunAsync(1, "queue --member-role shpo");
         Assert.Contains("no member has the role 'shpo'", _error, StringComparison.Ordinal);
@@ -153,7 +153,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Equal((false, "office", JTokenType.Integer), ((bool)row["online"]!, (string?)row["admittedBy"], row["lastSeen"]!.Type));
         await RunAsync(1, "ping shop-2");
         Assert.Contains("because it was stopped", _error, StringComparison.Ordinal);
-        Assert.Equal("shop-1: 0 messages retried", (await RunAsync(1, "queue retry --all --role shop"))[0]);
+        Assert.Equal("shop-1: 0 messages retried", (await RunAsync(1, "queue retry --all --member-role shop"))[0]);
         Assert.Equal("pigeon queue retry: 1 of 2 members failed: shop-2", _error);
         Assert.Matches(@"^shop-2 \(\w+\)  absent: ", (await RunAsync(0, "ask work 1 --all --role shop"))[^1]);
         string[] lines = await RunAsync(1, "ask work 1 --all --role shop --require-all --json");
