@@ -50,14 +50,14 @@ public sealed class DocumentStorageTests : IDisposable
         using (SqliteConnection connection = new($"Data Source={File};Pooling=False"))
         {
             connection.Open();
-            using SqliteCommand later = new("PRAGMA user_version = 4", connection);
+            using SqliteCommand later = new("PRAGMA user_version = 5", connection);
             later.ExecuteNonQuery();
         }
 
         await using SqliteDocumentStorage old = Open();
         RecordStorageException refused = await Assert.ThrowsAsync<RecordStorageException>(async () => await old.LoadAsync(Work));
-        Assert.Contains("layout 4", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("layout 4", await old.WriteAsync(Work, [Entry("a", isPending: true)]), StringComparison.Ordinal);
+        Assert.Contains("layout 5", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("layout 5", await old.WriteAsync(Work, [Entry("a", isPending: true)]), StringComparison.Ordinal);
         Assert.NotNull(old.Fault);
     }
 

@@ -33,7 +33,7 @@ public sealed class SegmentTests : IDisposable
                 AssertMatches(file);
             }
 
-            Assert.Equal(3, file.Database.Connection.Pragma("user_version"));
+            Assert.Equal(4, file.Database.Connection.Pragma("user_version"));
         }
 
         using DocumentFile reopened = Open();
@@ -42,20 +42,21 @@ public sealed class SegmentTests : IDisposable
     }
 
     [Fact]
-    public void Single_messages_keep_the_released_layout()
+    public void First_message_raises_the_layout()
     {
         using DocumentFile file = Open();
-        for (var i = 0; i < 3; i++)
-            Commit(file, NewMessages(1));
-
         Assert.Equal(2, file.Database.Connection.Pragma("user_version"));
+
+        Commit(file, NewMessages(1));
+
+        Assert.Equal(4, file.Database.Connection.Pragma("user_version"));
     }
 
     [Fact]
     public void Failed_commit_changes_neither_a_segment_nor_the_layout()
     {
         using DocumentFile file = Open(maxBytes: 1 << 17);
-        for (var layout = 2; layout <= 3; layout++)
+        foreach (int layout in (int[])[2, 4])
         {
             QueueRow[] tooLarge = [.. _model.Keys.Take(3).Select(Deletion), .. NewMessages(2000)];
             Assert.Throws<SqliteException>(() => file.Queue.Commit(Work, tooLarge));
