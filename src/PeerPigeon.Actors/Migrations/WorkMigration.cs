@@ -62,7 +62,8 @@ internal sealed class WorkMigration(QueueContext context, long lastBlock)
             Outcome = old.Outcome, Loss = LossOf(old.Outcome.Reason), IsSuspended = old.IsSuspended, NotBefore = old.NotBefore,
             WakesAt = old.NotBefore.At, MaxAttempts = old.MaxAttempts, Rank = old.Id.Sequence, EnqueuedAt = old.EnqueuedAt,
             FinishedAt = old.FinishedAt, Extension = old.Extension, RetryId = old.Id == old.MessageId ? null : old.Id,
-            PartId = job.Segment.IsEvent ? old.MessageId : null, OrderingKey = job.Segment.IsEvent ? old.OrderingKey : 0,
+            PartId = job.Segment.IsEvent ? old.MessageId : null,
+            OrderingKey = job.Segment.IsEvent ? old.OrderingKey : 0,
         });
     }
 

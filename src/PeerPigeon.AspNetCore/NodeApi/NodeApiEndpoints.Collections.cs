@@ -170,7 +170,8 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task ChangeSetAsync(HttpContext http)
     {
-        (bool removes, JToken element) = (QueryOf(http).OptionalFlag("remove"), await ReadValueAsync(http));
+        bool removes = QueryOf(http).OptionalFlag("remove");
+        JToken element = await ReadValueAsync(http);
         ISharedSet set = StorageOf(http).Set(NameIn(http, "sets"));
         Func<JToken, CancellationToken, Task<bool>> change = removes ? set.RemoveAsync : set.AddAsync;
         await WriteChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));

@@ -44,5 +44,10 @@ internal abstract record RouteDescription(string Method, string Path, string Sum
     public string[] QueryNames => [.. Query.Select(parameter => parameter.Name)];
 
     /// <summary>The fields of its body; null if the body is a value of the application.</summary>
-    public string[]? BodyFields => Body is null ? [] : Body == typeof(JsonNode) ? null : KnownFields.Of(Body);
+    public string[]? BodyFields => Body switch
+    {
+        null => [],
+        _ when Body == typeof(JsonNode) => null,
+        _ => KnownFields.Of(Body),
+    };
 }

@@ -54,7 +54,13 @@ internal readonly record struct Job(Progress Progress, int Index)
     public bool IsEvictable => IsFailed && Outcome.IsEvictable;
 
     /// <inheritdoc cref="Durable.Mark.Outcome" />
-    public Outcome Outcome => Mark?.Outcome ?? (!IsWaiting ? HandledAtOnce : Worker is null ? Untried : FirstAttempt);
+    public Outcome Outcome => this switch
+    {
+        { Mark: { } mark } => mark.Outcome,
+        { IsWaiting: false } => HandledAtOnce,
+        { Worker: null } => Untried,
+        _ => FirstAttempt,
+    };
 
     public QueueState State => IsWaiting ? QueueState.Waiting : Outcome.State;
 
@@ -74,8 +80,12 @@ internal readonly record struct Job(Progress Progress, int Index)
     public bool IsStrict => Entry.Terms.HasFlag(DeliveryTerms.Strict);
 
     /// <inheritdoc cref="Scheduling.HashOf" />
-    public long OrderingKey =>
-        Mark is { OrderingKey: not 0 and var key } ? key : Segment.IsEvent ? Scheduling.HashOfPart(To, Entry.OrderingKey) : Entry.OrderingKey;
+    public long OrderingKey => this switch
+    {
+        { Mark: { OrderingKey: not 0 } mark } => mark.OrderingKey,
+        { Segment.IsEvent: true } => Scheduling.HashOfPart(To, Entry.OrderingKey),
+        _ => Entry.OrderingKey,
+    };
 
     /// <summary>Whether a later job waits for its outcome, so that it must not run at two workers at once.</summary>
     public bool IsOrdered => IsStrict || OrderingKey != 0;

@@ -100,7 +100,8 @@ internal sealed class LogReports
 
     private static QueuedMessage DescribeEvent(LogMessage whole)
     {
-        (LogEntry entry, QueueState state) = (whole.Entry, whole.State);
+        LogEntry entry = whole.Entry;
+        QueueState state = whole.State;
         Job[] all = [.. whole.Jobs];
         Job[] listed = [.. whole.Listed];
         IEnumerable<Job> handled = all.Where(part => whole.HasContent && part is { State: QueueState.Handled, IsOpenPart: false });

@@ -204,7 +204,9 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
     private LogMessage Replace(PlannedJob planned, Job failed)
     {
         (Progress progress, int index) = failed;
-        (LogEntry entry, Mark? mark, bool hadContent) = (failed.Entry, failed.Mark, failed.HasContent);
+        LogEntry entry = failed.Entry;
+        Mark? mark = failed.Mark;
+        bool hadContent = failed.HasContent;
         log.Consumers.Of(progress).Counts.KeepOutcome(failed.State);
         log.Change(failed, job =>
         {

@@ -61,7 +61,11 @@ internal sealed class WorkLog
     public int OpenEvents => Consumers.Find(To.Subscribers)?.Counts.Waiting ?? 0;
 
     /// <summary>Whether no earlier job with its key is waiting.</summary>
-    public bool IsFirstOfKey(Job job) => job.OrderingKey is var key && (key == 0 || Consumers.Of(job.Progress).Keys.FirstOf(key) == job.Position);
+    public bool IsFirstOfKey(Job job)
+    {
+        long key = job.OrderingKey;
+        return key == 0 || Consumers.Of(job.Progress).Keys.FirstOf(key) == job.Position;
+    }
 
     /// <summary>Counts a message that is in its segment with all of its jobs: a new one, or one of an earlier run.</summary>
     public void Add(LogMessage message)

@@ -141,7 +141,10 @@ internal sealed class OutgoingTable
     /// <summary>Counts the new body of a fan-out.</summary>
     public void Resize(FanOut fanOut, int size)
     {
-        Quota.Count(fanOut.To, fanOut.Users.All > 0 ? size - fanOut.Size : 0, fanOut.Users.Pinned > 0 ? size - fanOut.Size : 0);
+        long growth = size - fanOut.Size;
+        long usedGrowth = fanOut.Users.All > 0 ? growth : 0;
+        long pinnedGrowth = fanOut.Users.Pinned > 0 ? growth : 0;
+        Quota.Count(fanOut.To, usedGrowth, pinnedGrowth);
         fanOut.Size = size;
     }
 

@@ -165,7 +165,8 @@ internal sealed class WorkAssignments(
 
     private void Begin(Assignment assignment)
     {
-        (Job job, Worker worker) = (assignment.Job, assignment.Worker);
+        Job job = assignment.Job;
+        Worker worker = assignment.Worker;
         if (job.Mark is { } mark)
         {
             mark.Outcome = mark.Outcome with { Attempts = assignment.Attempt };

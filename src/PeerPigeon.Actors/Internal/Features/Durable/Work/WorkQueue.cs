@@ -111,8 +111,13 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     public Job? NextFor(WorkerSlots slots, MonotonicTime now, Func<Job, Worker, bool> suits)
     {
         bool isUntroubled = _suspects.Count + _streaks.Count + Unreadable.Count == 0 && (_failed.Count == 0 || !slots.OwesRetries(now));
-        if (isUntroubled && _fresh.First is { } first && consumer.Allows(first) && JobAt(first) is var job && suits(job, slots.Worker))
-            return job;
+        if (isUntroubled && _fresh.First is { } first && consumer.Allows(first))
+        {
+            Job job = JobAt(first);
+            if (suits(job, slots.Worker))
+                return job;
+        }
+
         return Search(slots, now, suits);
     }
 

@@ -25,8 +25,12 @@ internal static class WorkerLosses
     public static bool MayPrefetch(Job job, int receiverLimit) => job.Loss == WorkerLoss.None && !IsLastAttempt(job, receiverLimit);
 
     /// <summary>The stage of a job that has just lost its worker.</summary>
-    public static WorkerLoss NextOf(Job lost, bool wasSuspect) =>
-        wasSuspect ? WorkerLoss.Culprit : lost.Loss == WorkerLoss.None ? WorkerLoss.Once : WorkerLoss.Twice;
+    public static WorkerLoss NextOf(Job lost, bool wasSuspect)
+    {
+        if (wasSuspect)
+            return WorkerLoss.Culprit;
+        return lost.Loss == WorkerLoss.None ? WorkerLoss.Once : WorkerLoss.Twice;
+    }
 
     /// <param name="stage">The result of <see cref="NextOf"/>.</param>
     /// <param name="loss"><see cref="Left"/> or <see cref="Silent"/>.</param>
