@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnlyMemory<byte>, MonotonicTime> deliver)
 {
     private readonly SegmentReceiver _receiver = new(deliver);
+    private readonly PooledBytes _large = new();
     private ReadOnlyMemory<byte> _remainder;        // of a message that did not fit into its segment
     private TimeSpan _clockOffset;
 
@@ -79,7 +80,9 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
                     break;
                 buffers.Message.ResetWrittenCount();
                 message.Write(buffers.Message);
-                _remainder = buffers.Message.WrittenCount <= room ? buffers.Message.WrittenMemory : buffers.Message.WrittenSpan.ToArray();
+                if (buffers.Message.WrittenCount > room)
+                    _large.Append(buffers.Message.WrittenSpan);
+                _remainder = _large.Length > 0 ? _large.Content : buffers.Message.WrittenMemory;
             }
 
             int length = Math.Min(_remainder.Length, room);
@@ -87,6 +90,8 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
             segment.WriteNumber((2 * length) + (isLast ? 1 : 0));
             segment.Write(_remainder.Span[..length]);
             _remainder = isLast ? default : _remainder[length..];
+            if (isLast)
+                _large.Clear();
         }
 
         if (segment.WrittenCount > 0)
@@ -101,4 +106,6 @@ internal sealed class SegmentBuffers
     public ArrayBufferWriter<byte> Segment { get; } = new();
 
     public ArrayBufferWriter<byte> Message { get; } = new();
+
+    public ArrayBufferWriter<byte> Ciphertext { get; } = new();
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
@@ -13,7 +12,7 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, MonotonicTime
     private const int AckBytes = 8 * 1024, AckSegments = 32;
 
     private readonly Dictionary<long, (ReadOnlyMemory<byte> Data, MonotonicTime SentAt)> _early = [];
-    private ArrayBufferWriter<byte>? _partial;
+    private readonly PooledBytes _partial = new();
     private int _earlyBytes;
     private int _unacknowledgedBytes;
     private long _acknowledged;
@@ -24,7 +23,7 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, MonotonicTime
     /// <summary>When an acknowledgement must be sent, unless data carries it earlier.</summary>
     public MonotonicTime? AckDeadline { get; private set; }
 
-    public int BufferedBytes => _earlyBytes + (_partial?.Capacity ?? 0);
+    public int BufferedBytes => _earlyBytes + _partial.Capacity;
 
     /// <returns>False if the sender violated the protocol.</returns>
     public bool Receive(Segment segment, MonotonicTime now)
@@ -51,7 +50,12 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, MonotonicTime
     /// <summary>Makes a delayed acknowledgement due.</summary>
     public void Hurry(MonotonicTime now) => AckDeadline = AckDeadline is null ? null : now;
 
-    public void OnAckSent() => (_acknowledged, _unacknowledgedBytes, AckDeadline) = (Received, 0, null);
+    public void OnAckSent()
+    {
+        _acknowledged = Received;
+        _unacknowledgedBytes = 0;
+        AckDeadline = null;
+    }
 
     private bool TryReassemble(ReadOnlyMemory<byte> data, MonotonicTime sentAt)
     {
@@ -60,15 +64,21 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, MonotonicTime
         {
             long header = fields.ReadNumber();
             ReadOnlyMemory<byte> fragment = fields.ReadBytes(header >> 1);
-            if (fields.HasFailed || _partial?.WrittenCount + fragment.Length > SessionMessage.MaxBytes)
+            if (fields.HasFailed || _partial.Length + fragment.Length > SessionMessage.MaxBytes)
                 return false;
             bool isLast = (header & 1) == 1;
-            if (!isLast || _partial is not null)
-                (_partial ??= new()).Write(fragment.Span);
+            if (isLast && _partial.Length == 0)
+            {
+                deliver(fragment, sentAt);
+                continue;
+            }
+
+            _partial.Append(fragment.Span);
             if (!isLast)
                 continue;
-            deliver(_partial?.WrittenMemory ?? fragment, sentAt);
-            _partial = null;
+            byte[] message = _partial.Content.ToArray();
+            _partial.Clear();
+            deliver(message, sentAt);
         }
 
         return true;

@@ -278,9 +278,10 @@ internal abstract class Session
 
     private void Send(Segment segment)
     {
-        Transport.Buffers.Segment.ResetWrittenCount();
-        segment.Write(Transport.Buffers.Segment);
-        SessionPacket packet = new(_dataType, Id, Cipher!.Encrypt(Transport.Buffers.Segment.WrittenSpan, Transport.Epoch));
+        SegmentBuffers buffers = Transport.Buffers;
+        buffers.Segment.ResetWrittenCount();
+        segment.Write(buffers.Segment);
+        SessionPacket packet = new(_dataType, Id, Cipher!.Encrypt(buffers.Segment.WrittenSpan, Transport.Epoch, buffers.Ciphertext));
         if (segment.Number == 0)
         {
             Path.Send(packet, number: null, retry: 0);

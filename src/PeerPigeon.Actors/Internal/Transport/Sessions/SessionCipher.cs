@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using PeerPigeon.Protocol;
@@ -24,13 +25,15 @@ internal sealed class SessionCipher(byte[] secret, byte[] serverNonce, bool isCl
     /// <summary>The HPKE info with which the client encrypts the secret.</summary>
     public static string Info(PeerId client, PeerId server, NetworkName network) => $"peerpigeon-session/1\n{client}\n{server}\n{network.WireName}";
 
-    public byte[] Encrypt(ReadOnlySpan<byte> plaintext, ReadOnlySpan<byte> associatedData = default)
+    /// <returns>It is in the scratch buffer, and valid until the next use of that.</returns>
+    public ReadOnlyMemory<byte> Encrypt(ReadOnlySpan<byte> plaintext, ReadOnlySpan<byte> associatedData, ArrayBufferWriter<byte> scratch)
     {
         Span<byte> nonce = stackalloc byte[NonceBytes];
         BinaryPrimitives.WriteInt64BigEndian(nonce, _number++);
-        var body = new byte[NumberBytes + plaintext.Length + TagBytes];
-        nonce[..NumberBytes].CopyTo(body);
-        _sending.Encrypt(nonce, plaintext, body.AsSpan(NumberBytes..^TagBytes), body.AsSpan(^TagBytes), associatedData);
+        int length = NumberBytes + plaintext.Length + TagBytes;
+        Memory<byte> body = scratch.GetMemory(length)[..length];
+        nonce[..NumberBytes].CopyTo(body.Span);
+        _sending.Encrypt(nonce, plaintext, body.Span[NumberBytes..^TagBytes], body.Span[^TagBytes..], associatedData);
         return body;
     }
 
