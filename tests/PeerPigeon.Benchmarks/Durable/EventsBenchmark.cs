@@ -30,8 +30,8 @@ internal static class EventsBenchmark
         The callers, messages and settings are those of the durable messages above, with batch handlers. A job goes to `To.Any`, and has one worker.
         An event goes to `To.Subscribers`, and has three subscribers, each in its own process. JetStream has one durable consumer for jobs, and three
         on a stream with interest retention for events. An event counts once, when all three have handled it.
-
         In the last table, jobs have an ordinary handler, and a failed one is repeated after a second. The ten subscribers share three processes.
+        Each load is warmed up until .NET has stopped compiling.
         """,
         RunAsync)
     {
@@ -60,10 +60,9 @@ internal static class EventsBenchmark
             SizedRounds events = EventsOf(QueueLoad.Event);
             SizedRounds jobs = new(run, count => pair.DeliverAsync(QueueLoad.BatchedWork, count), () => pair.CpuTime);
 
-            // Four new processes share the cores, so .NET needs longer to optimize their code. That work would count against the events.
-            await events.WarmUpAsync(isFirstLoad: true);
-            await jobs.WarmUpAsync(isFirstLoad: true);
-            await events.WarmUpAsync(isFirstLoad: true);
+            ClientProcess[] clients = [pair.Sender, .. subscribers];
+            await WarmUpAsync(run, events, clients);
+            await WarmUpAsync(run, jobs, clients);
             cells.AddRange(new Cell(row.Title, Job, jobs), new Cell(row.Title, Event, events));
 
             // Cumulative acknowledgements cannot leave out a failed message.
@@ -72,13 +71,13 @@ internal static class EventsBenchmark
             foreach ((string column, QueueLoad load) in OtherJobs)
                 otherCells.Add(new Cell(row.Title, column, new(run, count => pair.DeliverAsync(load, count), () => pair.CpuTime)));
             otherCells.Add(new Cell(row.Title, WideEvent, EventsOf(QueueLoad.WideEvent)));
+            foreach (Cell cell in otherCells.Where(cell => cell.Row == row.Title))
+                await WarmUpAsync(run, cell.Rounds, clients);
         }
 
         ResultTable rates = run.AddTable("Handled messages/s");
         ResultTable costs = run.AddTable("CPU of all processes, µs per message", (Event, Job));
         ResultTable otherRates = run.AddTable("Other loads, handled messages/s");
-        foreach (Cell cell in otherCells)
-            await cell.Rounds.WarmUpAsync(isFirstLoad: cell.Column == OtherJobs[0].Column);
         for (var round = 0; round < run.Rounds; round++)
         {
             foreach (Cell cell in cells)
@@ -96,6 +95,21 @@ internal static class EventsBenchmark
                 if (cell.Column == Failing)
                     await Task.Delay(TimeSpan.FromSeconds(1.2), run.Stop);
             }
+        }
+    }
+
+    // Four processes share the cores, so .NET needs long to optimize their code. That work would count against the load.
+    private static async Task WarmUpAsync(SectionRun run, SizedRounds rounds, ClientProcess[] clients)
+    {
+        const int MaxSteps = 45, QuietMilliseconds = 100;
+        double compiled = 0;
+        for (var step = 0; step < MaxSteps; step++)
+        {
+            await rounds.WarmUpAsync(isFirstLoad: false);
+            double before = compiled;
+            compiled = (await Task.WhenAll(clients.Select(client => client.CallAsync(QueueClient.Compiling)))).Sum();
+            if (run.Quick || compiled - before < QuietMilliseconds)
+                return;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime;
 
 namespace PeerPigeon.Benchmarks;
 
@@ -12,6 +13,9 @@ internal abstract class QueueClient : IAsyncDisposable
 
     /// <summary>The command that makes a client a durable subscriber of the events, and so many subscribers of the wide events.</summary>
     public const string Subscribe = "subscribe";
+
+    /// <summary>The command that returns the milliseconds that .NET has spent on compiling.</summary>
+    public const string Compiling = "compiling";
 
     private const int Callers = 64, ListLength = 100, FailureInterval = 100;
 
@@ -41,10 +45,15 @@ internal abstract class QueueClient : IAsyncDisposable
                 Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
                 Subscribe => client.SubscribeAllAsync(name, count),
-                Heap => Task.CompletedTask,
+                Heap or Compiling => Task.CompletedTask,
                 _ => client.SendAsync(Enum.Parse<QueueLoad>(words[0]), count),
             });
-            Console.WriteLine(words[0] == Heap ? GC.GetTotalMemory(forceFullCollection: true) : 0);
+            Console.WriteLine(words[0] switch
+            {
+                Heap => GC.GetTotalMemory(forceFullCollection: true),
+                Compiling => (long)JitInfo.GetCompilationTime().TotalMilliseconds,
+                _ => 0,
+            });
         }
     }
 
