@@ -45,6 +45,30 @@ public sealed class SubscriberRegistryTests() : EventSpec("peerpigeon.storage { 
     }
 
     [Fact]
+    public void First_start_of_thirty_subscribers_costs_at_most_four_times_the_traffic_of_plain_handlers()
+    {
+        long plain = MeasureFirstStart(subscribes: false);
+
+        Assert.InRange(MeasureFirstStart(subscribes: true), plain, 4 * plain);
+
+        static long MeasureFirstStart(bool subscribes)
+        {
+            using TestWorld world = new(seed: 1);
+            TestPeer[] services = [.. Enumerable.Range(1, 30).Select(_ => world.AddPeer(mesh => mesh.NetworkName = "shop"))];
+            foreach ((int number, TestPeer service) in services.Index())
+            {
+                ReceiveOptions options = new() { Subscriber = subscribes ? $"service-{number}" : null };
+                service.Mesh.Handle<int, int>(Paid, (value, _) => Task.FromResult(value), options);
+            }
+
+            Array.ForEach(services, service => world.Run(() => service.Mesh.Queue.WaitUntilSubscribedAsync()));
+            world.Advance(TimeSpan.FromSeconds(30));
+            Assert.Equal(subscribes ? 30 : 0, world.Run(() => services[0].Mesh.Queue.GetUsageAsync()).Subscribers.Count);
+            return world.Links.Counters.BytesDelivered;
+        }
+    }
+
+    [Fact]
     public void Replica_without_a_link_is_not_confirmed()
     {
         TestPeer billing = Add("billing");

@@ -43,7 +43,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         return new(_changed.Task);
     }
 
-    /// <param name="mayWait">Whether to fetch the registry first. Every member would otherwise fetch a new replica's, to learn nothing.</param>
+    /// <param name="mayWait">Whether to fetch one member's registry first. Every member would otherwise fetch a new replica's in vain.</param>
     public void Review(bool mayWait)
     {
         ReadHandlers();
@@ -51,7 +51,8 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
             return;
 
         bool isAdmitted = context.Managed is null || (context.Managed.Roster.IsMember(context.Self) && !context.Managed.MayBeOutdated);
-        if (isAdmitted && (!mayWait || sync.HasMerged || sync.IsOverdue))
+        bool hasWaited = sync.HasMerged || sync.HasReached || sync.IsOverdue;
+        if (isAdmitted && (hasWaited || !mayWait))
             Register();
         if (!_isConfirmed)
             Confirm();

@@ -15,13 +15,15 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(3), MaxRetry = TimeSpan.FromMinutes(10);
 
     // Each announced digest goes to all members, and each of them fetches it.
-    private static readonly TimeSpan AnnouncementPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AnnouncementPause = TimeSpan.FromMilliseconds(500), MaxAnnouncementDelay = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<long, Copy> _copies = [];
     private readonly Dictionary<long, Fetch> _fetches = [];      // by the announced digest
+    private readonly RegistryDigests _digests = new();
     private MemberFact[] _keepers = [];
     private RegistryAnnouncement? _announced;
     private MonotonicTime _mayAnnounceAt = MonotonicTime.MinValue;
+    private MonotonicTime? _changedAt;
     private bool _publishes, _hasReached;
 
     /// <summary>Raised when an answer has arrived, or is overdue.</summary>
@@ -38,7 +40,7 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
     public bool IsOverdue => _fetches.Values.Any(fetch => fetch.Attempts > 1);
 
     /// <summary>Whether another member has announced registrations.</summary>
-    public bool HasSources => Array.Exists(_keepers, member => DigestOf(member) != 0);
+    public bool HasSources => Array.Exists(_keepers, member => _digests.Of(member) != 0);
 
     /// <summary>Whether such a member has answered since this peer was last without a link.</summary>
     public bool HasReached => _hasReached && HasSources;
@@ -67,12 +69,13 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
     public void Review()
     {
         _keepers = FindKeepers();
+        _digests.Prune(_keepers);
         _hasReached &= context.Members.HasLinks;
         RegistrationSet own = registry.Stored;
         _copies.TryAdd(own.Digest, new Copy(own));
         _copies.TryAdd(0, new Copy(RegistrationSet.Empty));
 
-        ILookup<long, MemberFact> present = _keepers.Where(member => !member.IsSuspected).ToLookup(DigestOf);
+        ILookup<long, MemberFact> present = _keepers.Where(member => !member.IsSuspected).ToLookup(_digests.Of);
         IGrouping<long, MemberFact>[] wanted = IsKeeper && context.Members.HasLinks ? [.. present.Where(IsWanted)] : [];
         Prune(present, wanted);
 
@@ -82,7 +85,6 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
             if (_fetches.ContainsKey(sources.Key) || _fetches.Values.All(fetch => fetch.Attempts > 1))
                 Request(sources);
         }
-
 
         HasMerged = KnowsMembers && context.Managed is not { MayBeOutdated: true } && present.All(sources => IsMerged(sources.Key));
         Announce();
@@ -106,6 +108,7 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
 
     public void OnPage(PeerId member, QueuePacket.RegistryPage page)
     {
+        _digests.OnPage(member);
         if (_fetches.Values.FirstOrDefault(one => one.Asked.Contains(member) && one.Offset == page.Offset) is not { } fetch)
             return;
 
@@ -124,20 +127,19 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         if (complete is null)
             return;
         Merge(member, complete);
+        _digests.OnAnswered(member, page.Digest);
         _hasReached = true;
         if (page.Digest == fetch.Digest)
             End(fetch);
         Progressed?.Invoke();
     }
 
-    private static long DigestOf(MemberFact member) => member.Profile?.RegistryDigest ?? 0;
-
     private static bool Keeps(MemberFact member) => member.Profile?.RegistryDigest is not null || !member.Capabilities.Contains(Capabilities.Leaf);
 
     // Most networks have no subscribers, and then pay only for one pass over the members.
     private MemberFact[] FindKeepers()
     {
-        bool isInUse = registry.Current.Digest != 0 || context.Memory.Members.Any(member => DigestOf(member) != 0);
+        bool isInUse = registry.Current.Digest != 0 || context.Memory.Members.Any(member => RegistryDigests.AnnouncedBy(member) != 0);
         return isInUse ? [.. context.Memory.Members.Where(member => IsCapable(member) && Keeps(member))] : [];
     }
 
@@ -145,7 +147,7 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         && member.Capabilities.Contains(Capabilities.Queue) && !context.IsBlocked(member.Id.ToLowerCase());
 
     private bool Has(MemberFact member, Registration[] entries) =>
-        _copies.GetValueOrDefault(DigestOf(member)) is { } copy && Array.TrueForAll(entries, copy.Entries.Includes);
+        _copies.GetValueOrDefault(_digests.Of(member)) is { } copy && Array.TrueForAll(entries, copy.Entries.Includes);
 
     private bool IsSpreadingToLeaf(MemberFact member) => context.Members.IsLeaf && member.Profile is { IsSpreading: true };
 
@@ -198,6 +200,8 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
 
     private void Ask(Fetch fetch, PeerId member)
     {
+        if (Array.Find(_keepers, keeper => keeper.Id.SameBytes(member)) is { } asked)
+            _digests.OnAsked(asked);
         context.Send(member, new QueuePacket.RegistryQuery(registry.Stored.Digest, fetch.Offset));
         TimeSpan timeout = FirstRetry * Math.Min(Math.Pow(2, fetch.Attempts - 1), MaxRetry / FirstRetry);
         context.Clock.Once(fetch, timeout, () => Progressed?.Invoke());
@@ -239,15 +243,20 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         MonotonicTime now = context.Clock.Now;
         if (current is not null && current != _announced)
         {
-            if (now < _mayAnnounceAt)
+            // A running fetch will probably change the digest again. The first announcement cannot wait, because nobody asks a member without one.
+            _changedAt ??= now;
+            bool awaitsFetch = _announced is not null && _fetches.Values.Any(fetch => fetch.Attempts == 1);
+            MonotonicTime dueAt = awaitsFetch ? _changedAt.Value + MaxAnnouncementDelay : _mayAnnounceAt;
+            if (now < dueAt)
             {
-                context.Clock.Once(this, _mayAnnounceAt - now, Announce);
+                context.Clock.Once(this, dueAt - now, Announce);
                 return;
             }
 
             _mayAnnounceAt = now + AnnouncementPause;
         }
 
+        _changedAt = null;
         _announced = current;
         context.Endpoints.ReportRegistry(current);
     }
