@@ -148,6 +148,25 @@ public sealed class WorkLogTests : EventSpec
         AssertEachOnce("shipping", [.. Enumerable.Range(0, 20)]);
     }
 
+    [Fact]
+    public void Part_that_a_batch_has_revived_is_not_overtaken_by_a_later_event()
+    {
+        TestPeer shipping = AddReplica("shipping");
+        Stop(shipping);
+        CallOptions keyed = new() { DeduplicationKey = "order-1" };
+        EnqueuedMessage expired = Enqueue(1, Paid, seconds: 60, To.Subscribers, keyed);
+        Fails(MeshErrors.Expired, () => AwaitReceipt(expired));
+
+        MeshPubSub.Enqueue repeated = new(To.Subscribers, Paid, 1, TimeSpan.FromDays(1), keyed);
+        World.Run(() => Office.Mesh.EnqueueBatchAsync([repeated, repeated with { Message = 2, Options = null }]));
+        EnqueuedMessage later = Raise(3);
+        shipping.Start();
+        AwaitReceipt(later);
+        Pass(1);
+
+        Assert.Equal([1, 3], ValuesOf("shipping").Where(value => value != 2));
+    }
+
     private void AddJobs(int count, Func<int, string> topicOf, To? to = null)
     {
         foreach (int[] values in Enumerable.Range(0, count).Chunk(500))
