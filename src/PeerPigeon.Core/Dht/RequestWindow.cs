@@ -22,11 +22,11 @@ internal sealed class RequestWindow
 
     /// <summary>Creates a window in slow start.</summary>
     /// <param name="most">The maximum window size, at least <see cref="Least"/>.</param>
-    /// <param name="patience">The request timeout. The window is halved at most once in this period.</param>
-    public RequestWindow(int most, TimeSpan patience)
+    /// <param name="timeout">The request timeout. The window is halved at most once in this period.</param>
+    public RequestWindow(int most, TimeSpan timeout)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(most, Least);
-        (_maxSize, _timeout, _size, _threshold) = (most, patience, Math.Min(InitialSize, most), most);
+        (_maxSize, _timeout, _size, _threshold) = (most, timeout, Math.Min(InitialSize, most), most);
     }
 
     /// <summary>Requests that may be under way now.</summary>

@@ -13,7 +13,7 @@ internal sealed record GossipRules
     public TimeSpan GraftAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The same wait for a large frame that a neighbour only reported having (<see cref="LargeFrame"/>). Default 5 s.</summary>
-    public TimeSpan LargePatience { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan LargeFrameDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long an answer may take before another neighbour is asked. Default 400 ms.</summary>
     public TimeSpan PullRetry { get; init; } = TimeSpan.FromMilliseconds(400);

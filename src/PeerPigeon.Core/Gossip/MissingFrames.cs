@@ -31,17 +31,17 @@ internal sealed class MissingFrames(GossipRules rules)
     /// <param name="slot">The neighbour.</param>
     /// <param name="hops">The frame's hop count at the neighbour; null if not reported.</param>
     /// <param name="acceptedAt">The publication time, according to the neighbour.</param>
-    /// <param name="patience">How long to wait before requesting it; the earliest deadline applies.</param>
+    /// <param name="delay">How long to wait before requesting it; the earliest deadline applies.</param>
     /// <param name="now">The time.</param>
-    public void Heard(FrameId id, int slot, int? hops, MonotonicTime acceptedAt, TimeSpan patience, MonotonicTime now)
+    public void Heard(FrameId id, int slot, int? hops, MonotonicTime acceptedAt, TimeSpan delay, MonotonicTime now)
     {
         if (_byId.TryGetValue(id, out RequestState? missing))
         {
             if (hops < missing.NearestHops)
                 (missing.Nearest, missing.NearestHops) = (slot, hops.Value);
             missing.From = missing.From.With(slot);
-            if (missing.Tries == 0 && now + patience < missing.DueAt)
-                missing.DueAt = now + patience;
+            if (missing.Tries == 0 && now + delay < missing.DueAt)
+                missing.DueAt = now + delay;
             if (acceptedAt < missing.AcceptedAt)
                 missing.AcceptedAt = acceptedAt;
         }
@@ -50,7 +50,7 @@ internal sealed class MissingFrames(GossipRules rules)
         else
             _byId.Add(id, new()
             {
-                From = default(LinkSet).With(slot), AcceptedAt = acceptedAt, DueAt = now + patience, Nearest = slot,
+                From = default(LinkSet).With(slot), AcceptedAt = acceptedAt, DueAt = now + delay, Nearest = slot,
                 NearestHops = hops ?? int.MaxValue
             });
     }

@@ -93,7 +93,7 @@ internal sealed class Transits
     public int Count => _all.Count;
 
     /// <summary>The current acknowledgement timeout.</summary>
-    public TimeSpan Patience => _ackTimeout;
+    public TimeSpan AckTimeout => _ackTimeout;
 
     /// <summary>A lower bound for the next timeout; null if nothing is pending.</summary>
     public MonotonicTime? Due => _all.Count == 0 ? null : _soonest;

@@ -37,7 +37,7 @@ internal sealed record MemberRules
     public int Suspecters { get; init; } = 4;
 
     /// <summary>How long a lost link may be replaced before the member at its other end is suspected.</summary>
-    public TimeSpan LinkPatience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan LinkGracePeriod { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Shortest pause between two refutations.</summary>
     public TimeSpan RefutePause { get; init; } = TimeSpan.FromSeconds(1);

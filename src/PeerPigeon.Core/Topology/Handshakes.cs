@@ -118,8 +118,8 @@ internal static class Handshakes
         bool isGreater = state.Self > peer;
         TimeSpan knownFor = now - known.FirstHeard;
         return known.Traits.IsOurs
-            ? isGreater || knownFor >= rules.OfferPatience
-            : isGreater && knownFor >= rules.JavaScriptPatience;
+            ? isGreater || knownFor >= rules.OfferDelay
+            : isGreater && knownFor >= rules.JavaScriptOfferDelay;
     }
 
     // A peer that closed its link on purpose gets no offer for a while, unless we have no link at all.

@@ -35,13 +35,13 @@ internal sealed record TopologyRules
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a peer waits for the offer of a native one with a greater id before it offers itself. Default 2 s.</summary>
-    public TimeSpan OfferPatience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan OfferDelay { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How long to wait for a newly discovered legacy peer's own offer before offering, although only the greater id's offer creates a link. Default
     /// 1 s. If the offers cross, the legacy peer drops the link after ten seconds, when its own offer times out.
     /// </summary>
-    public TimeSpan JavaScriptPatience { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan JavaScriptOfferDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Pause before the same peer is offered to again; doubles with each failure up to <see cref="RetryCap"/>. Default 1 s.</summary>
     public TimeSpan RetryBase { get; init; } = TimeSpan.FromSeconds(1);

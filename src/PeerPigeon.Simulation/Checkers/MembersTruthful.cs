@@ -16,7 +16,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
     /// <summary>
     /// How long a peer may stay listed after its neighbours saw it vanish: the longest suspicion timeout of a mesh that has itself lost links.
     /// </summary>
-    public TimeSpan StaleLimit { get; } = (settings.Rules.SuspicionMax * 5) + settings.Rules.LinkPatience * 2 + TimeSpan.FromSeconds(30);
+    public TimeSpan StaleLimit { get; } = (settings.Rules.SuspicionMax * 5) + settings.Rules.LinkGracePeriod * 2 + TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// How long a peer that vanished unnoticed may stay listed: its lease for the true network size, plus the longest suspicion timeout.

@@ -74,7 +74,7 @@ public sealed class TransitsTests
             transits.End(transit);
         }
 
-        Assert.InRange(transits.Patience.TotalSeconds, 1.5, 1.6);
+        Assert.InRange(transits.AckTimeout.TotalSeconds, 1.5, 1.6);
     }
 
     [Fact]
@@ -85,11 +85,11 @@ public sealed class TransitsTests
             transits.Next(transits.TryBegin(Frame($"{i}"), Brought, Frame($"{i}").Utf8, [First, Second])!, Given.Start);
 
         transits.Overdue(Given.At(0.5));
-        Assert.Equal(1, transits.Patience.TotalSeconds);
+        Assert.Equal(1, transits.AckTimeout.TotalSeconds);
         transits.Overdue(Given.At(2));
         transits.Overdue(Given.At(10));
 
-        Assert.Equal(2.5, transits.Patience.TotalSeconds);
+        Assert.Equal(2.5, transits.AckTimeout.TotalSeconds);
     }
 
     [Fact]

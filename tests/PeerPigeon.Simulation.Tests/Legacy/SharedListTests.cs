@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation.Tests;
 /// <summary>The to-do list of docs/samples/TodoList, shared by three services and two tabs of PeerPigeon 1.1.3.</summary>
 public sealed class SharedListTests : IDisposable
 {
-    private static readonly TimeSpan Day = TimeSpan.FromDays(1), Minute = TimeSpan.FromMinutes(1), Patience = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1), Minute = TimeSpan.FromMinutes(1), MaxWait = TimeSpan.FromSeconds(6);
     private static readonly NetworkName Family = NetworkName.Parse("family");
 
     private readonly SimulationTrace _trace = new();
@@ -90,14 +90,14 @@ public sealed class SharedListTests : IDisposable
             },
             ["encrypted"] = false,
         }));
-        _world.Advance(Patience);
+        _world.Advance(MaxWait);
     }
 
     /// <summary>As <c>mesh.distributedStorage.retrieve(key, { forceRefresh: true })</c>.</summary>
     private string? Read(LegacyPeer tab, string id)
     {
         LegacyLookup lookup = tab.Records.Get($"todo:{id}");
-        _world.Advance(Patience);
+        _world.Advance(MaxWait);
         // It reads a tombstone as no value.
         return lookup.Found is { IsTombstone: false } found ? (string?)found.Value.ToToken()["value"] : null;
     }

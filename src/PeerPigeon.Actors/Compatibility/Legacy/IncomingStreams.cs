@@ -96,7 +96,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         _open[init.StreamId] = new(stream);
         // Do not restart the timer: a new stream must not postpone the check of the others.
         if (!clock.IsRunning("streams"))
-            clock.Every("streams", _settings.Patience, AbortUnread);
+            clock.Every("streams", _settings.ReadTimeout, AbortUnread);
         network.Tell(new StreamHeard(remote.Id, stream));
     }
 
@@ -138,7 +138,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     // Unread bytes block the whole link, so streams that are not being read are aborted.
     private void AbortUnread()
     {
-        string reason = $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)";
+        string reason = $"nothing was read for {_settings.ReadTimeout.TotalSeconds} s (stream.patience)";
         foreach ((string id, Incoming incoming) in _open.ToArray())
         {
             if (!incoming.IsReaderStalled())

@@ -92,7 +92,7 @@ internal sealed class LegacyRequests(
     // For a legacy peer, documents and records share one namespace; return the later of the two.
     private void LookUp(DhtMessage.Query query, PeerId from, IActorRef link, DhtRecord? document)
     {
-        bool isStarted = lookups.TryStart(query.Key, DhtSettings.NeighbourPatience, search => OnFound(
+        bool isStarted = lookups.TryStart(query.Key, DhtSettings.NeighbourTimeout, search => OnFound(
             search.Best is { Record.IsTombstone: false } found && !(document?.Written >= found.Record.Written) ? found.Record : document));
         if (!isStarted)
             OnFound(document);

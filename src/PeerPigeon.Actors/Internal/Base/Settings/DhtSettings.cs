@@ -13,7 +13,7 @@ internal sealed record DhtSettings
     public const int Replicas = 3;
 
     /// <summary>The timeout of a lookup for a legacy peer, which gives up after 5 s and waits for its slowest neighbour.</summary>
-    public static TimeSpan NeighbourPatience { get; } = TimeSpan.FromSeconds(3.3);
+    public static TimeSpan NeighbourTimeout { get; } = TimeSpan.FromSeconds(3.3);
 
     /// <summary>The number of shards of the key space. Each has its own actor.</summary>
     public required int Shards { get; init; }

@@ -12,7 +12,7 @@ internal static class GossipSettings
             Origins = read.Count("gossip.origins", 1, 10_000_000),
             Batch = read.Time("gossip.batch"),
             GraftAfter = read.Time("gossip.graft-after"),
-            LargePatience = read.Time("gossip.large-patience"),
+            LargeFrameDelay = read.Time("gossip.large-patience"),
             PullRetry = read.Time("gossip.pull-retry"),
             PullTries = read.Count("gossip.pull-tries", 1, 100),
             Missing = read.Count("gossip.missing", 1, 10_000_000),

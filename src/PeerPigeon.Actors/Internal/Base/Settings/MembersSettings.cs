@@ -48,7 +48,7 @@ internal sealed record MembersSettings
             SuspicionMin = read.Time("members.suspicion-min"),
             SuspicionMax = read.Time("members.suspicion-max"),
             Suspecters = read.Count("members.suspecters", 1, 64),
-            LinkPatience = read.Time("members.link-patience"),
+            LinkGracePeriod = read.Time("members.link-patience"),
             RefutePause = read.Time("members.refute-pause"),
             HandedOn = read.Count("members.handed-on", 1, 512),
         };

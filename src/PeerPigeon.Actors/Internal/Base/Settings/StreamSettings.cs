@@ -6,8 +6,8 @@ namespace PeerPigeon.Actors;
 /// <param name="Incoming">Streams that one neighbour may send at once.</param>
 /// <param name="Outgoing">Streams that may be sent to one neighbour at once.</param>
 /// <param name="MaxBytes">The maximum size of an incoming stream, in bytes.</param>
-/// <param name="Patience">How long the application may leave a stream unread.</param>
-internal sealed record StreamSettings(int Incoming, int Outgoing, long MaxBytes, TimeSpan Patience)
+/// <param name="ReadTimeout">How long the application may leave a stream unread.</param>
+internal sealed record StreamSettings(int Incoming, int Outgoing, long MaxBytes, TimeSpan ReadTimeout)
 {
     /// <summary>How long a stream waits for a new link, or for an acknowledgement.</summary>
     internal TimeSpan ResumeTimeout { get; init; } = TimeSpan.FromMinutes(5);

@@ -219,11 +219,11 @@ internal sealed class IncomingTransfers(
         MonotonicTime now = clock.Now;
         foreach (((PeerIdentity, string) key, IncomingTransfer transfer) in _transfers.ToArray())
         {
-            bool isUnread = transfer.Result is null && transfer.Tick(now) >= _settings.Patience;
+            bool isUnread = transfer.Result is null && transfer.Tick(now) >= _settings.ReadTimeout;
             bool isOld = now - transfer.ChangedAt >= _settings.ResumeTimeout;
             bool awaitsSender = transfer is { IsArriving: true, Link: null };
             if (isUnread)
-                Refuse(transfer, $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)");
+                Refuse(transfer, $"nothing was read for {_settings.ReadTimeout.TotalSeconds} s (stream.patience)");
             else if (awaitsSender && members.IsReplaced(transfer.SuccessorWatch))
                 transfer.Fail($"the link ended, and the sender is gone: {SuccessorWatch.Reason}", now);
             else if (awaitsSender && isOld)

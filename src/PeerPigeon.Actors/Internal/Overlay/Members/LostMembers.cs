@@ -32,7 +32,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     /// <param name="peer">The former neighbour.</param>
     /// <param name="witnesses">How many members should suspect it if it has failed alone.</param>
     public void AddLost(PeerId peer, int witnesses) =>
-        _pending[peer] = new(clock.Now + (_rules.LinkPatience * (1 + random.NextDouble())), witnesses, Unchanged: null);
+        _pending[peer] = new(clock.Now + (_rules.LinkGracePeriod * (1 + random.NextDouble())), witnesses, Unchanged: null);
 
     /// <summary>Schedules an immediate suspicion of a member that does not respond.</summary>
     public void AddUnresponsive(PeerId peer)
@@ -53,7 +53,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     {
         if (members.View.Find(leaf.Peer)?.Suspicion is null)
             return;
-        clock.Once(leaf, _rules.LinkPatience, () =>
+        clock.Once(leaf, _rules.LinkGracePeriod, () =>
         {
             if (members.View.Find(leaf.Peer) is not { IsLinked: true, Suspicion: not null, Known: var known })
                 return;

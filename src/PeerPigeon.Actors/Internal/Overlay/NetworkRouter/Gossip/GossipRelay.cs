@@ -287,7 +287,7 @@ internal sealed class GossipRelay
             if (_kept.Find(id) is { } kept)
                 kept.Known = kept.Known.With(link.Slot);
             else if (!_seen.Contains(id))
-                _pulls.OnAdvertised(id, link.Slot, hops: null, now, _rules.LargePatience, now);
+                _pulls.OnAdvertised(id, link.Slot, hops: null, now, _rules.LargeFrameDelay, now);
         }
     }
 
