@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Service;

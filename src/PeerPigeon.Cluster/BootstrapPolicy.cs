@@ -1,5 +1,5 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cluster;

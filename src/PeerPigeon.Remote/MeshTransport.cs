@@ -6,7 +6,7 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Transport.ByteStreams;
+using PeerPigeon.Actors.Sessions;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Remote;

@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Migrations;

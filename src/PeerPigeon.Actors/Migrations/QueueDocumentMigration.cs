@@ -1,6 +1,6 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Documents;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
+using PeerPigeon.Actors.Durable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Migrations;

@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
 
 namespace PeerPigeon.Actors.Migrations;
 

@@ -1,6 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;

@@ -1,6 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Documents;
 
 namespace PeerPigeon.AspNetCore;
 

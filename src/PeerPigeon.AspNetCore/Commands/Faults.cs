@@ -1,5 +1,5 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -1,6 +1,6 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
 
 namespace PeerPigeon.AspNetCore;
 

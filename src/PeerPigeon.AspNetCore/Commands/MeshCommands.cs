@@ -1,6 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -1,6 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -2,7 +2,7 @@ using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.AspNetCore;
 

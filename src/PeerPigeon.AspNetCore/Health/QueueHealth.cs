@@ -1,5 +1,5 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Durable;
 
 namespace PeerPigeon.AspNetCore;
 

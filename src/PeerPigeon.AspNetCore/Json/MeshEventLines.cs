@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Streams;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.AspNetCore;
 

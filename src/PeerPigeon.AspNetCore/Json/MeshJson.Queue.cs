@@ -1,6 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Telemetry;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Telemetry;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Telemetry;
 
 namespace PeerPigeon.AspNetCore;
 

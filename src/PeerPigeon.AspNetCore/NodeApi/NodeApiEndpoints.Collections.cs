@@ -3,9 +3,8 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Serialization;
-using PeerPigeon.Actors.Internal.Composition.Calls;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -1,5 +1,5 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;

@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Durable;
 
 namespace PeerPigeon.Cli.Commands;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Serialization;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Cli.Commands;

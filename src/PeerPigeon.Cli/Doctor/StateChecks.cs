@@ -1,7 +1,6 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Members;
-using PeerPigeon.Actors.Internal.Base.State;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Doctor;

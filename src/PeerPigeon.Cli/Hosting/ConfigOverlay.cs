@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
 

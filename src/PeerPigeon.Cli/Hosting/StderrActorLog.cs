@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using ActorLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Cli.Hosting;

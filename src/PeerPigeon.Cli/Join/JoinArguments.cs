@@ -1,6 +1,6 @@
 using System.Net;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

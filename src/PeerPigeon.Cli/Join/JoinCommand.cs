@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Net;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Base.Settings;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Keys;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Join;

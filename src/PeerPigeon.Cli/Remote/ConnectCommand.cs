@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net.WebSockets;
 using Microsoft.Win32.SafeHandles;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 

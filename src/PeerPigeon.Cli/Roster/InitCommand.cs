@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Keys;
 using PeerPigeon.Cli.Shell;

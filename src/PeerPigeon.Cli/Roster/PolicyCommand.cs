@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Managed;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Remote;

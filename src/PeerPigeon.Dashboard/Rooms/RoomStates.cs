@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.Dashboard.Rooms;
 

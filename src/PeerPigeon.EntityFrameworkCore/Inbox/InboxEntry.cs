@@ -1,5 +1,5 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.EntityFrameworkCore;
 

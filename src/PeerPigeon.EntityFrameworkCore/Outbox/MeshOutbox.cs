@@ -1,8 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Base.Serialization;
-using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Durable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

@@ -1,7 +1,7 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Durable;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

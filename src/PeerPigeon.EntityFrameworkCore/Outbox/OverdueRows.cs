@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Monitoring;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Mesh;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.EntityFrameworkCore;
 

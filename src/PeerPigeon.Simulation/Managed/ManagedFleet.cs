@@ -1,7 +1,7 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Managed;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Managed;
 
 namespace PeerPigeon.Simulation;
 

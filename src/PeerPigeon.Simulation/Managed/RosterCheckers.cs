@@ -1,5 +1,5 @@
 using System.Text;
-using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.TestKit;
 

@@ -2,7 +2,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.TestKit;

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Memory;
-using PeerPigeon.Actors.Internal.Base.Settings;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Mesh;
 
 namespace PeerPigeon.TestKit;
 

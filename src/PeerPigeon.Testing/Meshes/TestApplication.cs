@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 
 namespace PeerPigeon.TestKit;
 

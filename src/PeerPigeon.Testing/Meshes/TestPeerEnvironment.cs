@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Memory;
-using PeerPigeon.Actors.Internal.Composition.Events;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Mesh;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors.Internal.Base.Memory;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.TestKit;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.TestKit;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Settings;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.TestKit;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.TestKit;
 

@@ -1,6 +1,6 @@
 using Newtonsoft.Json;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.TestKit;

@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Routing;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

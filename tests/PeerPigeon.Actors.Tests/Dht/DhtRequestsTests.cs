@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Features.Dht;
-using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Records;
+using PeerPigeon.Actors.Routing;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Routing;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

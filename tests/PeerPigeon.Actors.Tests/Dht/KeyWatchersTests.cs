@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Actors.Records;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

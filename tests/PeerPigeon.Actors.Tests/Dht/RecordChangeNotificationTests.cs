@@ -1,4 +1,5 @@
-using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Mesh;
+using PeerPigeon.Actors.Records;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;

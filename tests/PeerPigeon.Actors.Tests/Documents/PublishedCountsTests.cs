@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,8 +1,8 @@
-using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
+using static PeerPigeon.Actors.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Tests.Documents;
 

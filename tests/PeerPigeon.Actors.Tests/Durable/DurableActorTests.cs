@@ -1,5 +1,5 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;

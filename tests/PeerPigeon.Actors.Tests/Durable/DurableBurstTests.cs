@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Durable;
 
 namespace PeerPigeon.Actors.Tests;
 

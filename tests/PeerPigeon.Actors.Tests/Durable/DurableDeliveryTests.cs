@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Durable;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Durable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Durable;
 
 namespace PeerPigeon.Actors.Tests;
 

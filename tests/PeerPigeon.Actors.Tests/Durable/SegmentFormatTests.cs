@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Durable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

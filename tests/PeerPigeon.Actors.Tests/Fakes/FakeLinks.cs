@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Networks;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

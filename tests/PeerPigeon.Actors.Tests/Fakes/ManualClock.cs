@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

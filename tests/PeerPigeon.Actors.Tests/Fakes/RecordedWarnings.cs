@@ -1,5 +1,5 @@
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;

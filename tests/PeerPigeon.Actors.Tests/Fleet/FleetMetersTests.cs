@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using PeerPigeon.Actors.Internal.Base.Members;
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Telemetry;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Composition.Administration;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Managed;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

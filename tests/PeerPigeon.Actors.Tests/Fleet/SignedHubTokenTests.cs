@@ -1,6 +1,6 @@
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.Managed;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

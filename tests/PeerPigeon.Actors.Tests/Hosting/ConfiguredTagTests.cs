@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Configuration;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 
 namespace PeerPigeon.Actors.Tests;
 

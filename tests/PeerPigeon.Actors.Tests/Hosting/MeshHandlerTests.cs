@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Common;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,5 +1,5 @@
 using System.ComponentModel.DataAnnotations;
-using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

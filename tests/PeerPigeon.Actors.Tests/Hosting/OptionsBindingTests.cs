@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Configuration;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

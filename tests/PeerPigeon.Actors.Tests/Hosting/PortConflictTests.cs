@@ -1,5 +1,5 @@
 using System.Net;
-using PeerPigeon.Actors.Internal.Composition.Ports;
+using PeerPigeon.Actors.Ports;
 
 namespace PeerPigeon.Actors.Tests;
 

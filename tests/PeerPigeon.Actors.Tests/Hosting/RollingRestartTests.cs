@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.PubSub;
 using Xunit.Abstractions;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

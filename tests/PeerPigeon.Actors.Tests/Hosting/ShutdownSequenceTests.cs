@@ -4,7 +4,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Hocon;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 
 namespace PeerPigeon.Actors.Tests;
 

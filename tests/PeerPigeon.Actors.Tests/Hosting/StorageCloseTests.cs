@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 

@@ -1,7 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text;
 using Akka.Configuration;
-using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.Lan.LanWorld;

@@ -1,5 +1,5 @@
 using System.Net;
-using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.Actors.Tests.Lan;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using PeerPigeon.Actors.Internal.Overlay.Lan;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.Lan.LanWorld;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Overlay.Lan;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using Xunit.Abstractions;

@@ -3,9 +3,9 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>The layers of <c>PeerPigeon.Actors</c>, from the lowest to the highest.</summary>
 internal enum Layer
 {
-    Base,
+    Contracts,
     Overlay,
-    Transport,
+    Sessions,
     Features,
     Composition,
 }
@@ -13,40 +13,34 @@ internal enum Layer
 /// <summary>The layer of a source file and, in <see cref="Layer.Features"/>, its feature.</summary>
 internal sealed record Component(Layer Layer, string? Feature = null)
 {
-    // The folders of Api, Compatibility and Migrations are not layers, so their files are assigned by path. The longest matching prefix decides.
-    private static readonly Dictionary<Component, string[]> Prefixes = new()
+    // These actors connect their part to others, and the formats of legacy peers and earlier releases belong to several parts.
+    private static readonly Dictionary<Component, string[]> Exceptions = new()
     {
-        [new(Layer.Base)] = ["Api/", "Api/MeshRoster.Types", "Migrations/StoredValues"],
-        [new(Layer.Overlay)] = ["Compatibility/Legacy/"],
-        [new(Layer.Transport)] = ["Api/Messaging/ServiceStream"],
-        [new(Layer.Features, "Dht")] =
-        [
-            "Compatibility/Legacy/AdoptedRecords", "Compatibility/Legacy/LegacyQueries", "Compatibility/Legacy/LegacyRecordProtocol",
-            "Compatibility/Legacy/LegacyRequests",
-        ],
-        [new(Layer.Features, "Documents")] = ["Compatibility/Legacy/LegacyDocument", "Migrations/Compatibility"],
-        [new(Layer.Features, "Durable")] = ["Migrations/"],
-        [new(Layer.Features, "Files")] = ["Compatibility/Legacy/LegacyStreamSender"],
-        [new(Layer.Features, "Messaging")] = ["Api/Messaging/TopicMessage"],
+        [new(Layer.Contracts)] = ["Migrations/StoredValues"],
+        [new(Layer.Features, "Records")] =
+            ["Legacy/AdoptedRecords", "Legacy/LegacyQueries", "Legacy/LegacyRecordProtocol", "Legacy/LegacyRequests"],
+        [new(Layer.Features, "Documents")] = ["Legacy/LegacyDocument", "Migrations/Compatibility"],
+        [new(Layer.Features, "Files")] = ["Legacy/LegacyStreamSender"],
         [new(Layer.Composition)] =
         [
-            "Api/Hosting/", "Api/PubSub/", "Api/IMeshDht", "Api/IMeshStorage", "Api/IPeerPigeonMesh", "Api/Messaging/IPeerPigeonMesh",
-            "Api/MeshNewcomers", "Api/MeshRoster", "Api/SharedValues",
+            "Networks/NetworkActor.cs", "Networks/NetworksActor", "Messaging/MessagingActor", "Messaging/NetworkMessaging", "Durable/DurableActor.cs",
+            "Documents/StorageActor", "Files/StreamsActor",
         ],
     };
 
     /// <param name="path">Relative to the project, with forward slashes.</param>
-    public static Component Of(string path) => path.Split('/') switch
+    public static Component Of(string path) => FindException(path) ?? path.Split('/') switch
     {
-        ["Internal", nameof(Layer.Features), string feature, ..] => new(Layer.Features, feature),
-        ["Internal", string layer, ..] => new(Enum.Parse<Layer>(layer)),
-        _ => AssignedTo(path).FirstOrDefault() ?? throw new InvalidOperationException($"{path} has no layer; add it to {nameof(Prefixes)}"),
+        ["Common", ..] or [_, "Api", _] => new(Layer.Contracts),
+        [.., string file] when file.EndsWith("Settings.cs", StringComparison.Ordinal) => new(Layer.Contracts),
+        [_, "Calls", _] or ["Bridges" or "Hosting" or "Mesh" or "Ports" or "PubSub" or "Rooms" or "Telemetry", ..] => new(Layer.Composition),
+        ["Fallback" or "Legacy" or "Links" or "Managed" or "Members" or "Networks" or "Routing" or "Signaling", ..] => new(Layer.Overlay),
+        ["Sessions", ..] => new(Layer.Sessions),
+        [("Documents" or "Durable" or "Files" or "Messaging" or "Records") and string feature, ..] => new(Layer.Features, feature),
+        ["Migrations", ..] => new(Layer.Features, "Durable"),
+        _ => throw new InvalidOperationException($"{path} has no layer; add its folder to {nameof(Component)}"),
     };
 
-    private static IEnumerable<Component> AssignedTo(string path) =>
-        from component in Prefixes
-        from prefix in component.Value
-        where path.StartsWith(prefix, StringComparison.Ordinal)
-        orderby prefix.Length descending
-        select component.Key;
+    private static Component? FindException(string path) =>
+        Exceptions.FirstOrDefault(component => component.Value.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal))).Key;
 }

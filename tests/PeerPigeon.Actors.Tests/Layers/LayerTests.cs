@@ -16,28 +16,28 @@ public sealed class LayerTests
     {
         Dictionary<string, string> sources = new(StringComparer.Ordinal)
         {
-            ["Api/SendOptions.cs"] = "using Gossip; class SendOptions { Relay? relay; }",
-            ["Compatibility/Legacy/LegacyDocumentCopies.cs"] = "class Copies { Queue? queue; }",
-            ["Internal/Base/Runtime/Clock.cs"] = "class Clock { int Store { get; } int Now => Store + 1.Twice(); } static partial class LinkProtocol { }",
-            ["Internal/Overlay/Gossip/Relay.cs"] = "namespace Gossip; class Relay { Copies? copies; Transfer.Part? part; }",
-            ["Internal/Overlay/Links/Link.cs"] = "using static LinkProtocol; class Link { object Sent => new Put(); }",
-            ["Internal/Features/Documents/Store.cs"] = "class Store { Queue? queue; } static partial class LinkProtocol { public record Put; }",
-            ["Internal/Features/Durable/Queue.cs"] = "class Queue { Topic? topic; Clock? clock; }",
-            ["Internal/Features/Messaging/Topic.cs"] = "class Topic { Store? store; } static class Numbers { public static int Twice(this int n) => n; }",
-            ["Internal/Features/Files/Transfer.cs"] = "class Transfer { Store? store; public record Part; }",
+            ["Routing/Api/SendOptions.cs"] = "using Gossip; class SendOptions { Relay? relay; }",
+            ["Legacy/LegacyDocumentCopies.cs"] = "class Copies { Queue? queue; }",
+            ["Common/Runtime/Clock.cs"] = "class Clock { int Store { get; } int Now => Store + 1.Twice(); } static partial class LinkProtocol { }",
+            ["Routing/Gossip/Relay.cs"] = "namespace Gossip; class Relay { Copies? copies; Transfer.Part? part; }",
+            ["Links/Link.cs"] = "using static LinkProtocol; class Link { object Sent => new Put(); }",
+            ["Documents/Store.cs"] = "class Store { Queue? queue; } static partial class LinkProtocol { public record Put; }",
+            ["Durable/Queue.cs"] = "class Queue { Topic? topic; Clock? clock; }",
+            ["Messaging/Topic.cs"] = "class Topic { Store? store; } static class Numbers { public static int Twice(this int n) => n; }",
+            ["Files/Transfer.cs"] = "class Transfer { Store? store; public record Part; }",
         };
 
         Assert.Equal(
             [
-                "Api/SendOptions.cs uses Relay of a higher layer",
-                "Compatibility/Legacy/LegacyDocumentCopies.cs uses Queue in a cycle of features",
-                "Internal/Base/Runtime/Clock.cs uses Numbers of a higher layer",
-                "Internal/Features/Documents/Store.cs uses Queue in a cycle of features",
-                "Internal/Features/Durable/Queue.cs uses Topic in a cycle of features",
-                "Internal/Features/Messaging/Topic.cs uses Store in a cycle of features",
-                "Internal/Overlay/Gossip/Relay.cs uses Copies of a higher layer",
-                "Internal/Overlay/Gossip/Relay.cs uses Part of a higher layer",
-                "Internal/Overlay/Links/Link.cs uses Put of a higher layer",
+                "Common/Runtime/Clock.cs uses Numbers of a higher layer",
+                "Documents/Store.cs uses Queue in a cycle of features",
+                "Durable/Queue.cs uses Topic in a cycle of features",
+                "Legacy/LegacyDocumentCopies.cs uses Queue in a cycle of features",
+                "Links/Link.cs uses Put of a higher layer",
+                "Messaging/Topic.cs uses Store in a cycle of features",
+                "Routing/Api/SendOptions.cs uses Relay of a higher layer",
+                "Routing/Gossip/Relay.cs uses Copies of a higher layer",
+                "Routing/Gossip/Relay.cs uses Part of a higher layer",
             ],
             ViolationsIn(sources));
     }

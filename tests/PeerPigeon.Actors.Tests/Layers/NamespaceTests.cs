@@ -19,14 +19,14 @@ public sealed class NamespaceTests
     }
 
     [Fact]
-    public void Other_namespaces_are_named_after_their_folder()
+    public void Other_namespaces_are_named_after_their_top_folder()
     {
         IEnumerable<string> misplaced = ActorsSources.Read()
             .Where(file => !Declares(file.Value, Root) && !Declares(file.Value, NamespaceOf(file.Key)))
             .Select(file => file.Key);
 
         // It must be in the global namespace.
-        Assert.Equal(["Api/Hosting/AddAkkaExtensions.cs"], misplaced);
+        Assert.Equal(["Hosting/AddAkkaExtensions.cs"], misplaced);
     }
 
     private static bool IsDeclaredInProject(Type type) => !type.IsNested && type.Namespace?.StartsWith(Root, StringComparison.Ordinal) == true;
@@ -35,11 +35,5 @@ public sealed class NamespaceTests
 
     private static bool Declares(string source, string name) => source.Contains($"namespace {name};", StringComparison.Ordinal);
 
-    private static string NamespaceOf(string path) => path.Split('/') switch
-    {
-        ["Internal", string layer, string feature, ..] => $"{Root}.Internal.{layer}.{feature}",
-        ["Compatibility", string version, ..] => $"{Root}.Compatibility.{version}",
-        ["Migrations", ..] => $"{Root}.Migrations",
-        _ => Root,
-    };
+    private static string NamespaceOf(string path) => $"{Root}.{path.Split('/')[0]}";
 }

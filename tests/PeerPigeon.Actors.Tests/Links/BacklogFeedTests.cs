@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 

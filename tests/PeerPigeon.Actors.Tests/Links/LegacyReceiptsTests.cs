@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Legacy;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,5 +1,5 @@
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Transport;
 

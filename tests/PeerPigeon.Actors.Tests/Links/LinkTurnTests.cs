@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Sending;
-using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

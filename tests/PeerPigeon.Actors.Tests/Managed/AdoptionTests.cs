@@ -1,5 +1,5 @@
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Access;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Composition.Ports;
+using PeerPigeon.Actors.Ports;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

@@ -1,5 +1,5 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Telemetry;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Composition.Mesh;
+using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
-using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Composition.Mesh;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Records;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.Actors.Tests;
 

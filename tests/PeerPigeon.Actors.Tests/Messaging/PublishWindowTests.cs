@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

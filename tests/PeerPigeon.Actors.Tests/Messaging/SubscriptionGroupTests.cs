@@ -1,6 +1,6 @@
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
-using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

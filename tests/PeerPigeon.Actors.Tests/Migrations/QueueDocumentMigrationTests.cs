@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Text;
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Documents;
 using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
+using PeerPigeon.Actors.Routing;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

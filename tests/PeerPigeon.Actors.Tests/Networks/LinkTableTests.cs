@@ -1,6 +1,6 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

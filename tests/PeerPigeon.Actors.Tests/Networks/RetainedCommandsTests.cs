@@ -1,5 +1,5 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Networks;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.PubSub;
 using PeerPigeon.TestKit;
 using static PeerPigeon.Actors.MeshPubSub;
 

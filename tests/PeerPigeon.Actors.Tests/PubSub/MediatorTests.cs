@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Routing;
 using Akka.Streams;
 using Akka.Streams.Dsl;
-using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.PubSub;
 using PeerPigeon.TestKit;
 using static PeerPigeon.Actors.MeshPubSub;
 

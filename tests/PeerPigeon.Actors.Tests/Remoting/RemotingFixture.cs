@@ -3,7 +3,7 @@ using Akka.Hosting;
 using Akka.Remote;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.PubSub;
 using PeerPigeon.Hub;
 using PeerPigeon.Remote;
 using PeerPigeon.Transport;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Memory;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.Actors.Tests;
 

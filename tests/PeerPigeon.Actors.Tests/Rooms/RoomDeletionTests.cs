@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Rooms;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Memory;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

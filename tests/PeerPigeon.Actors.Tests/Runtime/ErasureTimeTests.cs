@@ -1,5 +1,5 @@
-using PeerPigeon.Actors.Internal.Base.Runtime;
-using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Records;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

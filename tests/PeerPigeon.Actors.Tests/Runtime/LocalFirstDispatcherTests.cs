@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using Akka.Event;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

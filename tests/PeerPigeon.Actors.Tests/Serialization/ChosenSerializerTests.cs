@@ -3,7 +3,7 @@ using Akka.Event;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using Newtonsoft.Json.Serialization;
-using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Common;
 using Stj = System.Text.Json.Serialization;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
-using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Common;
 
 namespace PeerPigeon.Actors.Tests;
 

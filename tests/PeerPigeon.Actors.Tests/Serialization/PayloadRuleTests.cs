@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Common;
 using Stj = System.Text.Json.Serialization;
 
 namespace PeerPigeon.Actors.Tests;

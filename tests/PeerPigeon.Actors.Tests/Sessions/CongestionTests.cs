@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

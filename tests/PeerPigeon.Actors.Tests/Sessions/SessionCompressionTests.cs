@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Transport.Sessions;
+using PeerPigeon.Actors.Sessions;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

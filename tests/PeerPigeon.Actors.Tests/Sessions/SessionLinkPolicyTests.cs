@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Overlay.OnDemand;
+using PeerPigeon.Actors.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -1,5 +1,5 @@
 using Akka.Configuration;
-using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Hocon;
 using PeerPigeon.TestKit;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Internal.Overlay.Signaling;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

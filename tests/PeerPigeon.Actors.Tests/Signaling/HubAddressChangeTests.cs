@@ -1,5 +1,5 @@
 using Akka.Actor;
-using PeerPigeon.Actors.Internal.Overlay.Signaling;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.SignalingProtocol;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors.Internal.Overlay.Signaling;
+using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.SignalingProtocol;
 

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using Akka.Actor;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Networks;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

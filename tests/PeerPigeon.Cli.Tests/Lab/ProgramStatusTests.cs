@@ -1,4 +1,4 @@
-using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Telemetry;
 using PeerPigeon.Lab;
 using PeerPigeon.Lab.Programs;
 using PeerPigeon.Protocol;

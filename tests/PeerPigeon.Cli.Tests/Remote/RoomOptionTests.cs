@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
-using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;

@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Durable;
 
 namespace PeerPigeon.EntityFrameworkCore;
 

@@ -1,0 +1,42 @@
+using Akka.Actor;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+
+namespace PeerPigeon.Actors;
+
+// A replica with ShareStatePath runs a further mesh for each unused state directory in which messages wait.
+internal sealed partial class MeshHost
+{
+    /// <summary>Null unless replicas share the state path, and until the mesh has started.</summary>
+    public UnusedStateDirectories? UnusedDirectories { get; private set; }
+
+    private void WatchUnusedDirectories(ActorSystem system, IActorRef supervisor)
+    {
+        if (_peer.State is not DiskStateDirectory { Shared: { } folder } own)
+            return;
+        UnusedDirectories = new(folder, own.Number, Drain, ReportUnusedDirectories, damage => MeshLog.RecordsDamaged.To(_log, damage));
+        UnusedDirectories.Start(Timers);
+
+        DirectoryDrain Drain(int number)
+        {
+            MeshOptions options = own.OptionsOf(number, Options);
+            options.ShareStatePath = false;
+            options.ProgramConnects = true;
+            options.IsDrain = true;
+            folder.AddDrainMark(number);
+            MeshHost peer = CreateIn(_environment, options, _room);
+            MeshLog.StateDirectoryDrained.To(_log, options.StatePath);
+            return new DirectoryDrain(folder, number, peer, () => peer.StartAsync(system, supervisor, _shutdown!), _view);
+        }
+    }
+
+    // The problem of a running drain has counts and ages, so not every change of it is logged.
+    private void ReportUnusedDirectories(string[] problems)
+    {
+        string[] before = _view.Queue.UnusedDirectories;
+        foreach (string problem in problems.Length > before.Length ? problems.Except(before, StringComparer.Ordinal) : [])
+            MeshLog.MessagesStranded.To(_log, problem);
+        _view.Queue.UnusedDirectories = problems;
+        _view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
+    }
+}

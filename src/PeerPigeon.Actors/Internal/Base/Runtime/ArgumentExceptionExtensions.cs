@@ -1,9 +1,0 @@
-namespace PeerPigeon.Actors.Internal.Base.Runtime;
-
-/// <summary>Formats the validation errors of records and documents for the application.</summary>
-internal static class ArgumentExceptionExtensions
-{
-    /// <summary>Returns the message without the name of the internal parameter, which means nothing to the application.</summary>
-    public static string MessageWithoutParamName(this ArgumentException error) =>
-        error.Message.Replace($" (Parameter '{error.ParamName}')", "", StringComparison.Ordinal);
-}

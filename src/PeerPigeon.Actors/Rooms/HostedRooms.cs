@@ -1,0 +1,102 @@
+using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Actors.PubSub;
+using PeerPigeon.Storage;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Rooms;
+
+/// <summary>Runs rooms in a real actor system, each with a <see cref="MeshHost"/> as a declared mesh has.</summary>
+/// <param name="getSystem">Returns the actor system, which the first call may start.</param>
+/// <param name="services">The services of the host; null without one.</param>
+/// <param name="configuration">The section with the default options of rooms, if any.</param>
+internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider? services = null, MeshConfiguration? configuration = null)
+    : IRoomEnvironment
+{
+    private const int FilesPerRoom = 12, ReservedFiles = 48;
+
+    public TaskScheduler Scheduler => TaskScheduler.Default;
+
+    public IServiceProvider? Services => services;
+
+    public static HostedRooms Of(IServiceProvider services, MeshConfiguration? configuration) =>
+        new(() => SystemOf(services), services, configuration);
+
+    /// <summary>The actor system in which the rooms of a host run.</summary>
+    public static ActorSystem SystemOf(IServiceProvider services) => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services);
+
+    public async Task<IRoomMesh> StartAsync(string name, MeshOptions options)
+    {
+        if (IsStopping())
+            throw new InvalidOperationException($"the room '{name}' cannot open, because its host or actor system is stopping");
+
+        RequireDescriptors(name);
+        if (services?.GetService<MeshOptionsFactory>() is { } factory)
+            options = factory.ForRoom(name, options, configuration);
+        HostOptions limits = services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
+        ActorSystem system = getSystem();
+
+        var host = MeshHost.Create(options, services, room: name);
+        try
+        {
+            await SystemMeshes.Of(system).StartAsync(name, host, services);
+        }
+        catch (RecordStorageException error)
+        {
+            // OpenAsync has one exception type for all faults of the state directory.
+            throw new IOException(error.Message, error);
+        }
+
+        return new HostedRoom(name, host, system, limits.ShutdownTimeout);
+    }
+
+    public bool DeleteState(string name, MeshOptions options)
+    {
+        MeshOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
+        StateLocation.Resolve(effective, services);
+        if (string.IsNullOrWhiteSpace(effective.StatePath))
+            return false;
+        return effective.HasSharedStatePath ? new SharedStatePath(effective.StatePath).DeleteUnused() : StateDeletion.Delete(effective.StatePath);
+    }
+
+    // The runtime needs descriptors to start a thread or load an assembly, and without one it ends the process.
+    private static void RequireDescriptors(string room)
+    {
+        if (OpenFileLimit.OfProcess is { } limit && !FileDescriptors.AreFree(FilesPerRoom, below: limit - ReservedFiles))
+        {
+            throw new IOException(
+                $"the room '{room}' cannot open, because the process is close to its limit of {limit} open files; {FileDescriptors.Remedy}");
+        }
+    }
+
+    private bool IsStopping() => services?.GetService<ShutdownSequence>() is { IsStopping: true }
+        || getSystem().WhenTerminated is not { IsCompleted: false }
+        || CoordinatedShutdown.Get(getSystem()).ShutdownReason is not null;
+
+    private sealed class HostedRoom(string name, MeshHost host, ActorSystem system, TimeSpan shutdownTimeout) : IRoomMesh
+    {
+        public PeerPigeonMesh Mesh => host.Mesh;
+
+        public MeshPubSub PubSub => host.PubSub!;
+
+        public ActorSystem System => system;
+
+        public Task AutoConnectAsync() => host.AutoConnectAsync();
+
+        public async Task CloseAsync()
+        {
+            try
+            {
+                await host.StopAsync(shutdownTimeout);
+            }
+            finally
+            {
+                PubSubExtension.Of(system).Meshes.TryRemove(KeyValuePair.Create(name, PubSub));
+            }
+        }
+    }
+}
