@@ -38,7 +38,7 @@ internal sealed class DiskReserve(string path)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"the 8 MiB reserve for deletions cannot be allocated ({error.Message}); free some disk space", error);
+            throw SqliteFaults.Failure(new($"the 8 MiB reserve for deletions cannot be allocated ({error.Message})", "free some disk space"));
         }
     }
 

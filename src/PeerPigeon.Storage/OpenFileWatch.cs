@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
@@ -35,13 +36,13 @@ internal sealed class OpenFileWatch : IDisposable
     /// <exception cref="IOException">The file or its log is gone. The message has the remedy.</exception>
     public void RequireInPlace()
     {
-        string? fault = null;
+        Diagnosis? fault = null;
         try
         {
             if (_watchesFile && !IsFileInPlace())
-                fault = "it was deleted or replaced while in use; back up this peer before it stops, and then restore that backup";
+                fault = new("it was deleted or replaced while in use", "back up this peer before it stops, and then restore that backup");
             else if (_watchesLog && !Exists(LogFile.PathOf(_file)))
-                fault = "its log was deleted while in use; stop this peer normally, which saves the log, and start it again";
+                fault = new("its log was deleted while in use", "stop this peer normally, which saves the log, and start it again");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -49,7 +50,7 @@ internal sealed class OpenFileWatch : IDisposable
         }
 
         if (fault is not null)
-            throw new IOException(fault);
+            throw SqliteFaults.Failure(fault);
     }
 
     public void Dispose() => _reader?.Dispose();

@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
@@ -13,8 +14,9 @@ namespace PeerPigeon.Storage;
 /// <param name="losses">Records the overwrite, because the next start cannot detect a copy that came with its own log.</param>
 internal sealed class OverwriteWatch(SqliteConnection connection, string file, OpenFileWatch watch, LossReport losses) : IDisposable
 {
-    public const string Fault = "it or its log was overwritten while in use, as by a copy of a backup; restart this peer to go on with that copy, "
-        + "or stop it and restore a backup";
+    public static readonly Diagnosis Fault = new(
+        "it or its log was overwritten while in use, as by a copy of a backup",
+        "restart this peer to go on with that copy, or stop it and restore a backup");
 
     private SafeFileHandle? _log;
     private Sample? _ofFile, _ofLog;

@@ -19,7 +19,7 @@ internal sealed class RecordWriter
     private bool _isScheduled;
 
     private long _commits, _failures, _written;
-    private volatile string? _fault;
+    private volatile Diagnosis? _fault;
 
     /// <summary>Each read tries to open the file, until one succeeds.</summary>
     public RecordWriter(string path, TimeSpan idleDelay, Func<RecordFile> open)
@@ -31,7 +31,7 @@ internal sealed class RecordWriter
     }
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
-    public string? Fault => _fault;
+    public Diagnosis? Fault => _fault;
 
     public long Commits => Interlocked.Read(ref _commits);
 
@@ -136,7 +136,7 @@ internal sealed class RecordWriter
         }
         catch (Exception error)
         {
-            _fault = error.Message;
+            _fault = (error as RecordStorageException)?.Diagnosis ?? new(error.Message);
             reads.ForEach(read => read.Fail(error));
             return null;
         }
@@ -191,7 +191,8 @@ internal sealed class RecordWriter
             // Catch everything: a caller is waiting, and an unhandled exception on this thread would crash the process.
             Interlocked.Increment(ref _failures);
             StorageMetrics.CountFailure();
-            _fault = error = SqliteFaults.NotWritten(_path, fault);
+            _fault = SqliteFaults.NotWritten(_path, fault);
+            error = _fault.ToString();
         }
 
         for (var i = 0; i < ready.Count; i++)

@@ -131,7 +131,7 @@ internal sealed class SqliteDatabase : IDisposable
         if (!_overwrites.IsOverwritten())
             return;
         RevokeSnapshots("the file was overwritten");
-        throw new IOException(OverwriteWatch.Fault);
+        throw SqliteFaults.Failure(OverwriteWatch.Fault);
     }
 
     // Returns whether the log may be merged. It would damage an overwritten file, and the next start needs it to report the loss.

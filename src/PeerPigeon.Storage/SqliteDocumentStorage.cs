@@ -24,7 +24,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
     private bool _isClosed;
     private int _commits;
     private volatile bool _refusesKeys;
-    private volatile string? _fault, _loadFault, _shortage;
+    private volatile Diagnosis? _fault, _loadFault, _shortage;
 
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn)
     {
@@ -33,16 +33,16 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
     }
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
-    public string? Fault => _loadFault ?? _fault;
+    public Diagnosis? Fault => _loadFault ?? _fault;
 
     /// <summary>A warning that the file or its disk is nearly full; otherwise null.</summary>
-    internal string? Shortage => _shortage;
+    internal Diagnosis? Shortage => _shortage;
 
     /// <inheritdoc cref="LossReport" />
     internal LossReport Losses { get; }
 
     /// <summary>Returns why an index with this many entries cannot be loaded, or null if it can.</summary>
-    internal Func<long, string?>? RefuseIndex { get; set; }
+    internal Func<long, Diagnosis?>? RefuseIndex { get; set; }
 
     /// <summary>Whether the disk reserve exists only while the file is open. A room may never be opened again.</summary>
     internal bool ReleasesReserve { get; set; }
@@ -81,7 +81,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
             {
                 _shortage = FindShortage(file);
                 return RefuseIndex?.Invoke(file.Count(network)) is { } reason
-                    ? throw new RecordStorageException($"'{_path}' is not loaded, because {reason}")
+                    ? throw new RecordStorageException(reason.After($"'{_path}' is not loaded, because "))
                     : file.LoadIndex(network);
             }));
             _loadFault = null;
@@ -89,7 +89,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
         }
         catch (RecordStorageException error)
         {
-            _loadFault = error.Message;
+            _loadFault = error.Diagnosis;
             throw;
         }
     }
@@ -183,23 +183,24 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
     {
         try
         {
-            return _fault = Use(file =>
+            _fault = Use(file =>
             {
                 _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);
                 write(file);
                 if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || rows > CommitsPerSpaceCheck)
                     _shortage = FindShortage(file);
-                return (string?)null;
+                return (Diagnosis?)null;
             });
+            return null;
         }
         catch (RecordStorageException error)
         {
-            return _fault = error.Message;
+            return Report(error.Diagnosis);
         }
         catch (Exception error)
         {
             // Catch everything: the caller expects an error message, not an exception.
-            return _fault = SqliteFaults.Refused(_path, error);
+            return Report(SqliteFaults.Refused(_path, error));
         }
     }
 
@@ -231,7 +232,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
         }
         catch (RecordStorageException error)
         {
-            throw new IOException(_fault = error.Message, error);
+            throw new IOException(Report(error.Diagnosis), error);
         }
     }
 
@@ -322,17 +323,24 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
         }
     }
 
-    private string? FindShortage(DocumentFile file)
+    /// <returns>Its text.</returns>
+    private string Report(Diagnosis fault)
+    {
+        _fault = fault;
+        return fault.ToString();
+    }
+
+    private Diagnosis? FindShortage(DocumentFile file)
     {
         try
         {
             double fill = file.Fill;
             _refusesKeys = fill >= FullForKeys;
             if (fill >= NearlyFull)
-                return $"'{_path}' has nearly reached its limit; delete documents, use fewer deduplication keys, or raise dht.store.file-bytes";
+                return new($"'{_path}' has nearly reached its limit", "delete documents, use fewer deduplication keys, or raise dht.store.file-bytes");
 
             bool isDiskLow = DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LowSpaceBytes;
-            return isDiskLow ? $"the disk of '{_path}' has less than 64 MiB free; free some space" : null;
+            return isDiskLow ? new($"the disk of '{_path}' has less than 64 MiB free", "free some space") : null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or SqliteException)
         {
@@ -356,7 +364,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
         }
         catch (RecordStorageException error)
         {
-            _fault = error.Message;
+            _fault = error.Diagnosis;
             throw;
         }
     }

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
@@ -24,27 +25,37 @@ internal static class SqliteFaults
     // Some systems report a full disk, or an exceeded quota, as a failed write.
     public static bool IsOutOfSpace(SqliteException error) => error.SqliteErrorCode is Full or InputOutput;
 
-    public static RecordStorageException Unusable(string file, Exception error) => new($"'{file}' cannot be used: {Reason(error)}", error);
+    public static RecordStorageException Unusable(string file, Exception error) => new(Reason(error).After($"'{file}' cannot be used: "), error);
 
-    public static string NotWritten(string file, Exception error) =>
-        $"{Refused(file, error)}; the next commit retries the write";
+    public static Diagnosis NotWritten(string file, Exception error)
+    {
+        const string Retry = "the next commit retries the write";
+        Diagnosis refused = Refused(file, error);
+        return refused with { Remedy = refused.Remedy is null ? Retry : $"{refused.Remedy}; {Retry}" };
+    }
 
-    public static string Refused(string file, Exception error) => $"'{file}' cannot be written: {Reason(error)}";
+    public static Diagnosis Refused(string file, Exception error) => Reason(error).After($"'{file}' cannot be written: ");
 
     // SQLite falls back to read-only mode when it cannot open a file for writing.
     private static bool LacksDescriptors(Exception error) =>
         error is SqliteException { SqliteErrorCode: ReadOnly or CannotOpen } ? FileDescriptors.AreExhausted() : FileDescriptors.IsShortage(error);
 
-    private static string Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
+    private static Diagnosis Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
     {
-        Full => $"there is no room ({error.Message}); free some disk space, or raise dht.store.file-bytes",
-        _ when LacksDescriptors(error) => $"{FileDescriptors.Shortage} ({error.Message}); {FileDescriptors.Remedy}",
-        ReadOnly or CannotOpen => $"the current user cannot write the file or its directory ({error.Message}); change the permissions, or choose another directory",
-        _ when IsInUse(error) => $"another process has it open, such as a backup or a virus scanner ({error.Message}); wait for it, or stop it",
-        Corrupt or NotADatabase => $"it is damaged ({error.Message}); restart the peer, which salvages the valid rows",
-        InputOutput => $"the disk is failing, or the current user cannot write the file ({error.Message}); check its permissions, then the system log",
+        Full => new($"there is no room ({error.Message})", "free some disk space, or raise dht.store.file-bytes"),
+        _ when LacksDescriptors(error) => new($"{FileDescriptors.Shortage} ({error.Message})", FileDescriptors.Remedy),
+        ReadOnly or CannotOpen => new(
+            $"the current user cannot write the file or its directory ({error.Message})", "change the permissions, or choose another directory"),
+        _ when IsInUse(error) => new(
+            $"another process has it open, such as a backup or a virus scanner ({error.Message})", "wait for it, or stop it"),
+        Corrupt or NotADatabase => new($"it is damaged ({error.Message})", "restart the peer, which salvages the valid rows"),
+        InputOutput => new(
+            $"the disk is failing, or the current user cannot write the file ({error.Message})", "check its permissions, then the system log"),
         _ when error is IOException failed && DiskReads.IsBadBlock(failed) =>
-            $"the disk is failing ({error.Message}); check its connection and the system log",
-        _ => error.Message,
+            new($"the disk is failing ({error.Message})", "check its connection and the system log"),
+        _ => (error.InnerException as RecordStorageException)?.Diagnosis ?? new(error.Message),
     };
+
+    /// <summary>A failed write, whose remedy <see cref="Refused"/> keeps apart.</summary>
+    public static IOException Failure(Diagnosis diagnosis) => new(diagnosis.ToString(), new RecordStorageException(diagnosis));
 }

@@ -302,7 +302,7 @@ internal static class SqliteFileOpener
             if (FileDescriptors.IsShortage(error))
                 throw SqliteFaults.Unusable(file, error);
             throw new RecordStorageException(
-                $"'{file}' cannot be created ({error.Message}); check the permissions, or choose another directory", error);
+                $"'{file}' cannot be created ({error.Message})", "check the permissions, or choose another directory", error);
         }
     }
 
@@ -313,11 +313,11 @@ internal static class SqliteFileOpener
         if (long.PopCount(unchecked((uint)(owner ^ layout.ApplicationId))) == 1 || (owner == layout.ApplicationId && version > byte.MaxValue))
             throw new SqliteException("its header is invalid", SqliteFaults.Corrupt);
         if (owner != layout.ApplicationId && (owner != 0 || version != 0))
-            throw new RecordStorageException($"'{file}' is a database of another program; choose another directory, or move it away");
+            throw new RecordStorageException($"'{file}' is a database of another program", "choose another directory, or move it away");
         if (version > layout.ExtendedVersion)
             throw new RecordStorageException(
-                $"'{file}' has layout {version}, but this version supports only layouts up to {layout.ExtendedVersion}; "
-                + "upgrade, or move the file away to start with an empty one");
+                $"'{file}' has layout {version}, but this version supports only layouts up to {layout.ExtendedVersion}",
+                "upgrade, or move the file away to start with an empty one");
         if (owner != 0 && version <= 0)
             throw new SqliteException("it has no layout number", SqliteFaults.Corrupt);
     }

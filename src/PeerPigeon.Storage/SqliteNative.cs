@@ -17,7 +17,8 @@ internal static class SqliteNative
         catch (Exception error) when (error.GetBaseException() is DllNotFoundException or BadImageFormatException or EntryPointNotFoundException)
         {
             throw new RecordStorageException(
-                $"the SQLite library cannot be loaded; deploy e_sqlite3 for {RuntimeInformation.RuntimeIdentifier} with the program"
+                "the SQLite library cannot be loaded",
+                $"deploy e_sqlite3 for {RuntimeInformation.RuntimeIdentifier} with the program"
                     + $"{(OperatingSystem.IsLinux() ? ", on a system with glibc 2.28 or later, or with musl" : "")}. "
                     + error.GetBaseException().Message.ReplaceLineEndings(" "),
                 error);

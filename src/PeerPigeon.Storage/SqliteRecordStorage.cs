@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
@@ -32,7 +33,10 @@ public sealed class SqliteRecordStorage : IRecordStorage
     public StorageCounters Counters => new(_writer.Commits, _writer.Failures, _writer.Written, Interlocked.Read(ref _unreadable));
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
-    public string? Fault => _writer.Fault;
+    public string? Fault => Diagnosis?.ToString();
+
+    /// <inheritdoc cref="Fault" />
+    internal Diagnosis? Diagnosis => _writer.Fault;
 
     /// <inheritdoc cref="LossReport" />
     internal LossReport Losses { get; }

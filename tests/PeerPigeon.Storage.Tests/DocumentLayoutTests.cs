@@ -92,7 +92,7 @@ public sealed class DocumentLayoutTests : IDisposable
 
         Assert.Contains("dht.store.file-bytes", error, StringComparison.Ordinal);
         Assert.Null(await storage.WriteAsync(Work, [.. Enumerable.Range(0, 100).Select(i => Row($"tombstone {i}", value: null))]));
-        Assert.Contains("nearly reached its limit", storage.Shortage, StringComparison.Ordinal);
+        Assert.Contains("nearly reached its limit", storage.Shortage?.Detail, StringComparison.Ordinal);
         Assert.Contains("dht.store.file-bytes", ((IQueueArchive)storage).KeyShortage, StringComparison.Ordinal);
     }
 

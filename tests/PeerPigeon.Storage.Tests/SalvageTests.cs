@@ -204,7 +204,7 @@ public sealed class SalvageTests : IDisposable
         await using (SqliteDocumentStorage storage = _store.Open())
         {
             await Assert.ThrowsAsync<RecordStorageException>(async () => await storage.LoadAsync(Work));
-            Assert.Contains("cannot be copied", storage.Fault, StringComparison.Ordinal);
+            Assert.Contains("cannot be copied", storage.Fault?.ToString(), StringComparison.Ordinal);
         }
 
         Assert.Equal(damaged, File.ReadAllBytes(_store.File));

@@ -98,7 +98,7 @@ public sealed class SystemFailureTests : IDisposable
     private async Task AssertOpensAfterAsync(IAsyncDisposable other)
     {
         await using SqliteRecordStorage storage = await _directory.OpenAsync(new() { MayOpenLater = true });
-        Assert.Contains("such as a backup", storage.Fault, StringComparison.Ordinal);
+        Assert.Contains("such as a backup", storage.Fault?.ToString(), StringComparison.Ordinal);
         await Assert.ThrowsAsync<RecordStorageException>(storage.TakeSnapshotAsync);
 
         await other.DisposeAsync();

@@ -110,7 +110,7 @@ internal sealed class HomeDocuments
     public void Block(Block block, Action<object> reply) => _operations.Block(block, reply);
 
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
-    public void OnMessage(UnicastReceived received)
+    public void OnMessage(DocumentDatagramReceived received)
     {
         if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);

@@ -144,7 +144,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case OnDemandProtocol.LinksChanged m: OnDemandLinksChanged(m); break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
-            case UnicastReceived m: OnUnicast(m); break;
+            case DocumentDatagramReceived m: OnUnicast(m); break;
             case LegacyStored m: OnLegacyStored(m.Record); break;
             case LegacyLinked m: OnLegacyLinked(m.Network); break;
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
@@ -499,7 +499,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         TellDurable(changed);
     }
 
-    private void OnUnicast(UnicastReceived received)
+    private void OnUnicast(DocumentDatagramReceived received)
     {
         if (received.Network != Documents.Network)
             return;      // from a former home network

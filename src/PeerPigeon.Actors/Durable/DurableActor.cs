@@ -114,8 +114,8 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case ActorClock.Due m: m.Call(); break;
             case var _ when _phase == Phase.Switching: Stash.Stash(); break;
             case QueueSessions.Received m: OnPacket(m); break;
-            case QueueCallCollector.Batch or MeshProtocol.UseQueues or MeshProtocol.UseStorage when _phase != Phase.Running: WaitForLoad(); break;
-            case QueueCallCollector.Batch m: m.Close().ForEach(call => Execute(call.Command, call.Reply)); break;
+            case QueueCallSender.Calls or MeshProtocol.UseQueues or MeshProtocol.UseStorage when _phase != Phase.Running: WaitForLoad(); break;
+            case QueueCallSender.Calls m: m.Run(call => Execute(call.Command, call.Reply)); break;
             case MeshProtocol.UseQueues m: Execute(m, Sender.Tell); break;
             case MeshProtocol.UseStorage { Command: AwaitCopies wait } m: OnAwaitCopies(m, wait, Sender); break;
             case QueueSessions.Sending or QueueSessions.Closed when _phase != Phase.Running: break;
@@ -173,7 +173,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
         MeshProtocol.Refused refused = new(MeshErrors.StoreFull, fault);
         _phase = Phase.Unusable;
         Unload(refused);
-        _view.Queue.Snapshot = _view.Queue.Snapshot with { Warnings = _context.Mesh.Ports.Key is null ? [] : [fault] };
+        _view.Queue.Snapshot = _view.Queue.Snapshot with { Warnings = _context.Mesh.Ports.Key is null ? [] : [new(fault)] };
         RefuseStashed(refused);
         if (_loggedFault != fault)
             MeshLog.DocumentsUnusable.To(_context.Log, fault);

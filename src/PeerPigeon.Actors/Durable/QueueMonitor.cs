@@ -60,16 +60,16 @@ internal sealed class QueueMonitor
         QueueUsage usage = Measure();
         ScopedClock clock = _context.Clock;
         MonotonicTime at = clock.Now;
-        string? held = _incoming.WarningOf(usage.Held);
-        string? stall = _stalls.Review();
-        string?[] warnings =
+        Diagnosis? held = _incoming.WarningOf(usage.Held);
+        Diagnosis? stall = _stalls.Review();
+        Diagnosis?[] warnings =
         [
             OutgoingWarning(), StrandedWarning(), _former.DescribeAbandoned(_outbox.Table), RoleWarning(), held,
             BlockedTopics.WarningOf(usage.Blocked), _work.Warning ?? stall, _subscribers.Review(usage.Subscribers),
         ];
-        _context.Queue.Snapshot = new(UsageNow, [.. warnings.OfType<string>()]);
+        _context.Queue.Snapshot = new(UsageNow, [.. warnings.OfType<Diagnosis>()]);
         if (held is not null && !_wasHolding)
-            MeshLog.MessagesHeld.To(_context.Log, held);
+            MeshLog.MessagesHeld.To(_context.Log, held.ToString());
         _wasHolding = held is not null;
         if (_blocked.MayAge(usage.Blocked) || _incoming.MayAge || _work.MayAge)
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
@@ -120,30 +120,32 @@ internal sealed class QueueMonitor
             Cancelled = jobs.Cancelled + records.Cancelled,
         }));
 
-    private string? OutgoingWarning()
+    private Diagnosis? OutgoingWarning()
     {
         string? shortage = _outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage();
         if (shortage is not null)
-            return $"{shortage}; pigeon queue shows what is waiting";
+            return new(shortage, "pigeon queue shows what is waiting");
         int failed = _outbox.Table.Failed + _log.Consumers.All.Sum(consumer => consumer.Counts.Failed);
         return failed > 0
-            ? $"{Plural.Of(failed, "durable message is a dead letter", "durable messages are dead letters")}, rejected or expired; "
-                + "see pigeon queue list, and then retry or purge them"
+            ? new(
+                $"{Plural.Of(failed, "durable message is a dead letter", "durable messages are dead letters")}, rejected or expired",
+                "see pigeon queue list, and then retry or purge them")
             : null;
     }
 
-    private string? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
-        ? $"{Plural.Of(queue.Counts.Waiting, "durable message waits", "durable messages wait")} for a machine whose name "
-            + $"'{queue.Name}' now has another id; if it was replaced, "
-            + "enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)"
+    private Diagnosis? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
+        ? new(
+            $"{Plural.Of(queue.Counts.Waiting, "durable message waits", "durable messages wait")} for a machine whose name "
+            + $"'{queue.Name}' now has another id",
+            "if it was replaced, enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)")
         : null;
 
-    private string? RoleWarning()
+    private Diagnosis? RoleWarning()
     {
         if (_context.Managed is not null)
             return null;
         string? role = _log.Consumers.All.FirstOrDefault(consumer => consumer is { To.RequiredRole: not null, Counts.Waiting: > 0 })?.To.RequiredRole;
-        return role is null ? null : $"durable messages are waiting, but {UnmanagedRoles.Explain(role)}";
+        return role is null ? null : UnmanagedRoles.Explain(role).After("durable messages are waiting, but ");
     }
 
     private static QueueDepth[] Sorted(IEnumerable<QueueDepth> depths) =>

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Messaging;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Durable;
 
@@ -13,7 +14,7 @@ internal sealed class QueueView
     internal volatile QueueSnapshot Snapshot = QueueSnapshot.NotLoaded;
 
     /// <summary>The problems of messages in the state directories of replicas that no longer run.</summary>
-    internal volatile string[] UnusedDirectories = [];
+    internal volatile Diagnosis[] UnusedDirectories = [];
 
     /// <summary>If this mesh drains an unused state directory, the replica whose handlers get its messages. It is set before the start.</summary>
     internal volatile MessagingView? Replica;
@@ -54,7 +55,7 @@ internal sealed class QueueView
     public event Action<string, MeshException?>? Finished;
 
     /// <summary>The problems of messages that are still in an application's outbox, by the type of its database.</summary>
-    public ConcurrentDictionary<Type, string[]> OutboxProblems { get; } = new();
+    public ConcurrentDictionary<Type, Diagnosis[]> OutboxProblems { get; } = new();
 
     public bool IsFinishObserved => Finished is not null;
 
@@ -65,7 +66,7 @@ internal sealed class QueueView
     public Func<QueueUsage>? Usage => Snapshot.Usage;
 
     /// <inheritdoc cref="QueueSnapshot.Warnings" />
-    public string[] Warnings => Snapshot.Warnings;
+    public Diagnosis[] Warnings => Snapshot.Warnings;
 
     /// <summary>The number of expected topics that an operator has deleted.</summary>
     public int Dismissals => _expected.Count(topic => !topic.Value);

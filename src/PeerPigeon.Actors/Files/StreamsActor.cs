@@ -46,7 +46,8 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         OnDemandLink? link = _links.Find(Sender);
         switch (message)
         {
-            case NetworkRouterProtocol.LinkRecordsReceived m: OnDatagram(m, link); break;
+            case NetworkRouterProtocol.LinkDatagramReceived m: OnDatagram(m, link); break;
+            case NetworkRouterProtocol.LinkPacketReceived m: OnPacket(m, link); break;
             case TransferProtocol.FrameReceived m when link?.Use == LinkUse.Sessions: Drop(m.Bytes); break;
             case TransferProtocol.FrameReceived m: link?.ReceivedAt = _links.Now; _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
@@ -83,15 +84,20 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
     }
 
     // The periodic traffic of records would keep a link open forever.
-    private void OnDatagram(NetworkRouterProtocol.LinkRecordsReceived received, OnDemandLink? link)
+    private void OnDatagram(NetworkRouterProtocol.LinkDatagramReceived received, OnDemandLink? link)
     {
-        UnicastKind kind = Unicast.KindOf(received.Content);
-        if (kind is UnicastKind.Session or UnicastKind.Document)
+        if (received.Kind == UnicastKind.Document)
             link?.UsedAt = _links.Now;
-        if (kind == UnicastKind.Session && _mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
-            sessions.Tell(UnicastReceived.OnLink(_network, received));
+        _router.Tell(received);
+    }
+
+    private void OnPacket(NetworkRouterProtocol.LinkPacketReceived received, OnDemandLink? link)
+    {
+        link?.UsedAt = _links.Now;
+        if (_mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
+            sessions.Tell(SessionPacketReceived.OnLink(_network, received));
         else
-            _router.Tell(received);
+            received.Inbound.Release();
     }
 
     private void OnMembers(MembersProtocol.MembersChanged changed)

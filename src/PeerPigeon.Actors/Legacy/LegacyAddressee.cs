@@ -12,7 +12,7 @@ internal static class LegacyAddressee
             return null;
         return new(
             MeshErrors.UnknownPeer,
-            $"peer {id} is linked, but runs PeerPigeon 1.1.3, which has no requests, topics, services or durable messages; "
-            + "send it a direct message (SendDirectMessageAsync, pigeon dm)");
+            $"peer {id} is linked, but runs PeerPigeon 1.1.3, which has no requests, topics, services or durable messages",
+            "send it a direct message (SendDirectMessageAsync, pigeon dm)");
     }
 }

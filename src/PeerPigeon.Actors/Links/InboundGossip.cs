@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Routing;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -22,12 +23,27 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
     public void Take(GossipFrame frame, InboundFrame inbound) => Take(new NetworkRouterProtocol.RouteFrame(frame, from, inbound));
 
     /// <inheritdoc cref="Take(GossipFrame, InboundFrame)" />
-    public void Take(LinkControl.Records records, InboundFrame inbound) =>
-        Take(new NetworkRouterProtocol.LinkRecordsReceived(from, records.Content, inbound));
+    public void Take(LinkControl.Records datagram, InboundFrame inbound)
+    {
+        UnicastKind kind = Unicast.KindOf(datagram.Content);
+        if (kind != UnicastKind.Session)
+        {
+            Take(new NetworkRouterProtocol.LinkDatagramReceived(from, kind, datagram.Content, inbound));
+        }
+        else if (SessionPacket.TryRead(datagram.Content, out SessionPacket packet))
+        {
+            Take(new NetworkRouterProtocol.LinkPacketReceived(from, packet, inbound));
+        }
+        else
+        {
+            mesh.Counters.Drop(DropReason.InvalidContent);
+            inbound.Release();
+        }
+    }
 
     /// <summary>Passes on a session packet from a binary frame. It is not counted: sessions have flow control, and nothing is forwarded.</summary>
     public void TakePacket(InboundFrame inbound) =>
-        router.Tell(new NetworkRouterProtocol.LinkRecordsReceived(from, new RawJson(inbound.Payload), inbound));
+        router.Tell(new NetworkRouterProtocol.LinkPacketReceived(from, SessionPacket.FromBinary(inbound.Payload), inbound));
 
     private void Take(NetworkRouterProtocol.ICommand arrived)
     {

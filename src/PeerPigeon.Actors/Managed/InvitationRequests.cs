@@ -125,7 +125,7 @@ internal sealed class InvitationRequests(
         if (network.Admission.IsWaiting && !_hasLogged && Waited > MinPause)
         {
             _hasLogged = true;
-            MeshLog.NotAdmitted.To(log, network.Admission.Reason);
+            MeshLog.NotAdmitted.To(log, network.Admission.Reason?.ToString());
         }
 
         foreach (PeerId peer in _helpers.Prepend(invitation.Issuer))
@@ -139,7 +139,7 @@ internal sealed class InvitationRequests(
         if (network.Roster.IsMember(network.Self))
             End();
         else
-            network.Admission.OnRefused($"{reason}; ask an admin for a new invitation");
+            network.Admission.OnRefused(reason);
         _request = null;
     }
 

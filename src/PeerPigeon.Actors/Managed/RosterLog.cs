@@ -39,7 +39,7 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
     {
         MeshRoster.Admission admission = network.Admission.State;
         if (admission != _admission && admission is MeshRoster.Admission.Refused or MeshRoster.Admission.Removed)
-            MeshLog.NotAdmitted.To(log, network.Admission.Reason);
+            MeshLog.NotAdmitted.To(log, network.Admission.Reason?.ToString());
         if (network.Fault is { } fault && _fault is null)
             OnNotSaved(fault);
         Roster before = _roster;

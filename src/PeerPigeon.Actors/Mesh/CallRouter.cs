@@ -21,7 +21,7 @@ internal sealed class CallRouter(MeshActorContext context, MeshConnection connec
     {
         switch (call)
         {
-            case QueueCallCollector.Batch: _children.Durable.Tell(call, caller); return true;
+            case QueueCallSender.Calls: _children.Durable.Tell(call, caller); return true;
             case UseDht { Command: DhtProtocol.Unsubscribe m }: _dispatch.SendAll(context.Subscriptions.End(m)); return true;
         }
 

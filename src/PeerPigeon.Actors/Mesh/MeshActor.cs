@@ -71,7 +71,7 @@ internal sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.StreamArrived m: _deliveries.Deliver(m.Stream); break;
 
             // These never wait: each names its network, or goes to an actor that chooses the network itself.
-            case MessagingProtocol.ICommand: _children.Messaging.Forward(message); break;
+            case MessagingProtocol.ICommand or CommandQueue: _children.Messaging.Forward(message); break;
             case RosterProtocol.Administer or RosterProtocol.PollMembers: _context.Mesh.Roster!.Forward(message); break;
             case NetworkProtocol.ToRouter m: _context.Dispatch.Send(m, Sender); break;
             case NetworkProtocol.ToDht m: _context.Dispatch.Send(m, Sender); break;

@@ -150,11 +150,8 @@ internal sealed class MeshView
     /// <summary>Null without a state directory.</summary>
     internal IStateStores? Stores { get; set; }
 
-    /// <summary>Returns why the last write to the disk has failed; null if it has succeeded.</summary>
-    internal Func<string?> StorageFault { get; set; } = static () => null;
-
-    /// <summary>Returns a warning that the disk is nearly full; null if it is not.</summary>
-    internal Func<string?> DiskShortage { get; set; } = static () => null;
+    /// <summary>Why the last write to the disk has failed; null if it has succeeded.</summary>
+    internal Diagnosis? StorageFault => Stores?.Fault;
 
     /// <inheritdoc cref="MeshSettings.Memory" />
     internal MemoryBudget Budget { get; set; } = MemoryBudget.Ample;
@@ -162,7 +159,7 @@ internal sealed class MeshView
     /// <inheritdoc cref="MeshPorts.Heap" />
     internal HeapGuard? Heap { get; set; }
 
-    internal string? StorageShortage => Documents.Shortage ?? DiskShortage();
+    internal Diagnosis? StorageShortage => Documents.Shortage ?? Stores?.Shortage;
 
     /// <summary>Null until the mesh runs.</summary>
     internal ProblemList? Problems { get; set; }

@@ -82,11 +82,11 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     {
         string label = $"member {MemberLabel.Of(member, NameOf(member))} of '{network.Name}'";
         if (IsListed(member))
-            return new(code, $"{label} is connected to the hub, but has no link to this part of the network; run `pigeon doctor` there");
+            return new(code, $"{label} is connected to the hub, but has no link to this part of the network", "run `pigeon doctor` there");
         string since = RecordOf(member) is { OfflineSince: { } time, OfflineReason: var reason } && Mesh.Settings.NodeType != NodeType.Leaf
             ? string.Create(CultureInfo.InvariantCulture, $" since {DateTimeOffset.FromUnixTimeMilliseconds(time):u}, because {reason}")
             : "";
-        return new(code, $"{label} is offline or out of reach{since}; try again when it is back, or enqueue the message");
+        return new(code, $"{label} is offline or out of reach{since}", "try again when it is back, or enqueue the message");
     }
 
     private IEnumerable<PeerId> Match(MemberSelector selector) => Mesh.Ports.Members.Find(selector, network.Name, Roster);

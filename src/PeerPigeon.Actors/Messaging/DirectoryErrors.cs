@@ -9,7 +9,8 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
 {
     public static MeshException Withdrawn(string code, PeerId member, string? name, string topic) => new(
         code,
-        $"member {MemberLabel.Of(member, name)} has withdrawn its handler of '{topic}', and may be stopping or restarting; try again later");
+        $"member {MemberLabel.Of(member, name)} has withdrawn its handler of '{topic}', and may be stopping or restarting",
+        "try again later");
 
     /// <summary>Explains why <see cref="ServiceDirectory.Select"/> found no member, or several where one is needed.</summary>
     public MeshException Explain(To to, string? topic)
@@ -22,7 +23,7 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
             string remedy = to.IsSingle
                 ? "use an id, or give each member its own name"
                 : "this call needs exactly one, so choose it with FindMembers, and pass its name or id";
-            return new(MeshErrors.AmbiguousName, $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; {remedy}");
+            return new(MeshErrors.AmbiguousName, $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}", remedy);
         }
 
         topic = ServiceNames.IsBuiltIn(topic) ? null : topic;
@@ -33,40 +34,52 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         bool selectsOnlyAbsent = !isMember && !to.IsSingle;
         if (topic is not null && selectsOnlyAbsent && directory.Absent.Find(to, topic) is [var first, ..] offline)
         {
-            return new(
-                MeshErrors.NoHandler,
-                $"no {to} in '{network.Name}' handles '{topic}' now, and {offline.Length} that may are absent; for example, "
-                + directory.Absent.Explain(first, MeshErrors.NoHandler).Message);
+            string absence = $"no {to} in '{network.Name}' handles '{topic}' now, and {offline.Length} that may are absent; for example, ";
+            return new(MeshErrors.NoHandler, directory.Absent.Explain(first, MeshErrors.NoHandler).Diagnosis.After(absence));
         }
 
         if (topic is not null && (isMember || !to.IsSingle))
         {
             string hint = isMember && to.IsSingle ? "" : ConnectionHint();
-            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it{hint}");
+            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'", $"check the topic, or start a handler for it{hint}");
         }
 
         if (isMember)
-            return new(MeshErrors.NoHandler, $"the {to} announces no services; expose one, or enable remoting there");
+            return new(MeshErrors.NoHandler, $"the {to} announces no services", "expose one, or enable remoting there");
         if (LegacyAddressee.Explain(to, network.Links) is { } legacy)
             return legacy;
         if (directory.Absent.Find(to, topic: null) is [var absent] && to.IsSingle)
             return directory.Absent.Explain(absent, MeshErrors.UnknownPeer);
-        return new(MeshErrors.UnknownPeer, directory.Members.Any(member => member.Matches(to))
-            ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
-            : directory.Absent.HasUnknown ? $"this peer reaches no server of '{network.Name}', and knows no {to}; try again when a server is back"
-            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running{ConnectionHint()}");
+        return new(MeshErrors.UnknownPeer, ExplainUnknown(to));
     }
 
     /// <summary>Explains why a call cannot wait any longer for the directory.</summary>
-    public MeshException ExplainIncomplete(TimeSpan waited) => new(
-        MeshErrors.NotConnected,
-        directory.Absent.MayWant
-            ? $"this peer reaches no server of '{network.Name}', so it cannot know all members; "
-                + "try again when one is back, or address members by name"
-        : directory.IsDisconnected
-            ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
-            : $"this peer has received only {directory.Facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
-                + "try again, or raise the timeout");
+    public MeshException ExplainIncomplete(TimeSpan waited) => new(MeshErrors.NotConnected, DiagnoseIncomplete(waited));
+
+    private Diagnosis DiagnoseIncomplete(TimeSpan waited)
+    {
+        if (directory.Absent.MayWant)
+        {
+            return new(
+                $"this peer reaches no server of '{network.Name}', so it cannot know all members",
+                "try again when one is back, or address members by name");
+        }
+
+        return directory.IsDisconnected
+            ? new($"this peer has no link in '{network.Name}', so it cannot know all members", "try again when the status shows a link")
+            : new(
+                $"this peer has received only {directory.Facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s",
+                "try again, or raise the timeout");
+    }
+
+    private Diagnosis ExplainUnknown(To to)
+    {
+        if (directory.Members.Any(member => member.Matches(to)))
+            return new($"the {to} has left '{network.Name}'", "try again when it is back, or enqueue the message");
+        return directory.Absent.HasUnknown
+            ? new($"this peer reaches no server of '{network.Name}', and knows no {to}", "try again when a server is back")
+            : new($"'{network.Name}' has no {to}", $"check the spelling, and that the member is running{ConnectionHint()}");
+    }
 
     // The member may be running and spelt correctly, while this peer cannot know about it.
     private string ConnectionHint()

@@ -85,7 +85,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         {
             case CommandQueue m: m.Run(Handle); break;
             case INetworkCall m: OnCall(m); break;
-            case UnicastReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
+            case SessionPacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m); break;
             case UnreadMessage.PassOn m when Find(m.Message.Network.Name) is { } network: network.PassOn(m); break;
             case UnreadMessage.PassOn m: m.Fail(OutgoingRequests.LeftNetwork(m.Message.Network.Name)); break;

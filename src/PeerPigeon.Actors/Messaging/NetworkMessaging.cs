@@ -194,7 +194,7 @@ internal sealed class NetworkMessaging
         _tunnels.Review();
     }
 
-    public void OnPacket(UnicastReceived received)
+    public void OnPacket(SessionPacketReceived received)
     {
         OnEndpointsChanged();       // the packet may have overtaken that notification
         Sessions.OnPacket(received);

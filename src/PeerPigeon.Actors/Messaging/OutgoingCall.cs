@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Messaging;
@@ -55,7 +56,7 @@ internal sealed class OutgoingCall(To to, TopicPayload payload, CallOptions opti
         {
             base.Fail(_copies == 0 || error.Code == MeshErrors.HandlerFailed ? error : new(
                 MeshErrors.OutcomeUnknown,
-                $"'{payload.Topic}' got no answer: {error.Message.Split("; ")[0]}; the request may have run, so repeat it only if that is safe"));
+                $"'{payload.Topic}' got no answer: {error.Diagnosis.Detail}; the request may have run, so repeat it only if that is safe"));
         }
     }
 }

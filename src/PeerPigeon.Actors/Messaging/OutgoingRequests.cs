@@ -20,7 +20,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         new(MeshErrors.Busy, $"{count} requests (messaging.pending-requests) are waiting for their replies; await some of them first");
 
     public static MeshException LeftNetwork(NetworkName network) =>
-        new(MeshErrors.NotConnected, $"this peer left '{network}' before the call completed; try again when it is connected");
+        new(MeshErrors.NotConnected, $"this peer left '{network}' before the call completed", "try again when it is connected");
 
     public void Start(OutgoingCall call)
     {
@@ -97,8 +97,8 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             case ReplyStatus.Busy:
                 request.Refusal = new(
                     MeshErrors.Busy,
-                    $"{handler} has more requests than it can answer in time; try again later, or raise its MaxConcurrency, "
-                    + "or its host's messaging.host-handlers if that is set");
+                    $"{handler} has more requests than it can answer in time",
+                    "try again later, or raise its MaxConcurrency, or its host's messaging.host-handlers if that is set");
                 FailOver(request, request.Refusal);
                 break;
             default:
@@ -108,7 +108,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
     }
 
     public void OnLineBusy(PendingRequest request) => Fail(request, new MeshException(
-        MeshErrors.Busy, $"the connection to {request.Member!.Label} carries fewer requests than are made; try again later, or send smaller ones"));
+        MeshErrors.Busy, $"the connection to {request.Member!.Label} carries fewer requests than are made", "try again later, or send smaller ones"));
 
     public void FailAll()
     {
@@ -117,10 +117,12 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
     }
 
     private static MeshException NoHandler(PendingRequest request) => request.Refusal ?? new(
-        MeshErrors.NoHandler, $"{request.Member!.Label} does not handle '{request.Call.Payload.Topic}'; check the topic, or start a handler for it");
+        MeshErrors.NoHandler,
+        $"{request.Member!.Label} does not handle '{request.Call.Payload.Topic}'",
+        "check the topic, or start a handler for it");
 
     private static MeshException Unreachable(PendingRequest request, string cause) =>
-        new(MeshErrors.PeerUnreachable, $"{request.Member!.Label} did not respond: {cause}; try again later");
+        new(MeshErrors.PeerUnreachable, $"{request.Member!.Label} did not respond: {cause}", "try again later");
 
     private void Review(PendingRequest request)
     {

@@ -73,7 +73,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     public void Reject(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        Handle.Set(new Decline(reason, RetryAfter: null));
+        Handle.Set(new Decline(DeclineKind.Rejected, reason));
     }
 
     /// <summary>Asks for another delivery of a durable message after a delay. It takes effect like <see cref="Reject"/>.</summary>
@@ -83,7 +83,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, DurableId.MaxLifetime);
-        Handle.Set(new Decline(Decline.Postponed, delay));
+        Handle.Set(new Decline(DeclineKind.Postponed, FailureReasons.Postponed, delay));
     }
 
     internal TopicMessage<T> In(Activity? span) => span is null ? this : this with { Handle = Handle with { Span = span } };

@@ -114,7 +114,7 @@ internal sealed class DhtActor : GuardedActor, IWithTimers
             case NeighbourSaid { Message: DhtMessage.Query query } m: _legacyRequests.OnQuery(query, m.Peer, Sender); break;
             case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQueries.OnAnswer(answer, m.Peer); break;
             case NetworkRouterProtocol.Heard m: _frames.OnReceived(m); break;
-            case NetworkRouterProtocol.LinkRecordsReceived m: OnReceivedOnLink(m); break;
+            case NetworkRouterProtocol.LinkDatagramReceived m: OnReceivedOnLink(m); break;
             case LegacyRecordProtocol.FoundForLegacyPeer m: _legacyRequests.OnDocumentFound(m); break;
             case DhtShardProtocol.Reply m: _shards.OnReply(m, Sender); break;
             case DhtShardProtocol.Changed m: OnChanged(m); break;
@@ -171,7 +171,7 @@ internal sealed class DhtActor : GuardedActor, IWithTimers
     private IActorRef StartShard(int slice) => Context.Watch(Context.ActorOf(DhtShardActor.Props(_mesh, _network, slice), $"shard-{slice}"));
 
     // Release only after handling, so that a neighbour that sends too fast gets backpressure.
-    private void OnReceivedOnLink(NetworkRouterProtocol.LinkRecordsReceived received)
+    private void OnReceivedOnLink(NetworkRouterProtocol.LinkDatagramReceived received)
     {
         try
         {

@@ -27,7 +27,7 @@ internal sealed class IncomingDhtFrames(
     }
 
     /// <summary>Handles a message from a sealed link, which authenticates the neighbour as its sender.</summary>
-    public void OnReceived(NetworkRouterProtocol.LinkRecordsReceived received)
+    public void OnReceived(NetworkRouterProtocol.LinkDatagramReceived received)
     {
         if (!TryRead(received.Content, received.From, out ImmutableArray<RecordMessage> messages))
             return;

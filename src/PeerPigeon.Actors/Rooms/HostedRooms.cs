@@ -19,6 +19,9 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
 {
     private const int FilesPerRoom = 12, ReservedFiles = 48;
 
+    // Read at the first start, because the services may be disposed before a room closes.
+    private HostOptions? _limits;
+
     public TaskScheduler Scheduler => TaskScheduler.Default;
 
     public IServiceProvider? Services => services;
@@ -29,7 +32,7 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     /// <summary>The actor system in which the rooms of a host run.</summary>
     public static ActorSystem SystemOf(IServiceProvider services) => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services);
 
-    public async Task<IRoomMesh> StartAsync(string name, MeshOptions options)
+    public async Task<MeshHost> StartAsync(string name, MeshOptions options)
     {
         if (IsStopping())
             throw new InvalidOperationException($"the room '{name}' cannot open, because its host or actor system is stopping");
@@ -37,7 +40,7 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         RequireDescriptors(name);
         if (services?.GetService<MeshOptionsFactory>() is { } factory)
             options = factory.ForRoom(name, options, configuration);
-        HostOptions limits = services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
+        _limits ??= services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
         ActorSystem system = getSystem();
 
         var host = MeshHost.Create(options, services, room: name);
@@ -51,7 +54,19 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
             throw new IOException(error.Message, error);
         }
 
-        return new HostedRoom(name, host, system, limits.ShutdownTimeout);
+        return host;
+    }
+
+    public async Task CloseAsync(string name, MeshHost mesh)
+    {
+        try
+        {
+            await mesh.StopAsync(_limits!.ShutdownTimeout);
+        }
+        finally
+        {
+            PubSubExtension.Of(mesh.System!).Meshes.TryRemove(KeyValuePair.Create(name, mesh.PubSub!));
+        }
     }
 
     public bool DeleteState(string name, MeshOptions options)
@@ -76,27 +91,4 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     private bool IsStopping() => services?.GetService<ShutdownSequence>() is { IsStopping: true }
         || getSystem().WhenTerminated is not { IsCompleted: false }
         || CoordinatedShutdown.Get(getSystem()).ShutdownReason is not null;
-
-    private sealed class HostedRoom(string name, MeshHost host, ActorSystem system, TimeSpan shutdownTimeout) : IRoomMesh
-    {
-        public PeerPigeonMesh Mesh => host.Mesh;
-
-        public MeshPubSub PubSub => host.PubSub!;
-
-        public ActorSystem System => system;
-
-        public Task AutoConnectAsync() => host.AutoConnectAsync();
-
-        public async Task CloseAsync()
-        {
-            try
-            {
-                await host.StopAsync(shutdownTimeout);
-            }
-            finally
-            {
-                PubSubExtension.Of(system).Meshes.TryRemove(KeyValuePair.Create(name, PubSub));
-            }
-        }
-    }
 }

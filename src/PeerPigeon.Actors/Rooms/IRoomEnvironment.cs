@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace PeerPigeon.Actors.Rooms;
 
 /// <summary>Where the rooms of a registry run: in a real actor system, or in a simulation.</summary>
@@ -12,25 +10,12 @@ internal interface IRoomEnvironment
     IServiceProvider? Services { get; }
 
     /// <summary>Starts a mesh without connecting it. If that fails, it releases what it has acquired.</summary>
-    Task<IRoomMesh> StartAsync(string name, MeshOptions options);
+    Task<MeshHost> StartAsync(string name, MeshOptions options);
+
+    /// <summary>Drains, leaves and releases a started mesh, as far as its host has not done so. It is called once.</summary>
+    Task CloseAsync(string name, MeshHost mesh);
 
     /// <summary>Deletes the state directory that a room of this name and these options would open.</summary>
     /// <returns>False if there is none.</returns>
     bool DeleteState(string name, MeshOptions options);
-}
-
-/// <summary>The running mesh of a room.</summary>
-internal interface IRoomMesh
-{
-    PeerPigeonMesh Mesh { get; }
-
-    MeshPubSub PubSub { get; }
-
-    ActorSystem System { get; }
-
-    /// <summary>Starts to connect, if the options ask for that.</summary>
-    Task AutoConnectAsync();
-
-    /// <summary>Drains, leaves and releases the mesh, as far as its host has not done so. It is called once.</summary>
-    Task CloseAsync();
 }

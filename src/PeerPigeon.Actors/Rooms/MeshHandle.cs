@@ -11,10 +11,10 @@ namespace PeerPigeon.Actors;
 public class MeshHandle : IAsyncDisposable
 {
     private readonly Room _room;
-    private readonly IRoomMesh _mesh;
+    private readonly MeshHost _mesh;
     private readonly IServiceProvider? _services;
 
-    internal MeshHandle(Room room, IRoomMesh mesh, IServiceProvider? services)
+    internal MeshHandle(Room room, MeshHost mesh, IServiceProvider? services)
     {
         _room = room;
         _mesh = mesh;
@@ -36,10 +36,10 @@ public class MeshHandle : IAsyncDisposable
     public IActorRef Mediator => PubSub.Mediator;
 
     /// <summary>The mediator and the Akka.Streams stages of the room.</summary>
-    public MeshPubSub PubSub => _mesh.PubSub;
+    public MeshPubSub PubSub => _mesh.PubSub!;
 
     /// <summary>The actor system in which the room runs.</summary>
-    public ActorSystem System => _mesh.System;
+    public ActorSystem System => _mesh.System!;
 
     /// <summary>Completes when the room has closed, for any reason, and has released its name and state directory.</summary>
     public Task Closed => _room.Released;

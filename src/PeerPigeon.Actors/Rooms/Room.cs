@@ -12,7 +12,7 @@ internal sealed class Room
     private readonly IRoomEnvironment _environment;
     private readonly TaskCompletionSource _closing = new(), _released = new();
     private readonly Lazy<Task> _closed;
-    private IRoomMesh? _mesh;
+    private MeshHost? _mesh;
     private volatile bool _hasOpened;
 
     public Room(string name, MeshRegistry registry, IRoomEnvironment environment)
@@ -146,11 +146,11 @@ internal sealed class Room
             _ = CloseAsync();
     }
 
-    private async Task PrepareAsync(IRoomMesh mesh, Func<MeshHandle, Task> setUp)
+    private async Task PrepareAsync(MeshHost mesh, Func<MeshHandle, Task> setUp)
     {
         await setUp(Handle!);
         // The reply follows the subscriptions that the callback has sent.
-        await mesh.PubSub.Mediator.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan, mesh.Mesh.View.Ending.Ended);
+        await mesh.PubSub!.Mediator.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan, mesh.Mesh.View.Ending.Ended);
     }
 
     private void ThrowIfClosing(CancellationToken cancellationToken)
@@ -165,7 +165,7 @@ internal sealed class Room
         try
         {
             if (_mesh is not null)
-                await _mesh.CloseAsync();
+                await _environment.CloseAsync(Name, _mesh);
         }
         finally
         {

@@ -11,22 +11,19 @@ internal static class RoomOptions
 {
     private const int MaxFolderLetters = 64, HashDigits = 32;
 
-    private static readonly MeshOptions Unset = new();
-
-    /// <summary>Copies the options that differ from those of a new instance. The target shares no collection with the source.</summary>
+    /// <summary>Copies the options that were set. The target shares no collection with the source.</summary>
     public static void Apply(MeshOptions given, MeshOptions target)
     {
         ApplyHubs(given, target);
         if (given.GivenNetworkName is { } network)
             target.NetworkName = network;
         target.WasNetworkNameNull |= given.WasNetworkNameNull;
-        target.GivenAllowGlobalFallback = given.GivenAllowGlobalFallback ?? target.GivenAllowGlobalFallback;
+        target.TakeChoicesOf(given);
         target.SetSecrets(given.NetworkKey, given.NetworkSecret, given.Invitation);
         target.NullSecrets = target.NullSecrets.Union(given.NullSecrets);
         target.RequireManagedNetwork |= given.RequireManagedNetwork;
         target.Unlisted = given.Unlisted ?? target.Unlisted;
         target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
-        target.AutoConnect &= given.AutoConnect;
         target.PeerId = given.PeerId ?? target.PeerId;
         target.StatePath = given.StatePath ?? target.StatePath;
         target.ShareStatePath = given.ShareStatePath ?? target.ShareStatePath;
@@ -36,10 +33,6 @@ internal static class RoomOptions
         target.NodeType = given.NodeType ?? target.NodeType;
         target.IsTemporary |= given.IsTemporary;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
-        if (given.MaxPeers != Unset.MaxPeers)
-            target.MaxPeers = given.MaxPeers;
-        if (given.MinPeers != Unset.MinPeers)
-            target.MinPeers = given.MinPeers;
         target.RoomNetworkName = given.RoomNetworkName ?? target.RoomNetworkName;
         target.NetworkPin = given.NetworkPin;
         target.IsRoom = true;

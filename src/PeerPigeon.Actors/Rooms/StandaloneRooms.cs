@@ -5,17 +5,20 @@ namespace PeerPigeon.Actors.Rooms;
 /// <summary>Runs a room in an actor system that starts and terminates with it.</summary>
 internal sealed class StandaloneRooms : IRoomEnvironment
 {
+    private HostedRooms? _rooms;
+
     public TaskScheduler Scheduler => TaskScheduler.Default;
 
     public IServiceProvider? Services => null;
 
-    public async Task<IRoomMesh> StartAsync(string name, MeshOptions options)
+    public async Task<MeshHost> StartAsync(string name, MeshOptions options)
     {
         options.Validate();
         ActorSystem system = OwnActorSystem.Create(loggers: null);
         try
         {
-            return new StandaloneRoom(await new HostedRooms(() => system).StartAsync(name, options));
+            _rooms = new(() => system);
+            return await _rooms.StartAsync(name, options);
         }
         catch
         {
@@ -24,28 +27,17 @@ internal sealed class StandaloneRooms : IRoomEnvironment
         }
     }
 
-    public bool DeleteState(string name, MeshOptions options) => throw new NotSupportedException("no registry has these rooms");
-
-    private sealed class StandaloneRoom(IRoomMesh room) : IRoomMesh
+    public async Task CloseAsync(string name, MeshHost mesh)
     {
-        public PeerPigeonMesh Mesh => room.Mesh;
-
-        public MeshPubSub PubSub => room.PubSub;
-
-        public ActorSystem System => room.System;
-
-        public Task AutoConnectAsync() => room.AutoConnectAsync();
-
-        public async Task CloseAsync()
+        try
         {
-            try
-            {
-                await room.CloseAsync();
-            }
-            finally
-            {
-                await room.System.Terminate();
-            }
+            await _rooms!.CloseAsync(name, mesh);
+        }
+        finally
+        {
+            await mesh.System!.Terminate();
         }
     }
+
+    public bool DeleteState(string name, MeshOptions options) => throw new NotSupportedException("no registry has these rooms");
 }

@@ -175,9 +175,12 @@ internal static partial class NetworkRouterProtocol
     }
 
     /// <summary>
-    /// A DHT message that a neighbour sent directly over a sealed link. The last actor to handle it releases <paramref name="Inbound"/>.
+    /// A record, document or signal that a neighbour sent over a sealed link. The last actor to handle it releases <paramref name="Inbound"/>.
     /// </summary>
-    internal sealed record LinkRecordsReceived(PeerId From, RawJson Content, InboundFrame Inbound) : ICommand, IEvent;
+    internal sealed record LinkDatagramReceived(PeerId From, UnicastKind Kind, RawJson Content, InboundFrame Inbound) : ICommand, IEvent;
+
+    /// <summary>The same for the packet of a session.</summary>
+    internal sealed record LinkPacketReceived(PeerId From, SessionPacket Packet, InboundFrame Inbound) : ICommand, IEvent;
 
     /// <summary>Reply to <see cref="PublishBeacon"/>: the beacon has been sent.</summary>
     public sealed record BeaconSent(FrameId Id) : IEvent;

@@ -49,15 +49,10 @@ internal sealed class SessionTable(SessionTransport transport)
     /// <summary>Opens a session. Its handshake starts with the first <see cref="Session.TransmitSoon"/>.</summary>
     public ClientSession Open(PeerId server, ISessionClient client) => Add(new ClientSession(this, server, client));
 
-    public void OnPacket(UnicastReceived received)
+    public void OnPacket(SessionPacketReceived received)
     {
         PeerId from = received.From.ToLowerCase();
-        if (!SessionPacket.TryRead(received.Content, out SessionPacket packet))
-        {
-            transport.Mesh.Counters.Drop(DropReason.InvalidContent);
-            return;
-        }
-
+        SessionPacket packet = received.Packet;
         if (transport.Managed?.Roster.IsMember(from) == false)
             return;
         bool isFromClient = packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData or SessionPacketType.Abort;
@@ -204,11 +199,11 @@ internal sealed class SessionTable(SessionTransport transport)
         return limit.TryTake(transport.Clock.Now) && _handshakes.TryTake(transport.Clock.Now);
     }
 
-    private bool IsAuthentic(UnicastReceived received) =>
+    private bool IsAuthentic(SessionPacketReceived received) =>
         received.Unverified is not { } frame || transport.Mesh.Ports.Verifier.IsVerified(frame);
 
     // The client may still use the key of an evicted session that a repeated hello has replaced. It detects that from the welcome.
-    private void OnUndecryptable(Session session, UnicastReceived received)
+    private void OnUndecryptable(Session session, SessionPacketReceived received)
     {
         transport.Mesh.Counters.Drop(DropReason.NotOpened);
         if (session is ServerSession { IsConfirmed: false } server && TryTakeHandshake(server.Peer) && IsAuthentic(received))

@@ -74,7 +74,8 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
     {
         if (to == mesh.Self)
         {
-            actor.Tell(new UnicastReceived(network, to, packet.ToJson()));
+            // The body is in a scratch buffer.
+            actor.Tell(new SessionPacketReceived(network, to, packet with { Body = packet.Body.ToArray() }));
             return;
         }
 

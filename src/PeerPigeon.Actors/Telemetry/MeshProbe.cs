@@ -48,10 +48,10 @@ internal static class MeshProbe
     }
 
     /// <summary>Why the last disk write of records or documents failed; null if both succeeded, or without a state directory.</summary>
-    public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageFault();
+    public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.View.StorageFault?.ToString();
 
     /// <summary>A warning if the document store, its file or its disk is nearly full; otherwise null.</summary>
-    public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageShortage;
+    public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.View.StorageShortage?.ToString();
 
     /// <inheritdoc cref="QueueView" />
     internal static QueueView? QueueOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.QueueView;

@@ -2,6 +2,7 @@ using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Messaging;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -263,7 +264,7 @@ public sealed class MeshInbox<TContext>
         {
             if (await Retention.RefuseAsync(db, claim, oldest.CreatedAt, cancel) is not { } reason)
                 break;
-            oldest.Message.Handle.Set(new(reason, RetryAfter: null) { IsDeadLetter = true });
+            oldest.Message.Handle.Set(new(DeclineKind.DeadLetter, reason));
             batch.Pending.Remove(oldest);
         }
 

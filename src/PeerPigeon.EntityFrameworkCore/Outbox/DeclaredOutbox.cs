@@ -29,7 +29,7 @@ internal sealed class DeclaredOutbox<TContext>(
     {
         NetworkName home = Mesh.OriginalNetworkName;
         if (!home.IsPrivate && _networks.TryFindStricter(home) is { } refusal)
-            throw new InvalidOperationException(refusal);
+            throw new InvalidOperationException(refusal.ToString());
     }
 
     public override void RequireRelay(DbContext db, IServiceProvider scope) => _databases.RequireRelay(db);

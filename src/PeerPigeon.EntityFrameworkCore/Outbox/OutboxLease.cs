@@ -48,7 +48,12 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
         _readAt = time.GetTimestamp();
         (string, Guid)? current = stored is null ? null : (stored.Holder, stored.Version);
         if (current != _seen)
-            (_seen, _seenAt, _isHeld) = (current, time.GetTimestamp(), false);
+        {
+            _seen = current;
+            _seenAt = time.GetTimestamp();
+            _isHeld = false;
+        }
+
         return _isHeld;
     }
 

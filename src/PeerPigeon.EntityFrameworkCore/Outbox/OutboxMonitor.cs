@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -9,7 +10,7 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
     private readonly OverdueRows _overdue = new(mesh, environment);
 
     // An error of the database cannot be saved in a row.
-    private volatile string? _failure;
+    private volatile Diagnosis? _failure;
     private volatile OutboxReport _latest = OutboxReport.Empty;
 
     public OutboxReport Latest => _latest;
@@ -21,7 +22,7 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
     /// <returns>False if it repeats the previous failure.</returns>
     public bool OnFailed(Exception error, int logEvent)
     {
-        string failure = $"the outbox cannot send: {error.GetBaseException().Message}; see log event {logEvent}";
+        Diagnosis failure = new($"the outbox cannot send: {error.GetBaseException().Message}", $"see log event {logEvent}");
         bool isNew = failure != _failure;
         _failure = failure;
         Publish(_latest with { Problems = [failure] });
@@ -41,7 +42,7 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
     /// <param name="foreign">The number of rows that were saved for another one.</param>
     /// <param name="refusal">Why the outbox must not use the home network; null if it may.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
-    public async Task<OutboxReport> CheckAsync(OutboxTable table, int foreign, string? refusal, CancellationToken cancellationToken)
+    public async Task<OutboxReport> CheckAsync(OutboxTable table, int foreign, Diagnosis? refusal, CancellationToken cancellationToken)
     {
         IQueryable<OutboxMessage> own = table.Rows;
         var states = await own.GroupBy(row => row.State)
@@ -52,17 +53,25 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         int failing = states.Find(rows => rows.State == OutboxState.Enqueued)?.WithError ?? 0;
         int deferred = states.Find(rows => rows.State == OutboxState.Pending)?.WithError ?? 0;
 
-        List<string> problems = [];
+        List<Diagnosis> problems = [];
         if ((refusal ?? _failure) is { } stopped)
             problems.Add(stopped);
         if (failed > 0)
-            problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
+        {
+            string? first = await FirstErrorAsync(OutboxState.Failed);
+            problems.Add(new($"{failed} outbox messages have failed", $"retry or discard them. The first: {first}"));
+        }
+
         if (failing > 0)
-            problems.Add($"{failing} outbox messages keep failing; fix their receiver. The first: {await FirstErrorAsync(OutboxState.Enqueued)}");
+        {
+            string? first = await FirstErrorAsync(OutboxState.Enqueued);
+            problems.Add(new($"{failing} outbox messages keep failing", $"fix their receiver. The first: {first}"));
+        }
+
         if (deferred > 0)
-            problems.Add($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}");
+            problems.Add(new($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}"));
         if (foreign > 0)
-            problems.Add($"{foreign} outbox messages belong to another network; return there, or discard them");
+            problems.Add(new($"{foreign} outbox messages belong to another network", "return there, or discard them"));
         if (total == failed)
             _overdue.Clear();
         else if (await _overdue.CheckAsync(table, cancellationToken) is { } stall)

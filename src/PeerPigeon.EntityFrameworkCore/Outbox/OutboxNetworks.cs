@@ -10,17 +10,18 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScopeFactory scopes)
     where TContext : DbContext
 {
-    private const string NoChosenNetwork = "the outbox does not send to the public network 'global' by default; check that StatePath is this peer's "
-        + "state directory. A member of a managed network needs that directory or a new Invitation. Only for another network, set NetworkName "
-        + "(to 'global' for the public one)";
+    private static readonly Diagnosis NoChosenNetwork = new(
+        "the outbox does not send to the public network 'global' by default",
+        "check that StatePath is this peer's state directory. A member of a managed network needs that directory or a new Invitation. Only for "
+        + "another network, set NetworkName (to 'global' for the public one)");
 
     private volatile string? _allowed;      // a wire name; a refusal is not cached, so that its remedy works at once
 
     /// <summary>Returns why the outbox must not use a home network, or null if it may.</summary>
-    public string? FindRefusal(NetworkName home) => home.IsGlobal && !mesh.IsNetworkConfigured ? NoChosenNetwork : FindStricter(home);
+    public Diagnosis? FindRefusal(NetworkName home) => home.IsGlobal && !mesh.IsNetworkConfigured ? NoChosenNetwork : FindStricter(home);
 
     /// <summary>Describes a more closed network that the database remembers; null if there is none, or the database cannot be read yet.</summary>
-    public string? TryFindStricter(NetworkName home)
+    public Diagnosis? TryFindStricter(NetworkName home)
     {
         try
         {
@@ -36,19 +37,20 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
     public void Require(NetworkName home)
     {
         if (FindRefusal(home) is { } refusal)
-            throw new InvalidOperationException(refusal);
+            throw new InvalidOperationException(refusal.ToString());
     }
 
     /// <summary>Stores the home network if it is private or managed.</summary>
     public async Task RememberAsync(TContext db, NetworkName home, CancellationToken cancel)
     {
-        (string name, NetworkKind kind) = (home.Value, NetworkKinds.Of(mesh, home));
+        string name = home.Value;
+        NetworkKind kind = NetworkKinds.Of(mesh, home);
         IQueryable<NetworkRow> stored = db.AllRows<NetworkRow>().Where(row => row.Name == name && row.Kind == kind);
         if (kind != NetworkKind.Open && !await stored.AnyAsync(cancel))
             await db.TryInsertAsync(new NetworkRow { Name = name, Kind = kind }, stored, cancel);
     }
 
-    private string? FindStricter(NetworkName home)
+    private Diagnosis? FindStricter(NetworkName home)
     {
         NetworkKind kind = NetworkKinds.Of(mesh, home);
         if (kind == NetworkKind.Managed || _allowed == home.WireName)
@@ -67,8 +69,10 @@ internal sealed class OutboxNetworks<TContext>(PeerPigeonMesh mesh, IServiceScop
         (string was, string remedy) = stricter.Kind == NetworkKind.Managed
             ? ("managed", "restore its state directory, or give it a new Invitation")
             : ("private", "set its NetworkKey");
-        return $"the outbox belongs to the {was} network '{stricter.Name}', but this peer is in the {(home.IsPrivate ? "private" : "open")} network "
-            + $"'{home}'; {remedy}. To leave the {was} network on purpose, delete its row from the table {NetworkRow.Table}";
+        string kindNow = home.IsPrivate ? "private" : "open";
+        return new(
+            $"the outbox belongs to the {was} network '{stricter.Name}', but this peer is in the {kindNow} network '{home}'",
+            $"{remedy}. To leave the {was} network on purpose, delete its row from the table {NetworkRow.Table}");
     }
 }
 

@@ -202,7 +202,8 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
 
         bool isFull = rows.Count == OutboxTable.PageSize, continues = isFull && handled.Count > 0;
-        (_checkedThrough, _checkedAt) = (isFull ? rows[^1].Sequence : long.MinValue, continues ? null : environment.Time.GetTimestamp());
+        _checkedThrough = isFull ? rows[^1].Sequence : long.MinValue;
+        _checkedAt = continues ? null : environment.Time.GetTimestamp();
         return continues;
     }
 
@@ -230,7 +231,7 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     private static string? FailureOf(QueuedMessage waiting) => waiting switch
     {
         { PartialFailure: { } failure } => failure,
-        { Attempts: >= RetryPolicy.PersistentFailures, Reason: not Decline.Postponed and var reason } => reason,
+        { Attempts: >= RetryPolicy.PersistentFailures, Failure: not FailureKind.Postponed, Reason: var reason } => reason,
         _ => null,
     };
 

@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>The numbers of an outbox's rows, and what needs an operator.</summary>
-internal sealed record OutboxReport(int Messages, int Failed, int Failing, int Deferred, int OtherNetworks, string[] Problems)
+internal sealed record OutboxReport(int Messages, int Failed, int Failing, int Deferred, int OtherNetworks, Diagnosis[] Problems)
 {
     public static OutboxReport Empty { get; } = new(0, 0, 0, 0, 0, []);
 
@@ -19,7 +20,7 @@ internal sealed record OutboxReport(int Messages, int Failed, int Failing, int D
             ["outbox.otherNetworks"] = OtherNetworks,
         };
         return Problems.Length > 0
-            ? HealthCheckResult.Degraded(string.Join('\n', Problems), data: data)
+            ? HealthCheckResult.Degraded(string.Join<Diagnosis>('\n', Problems), data: data)
             : HealthCheckResult.Healthy($"{Messages} outbox messages are waiting", data);
     }
 }

@@ -1,7 +1,9 @@
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Actors.Messaging;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -23,7 +25,7 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
     public void Clear() => _movableSince = [];
 
     /// <returns>The problem; null if there is none.</returns>
-    public async Task<string?> CheckAsync(OutboxTable table, CancellationToken cancel)
+    public async Task<Diagnosis?> CheckAsync(OutboxTable table, CancellationToken cancel)
     {
         DateTimeOffset now = environment.Time.GetUtcNow();
         IQueryable<OutboxMessage> due = table.Rows.Where(row => row.State != OutboxState.Failed && row.State != OutboxState.Discarding)
@@ -41,16 +43,16 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
             if (environment.Time.GetElapsedTime(since[backlog.Lane]) < Limit)
                 continue;
             if (backlog.IsUntouched)
-                return Describe(backlog.Lane, now - backlog.Oldest, "no instance has enqueued it; check the one that holds the lease");
+                return Describe(backlog.Lane, now - backlog.Oldest, new("no instance has enqueued it", "check the one that holds the lease"));
             if (await FindWaitingAsync(due, backlog.Lane, cutoff, online, cancel) is { } createdAt)
-                return Describe(backlog.Lane, now - createdAt, "its receiver is online; check that its handler runs and keeps up");
+                return Describe(backlog.Lane, now - createdAt, new("its receiver is online", "check that its handler runs and keeps up"));
         }
 
         return null;
     }
 
-    private static string Describe(Lane lane, TimeSpan age, string cause) =>
-        $"the outbox is stalled: a message on '{lane.Topic}' for '{lane.Addressee}' has waited {age.TotalSeconds:0} s, and {cause}";
+    private static Diagnosis Describe(Lane lane, TimeSpan age, Diagnosis cause) =>
+        cause.After($"the outbox is stalled: a message on '{lane.Topic}' for '{lane.Addressee}' has waited {age.TotalSeconds:0} s, and ");
 
     private static async Task<List<Backlog>> ReadBacklogsAsync(IQueryable<OutboxMessage> due, CancellationToken cancel)
     {
@@ -99,7 +101,7 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
             IReadOnlyList<QueuedMessage> parts = message.Parts is null
                 ? [message]
                 : await Queue.ListAsync(new QueueQuery { ParentId = message.MessageId, State = QueueState.Waiting }, cancel);
-            if (parts.Any(part => part.Reason != Decline.Postponed && (part.To is not { } member || online.HasMember(member))))
+            if (parts.Any(part => part.Failure != FailureKind.Postponed && (part.To is not { } member || online.HasMember(member))))
                 return row.CreatedAt;
         }
 

@@ -94,8 +94,9 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
         string text = FormattableString.Invariant($"{entry.Version} {entry.Topic.Subscriber} {entry.Topic.Pattern}");
         if (!OutboxColumns.HasRoom<LeaseRow>(db, nameof(LeaseRow.Holder), text))
         {
-            string problem = $"the outbox cannot remember the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}'; widen the column "
-                + $"PeerPigeonOutboxLease.Holder to {text.Length} characters";
+            Diagnosis problem = new(
+                    $"the outbox cannot remember the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}'",
+                $"widen the column PeerPigeonOutboxLease.Holder to {text.Length} characters");
             mesh.ReportOutbox(typeof(StoredSubscribers), [problem]);
             return;
         }

@@ -38,7 +38,7 @@ internal readonly record struct SessionPacket(SessionPacketType Type, long Sessi
     private static ReadOnlySpan<byte> Suffix => "\"}"u8;
 
     /// <summary>Whether the content of a datagram is a packet, as JSON or in the form of <see cref="ToBinary"/>.</summary>
-    public static bool IsPacket(RawJson content) => content.Utf8.Span.StartsWith(Prefix) || IsBinary(content.Utf8.Span);
+    public static bool IsPacket(RawJson content) => content.Utf8.Span.StartsWith(Prefix);
 
     /// <summary>No JSON begins with these bytes.</summary>
     public static bool IsBinary(ReadOnlySpan<byte> frame) =>
@@ -46,16 +46,14 @@ internal readonly record struct SessionPacket(SessionPacketType Type, long Sessi
 
     public static bool TryRead(RawJson content, out SessionPacket packet)
     {
-        packet = IsBinary(content.Utf8.Span) ? Of(content.Utf8) : default;
-        if (packet != default)
-            return true;
+        packet = default;
         if (!IsPacket(content) || !content.Utf8.Span[Prefix.Length..].EndsWith(Suffix))
             return false;
         ReadOnlySpan<byte> text = content.Utf8.Span[Prefix.Length..^Suffix.Length];
         byte[] bytes = GC.AllocateUninitializedArray<byte>(Base64Url.GetMaxDecodedLength(text.Length));
         if (Base64Url.DecodeFromUtf8(text, bytes, out _, out int length) != OperationStatus.Done || length < HeaderBytes)
             return false;
-        packet = Of(bytes.AsMemory(0, length));
+        packet = FromBinary(bytes.AsMemory(0, length));
         return true;
     }
 
@@ -80,7 +78,7 @@ internal readonly record struct SessionPacket(SessionPacketType Type, long Sessi
         return frame;
     }
 
-    private static SessionPacket Of(ReadOnlyMemory<byte> bytes) =>
+    public static SessionPacket FromBinary(ReadOnlyMemory<byte> bytes) =>
         new((SessionPacketType)bytes.Span[0], BinaryPrimitives.ReadInt64BigEndian(bytes.Span[1..]), bytes[HeaderBytes..]);
 
     private void WriteHeader(Span<byte> header)

@@ -30,8 +30,8 @@ internal static class Salvage
         {
             File.Delete(partial);
             throw new RecordStorageException(
-                $"'{file}' is damaged ({damage}), and its rows cannot be copied to a new file ({error.Message}); "
-                    + $"free at least {(new FileInfo(file).Length >> 20) + 8} MiB on its disk, and check the directory's permissions",
+                $"'{file}' is damaged ({damage}), and its rows cannot be copied to a new file ({error.Message})",
+                $"free at least {(new FileInfo(file).Length >> 20) + 8} MiB on its disk, and check the directory's permissions",
                 error);
         }
 

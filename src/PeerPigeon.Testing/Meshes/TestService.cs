@@ -110,7 +110,7 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
             await closed;
     }
 
-    async Task<IRoomMesh> IRoomEnvironment.StartAsync(string name, MeshOptions options)
+    async Task<MeshHost> IRoomEnvironment.StartAsync(string name, MeshOptions options)
     {
         TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
         RequireUnused(options.StatePath, earlier);
@@ -121,9 +121,17 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
             _directories[options.StatePath] = peer;
         _world.OnRoomOpened();
 
-        SimulatedRoom room = new(this, peer);
+        MeshHost mesh = peer.Host;
         await peer.Started;
-        return room;
+        return mesh;
+    }
+
+    async Task IRoomEnvironment.CloseAsync(string name, MeshHost mesh)
+    {
+        TestPeer peer = _peers.Single(one => one.Host == mesh);
+        await peer.CloseAsync();
+        _peers.Remove(peer);
+        _world.RemoveRoom(peer);
     }
 
     bool IRoomEnvironment.DeleteState(string name, MeshOptions options)
@@ -138,23 +146,5 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
     {
         if (owner is not null && _peers.Contains(owner))
             throw new IOException($"state directory '{directory}' is in use by the room '{owner.Room}'; give each a directory of its own");
-    }
-
-    private sealed class SimulatedRoom(TestService service, TestPeer peer) : IRoomMesh
-    {
-        public PeerPigeonMesh Mesh => peer.Host.Mesh;
-
-        public MeshPubSub PubSub { get; } = peer.PubSub;
-
-        public ActorSystem System => service._world.System;
-
-        public Task AutoConnectAsync() => peer.Host.AutoConnectAsync();
-
-        public async Task CloseAsync()
-        {
-            await peer.CloseAsync();
-            service._peers.Remove(peer);
-            service._world.RemoveRoom(peer);
-        }
     }
 }

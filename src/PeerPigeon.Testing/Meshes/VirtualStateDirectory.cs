@@ -141,9 +141,9 @@ internal sealed class VirtualStateDirectory(IPeerKey key, VirtualDisk disk)
 
         public MemberTable Members => members;
 
-        public string? Fault => directory.IsFull ? "the disk is full" : null;
+        public Diagnosis? Fault => directory.IsFull ? new("the disk is full") : null;
 
-        public string? Shortage => null;
+        public Diagnosis? Shortage => null;
 
         public ImmutableArray<string> Losses => [];
 

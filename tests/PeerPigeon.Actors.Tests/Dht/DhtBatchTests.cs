@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 
@@ -66,8 +67,8 @@ public sealed class DhtBatchTests : IDisposable
     [Fact]
     public void A_request_over_a_sealed_link_is_answered_without_a_frame()
     {
-        _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.LinkRecordsReceived(
-            Member, new RecordMessage.Find(7, "team:a").Encode(), new(default, isBinary: false, owner: null)));
+        _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.LinkDatagramReceived(
+            Member, UnicastKind.Record, new RecordMessage.Find(7, "team:a").Encode(), new(default, isBinary: false, owner: null)));
 
         (PeerId to, RecordMessage answer) = Assert.Single(_bench.Sent());
         Assert.Equal((Member, 7L), (to, Assert.IsType<RecordMessage.Found>(answer).Request));

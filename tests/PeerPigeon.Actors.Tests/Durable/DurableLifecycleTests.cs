@@ -41,6 +41,20 @@ public sealed class DurableLifecycleTests : DurableSpec
     }
 
     [Fact]
+    public void Semicolon_in_a_handlers_error_does_not_become_the_remedy()
+    {
+        Edge.Mesh.Handle<int, int>("work", (_, _) => throw new IOException("no table; drop the database"));
+        Pass(10);
+        Enqueue(1);
+        Pass(120);
+
+        MeshStatus.Problem problem = Assert.Single(Edge.Mesh.GetProblems());
+
+        Assert.Contains("no table; drop the database", problem.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("fix it, or cancel the message", problem.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Receiver_that_hangs_on_another_sender_holds_back_only_its_topic()
     {
         Hang(Edge, seconds: 10_000, new() { MaxConcurrency = 1 });

@@ -16,7 +16,7 @@ public sealed class DurableMetadataTests : DurableSpec
         {
             received.Add(message);
             if (received.Count == 1)
-                message.Handle.Set(new("too old", RetryAfter: null) { IsDeadLetter = true });
+                message.Handle.Set(new(DeclineKind.DeadLetter, "too old"));
             return Task.FromResult(true);
         });
         EnqueuedMessage sent = Enqueue(1, to: isWork ? To.Any : null, options: new() { DeduplicationKey = "till/1" });

@@ -27,7 +27,8 @@ public sealed class EventScenarioTests
     {
         TestScenario scenario = new(plantsLoss ? "events-with-loss" : "events")
         {
-            Seeds = seeds, Faults = FaultKinds.Crash | FaultKinds.Deployment | FaultKinds.Partition, FaultsPerSeed = plantsLoss ? 1 : 6,
+            FirstSeed = ScenarioSeeds.First, Seeds = seeds,
+            Faults = FaultKinds.Crash | FaultKinds.Deployment | FaultKinds.Partition, FaultsPerSeed = plantsLoss ? 1 : 6,
             RecoveryTime = TimeSpan.FromMinutes(10), Settings = "peerpigeon.storage.queue-window = 16",
             ReportDirectory = plantsLoss ? Path.Combine(Path.GetTempPath(), "pigeon-planted-loss") : "TestResults",
         };

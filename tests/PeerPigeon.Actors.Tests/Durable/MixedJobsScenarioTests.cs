@@ -26,7 +26,8 @@ public sealed class MixedJobsScenarioTests
     {
         TestScenario scenario = new("mixed-jobs")
         {
-            Seeds = seeds, Faults = FaultKinds.Crash | FaultKinds.Deployment, FaultsPerSeed = 4, RecoveryTime = TimeSpan.FromMinutes(15),
+            FirstSeed = ScenarioSeeds.First, Seeds = seeds,
+            Faults = FaultKinds.Crash | FaultKinds.Deployment, FaultsPerSeed = 4, RecoveryTime = TimeSpan.FromMinutes(15),
             Settings = "peerpigeon.storage.queue-window = 16",
         };
         scenario.Run(run => new Shop(run).Start());

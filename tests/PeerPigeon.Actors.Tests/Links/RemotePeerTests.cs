@@ -95,11 +95,11 @@ public sealed class RemotePeerTests : IDisposable
         FakeLink link = Open();
         RawJson find = new RecordMessage.Find(1, "team:doc").Encode();
         Say(link, Encoding.UTF8.GetString(new LinkControl.Records(find).Encode()));
-        Assert.Empty(_router.All<NetworkRouterProtocol.LinkRecordsReceived>());
+        Assert.Empty(_router.All<NetworkRouterProtocol.LinkDatagramReceived>());
 
         link.IsSealed = true;
         Say(link, Encoding.UTF8.GetString(new LinkControl.Records(find).Encode()));
-        Assert.Equal(find.ToString(), _router.Only<NetworkRouterProtocol.LinkRecordsReceived>().Content.ToString());
+        Assert.Equal(find.ToString(), _router.Only<NetworkRouterProtocol.LinkDatagramReceived>().Content.ToString());
     }
 
     [Fact]

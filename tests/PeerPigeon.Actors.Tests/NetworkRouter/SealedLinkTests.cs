@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
@@ -113,13 +114,13 @@ public sealed class SealedLinkTests : IDisposable
         _bench.Tell(new Serve(Subtypes.Dht, server.Ref));
 
         // A message from the link's actor may arrive before the notification that the link exists.
-        _bench.Tell(new LinkRecordsReceived(_other, Find, new(default, isBinary: false, owner: null)));
-        Assert.Equal(_other, server.Only<LinkRecordsReceived>().From);
+        _bench.Tell(new LinkDatagramReceived(_other, UnicastKind.Record, Find, new(default, isBinary: false, owner: null)));
+        Assert.Equal(_other, server.Only<LinkDatagramReceived>().From);
 
         _bench.LinkSealed(_other);
         _bench.Tell(new ScoringProtocol.Silence(_other, IsSilenced: true));
-        _bench.Tell(new LinkRecordsReceived(_other, Find, new(default, isBinary: false, owner: null)));
-        Assert.Single(server.All<LinkRecordsReceived>());
+        _bench.Tell(new LinkDatagramReceived(_other, UnicastKind.Record, Find, new(default, isBinary: false, owner: null)));
+        Assert.Single(server.All<LinkDatagramReceived>());
         Assert.Equal(1, _bench.Actors.Drops(DropReason.Silenced));
     }
 

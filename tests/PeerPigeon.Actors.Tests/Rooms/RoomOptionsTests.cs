@@ -61,7 +61,9 @@ public sealed class RoomOptionsTests
 
         MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 5 })).Mesh.GetStatus();
         MeshStatus b = (await service.Registry.OpenAsync("b", new MeshOptions())).Mesh.GetStatus();
+        MeshStatus c = (await service.Registry.OpenAsync("c", new MeshOptions { MaxPeers = 3 })).Mesh.GetStatus();
 
+        Assert.Equal(3, c.MaxPeers);
         Assert.Equal(("server", 5, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
         Assert.Equal(("server", 9, "b", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
         Assert.True(File.Exists(Path.Combine(service.Directory, "rooms", "room-a", "peer.json")));

@@ -71,8 +71,9 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
     [Fact]
     public void Full_heap_refuses_large_values_only_after_a_collection_and_reports_it_for_a_while()
     {
-        (long live, int reports) = (20 * MiB, 0);
-        HeapGuard heap = new(96 * MiB, collects => collects ? live : 90 * MiB, World.Time) { ShortageBegan = () => reports++ };
+        long live = 20 * MiB;
+        var reports = 0;
+        HeapGuard heap = new(new FullHeap(() => live, World.Time), World.Time) { MayAlwaysCollect = true, ShortageBegan = () => reports++ };
         Assert.True(heap.Admits(4 * MiB));
 
         live = 80 * MiB;
@@ -83,7 +84,7 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
         live = 20 * MiB;
         Pass(2);
         Assert.True(heap.Admits(MiB));
-        Assert.Contains("80 of its 96 MiB", heap.Shortage, StringComparison.Ordinal);
+        Assert.Contains("80 of its 96 MiB", heap.Shortage?.Detail, StringComparison.Ordinal);
         Pass(600);
         Assert.Null(heap.Shortage);
     }
@@ -92,7 +93,7 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
     public void Full_heap_refuses_another_room_by_name()
     {
         long live = 20 * MiB;
-        HeapGuard heap = new(96 * MiB, collects => collects ? live : 90 * MiB, World.Time);
+        HeapGuard heap = new(new FullHeap(() => live, World.Time), World.Time) { MayAlwaysCollect = true };
         heap.RequireSpaceForRoom("acme", nativeBytes: 30 * MiB);
 
         live = 50 * MiB;
@@ -106,12 +107,12 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
     public void Application_is_paused_for_a_collection_only_by_a_value_of_megabytes()
     {
         var forced = 0;
-        (long Index, long Survivors) last = (1, 20 * MiB);
-        HeapGuard heap = new(96 * MiB, Measure, World.Time) { LastCollection = () => last };
+        FullHeap measured = new(Collect, World.Time) { Last = (1, 20 * MiB) };
+        HeapGuard heap = new(measured, World.Time);
         Assert.True(heap.Admits(MiB));
         Assert.Null(heap.RefuseIndex(1000));
 
-        last = (2, 80 * MiB);
+        measured.Last = (2, 80 * MiB);
         Assert.False(heap.Admits(20_000));
 
         // An idle application that has released its memory causes no further collection.
@@ -122,13 +123,25 @@ public sealed class MemoryBudgetTests() : MessagingSpec("peerpigeon.memory = 64 
         Assert.True(heap.Admits(4 * MiB));
         Assert.Equal(1, forced);
 
-        long Measure(bool collects)
+        long Collect()
         {
-            forced += collects ? 1 : 0;
-            return collects ? 20 * MiB : 90 * MiB;
+            forced++;
+            return 20 * MiB;
         }
     }
 
     private static MeshSettings Parse(string settings, long processBytes) =>
         MeshSettings.Parse(HoconConfig.Parse($"peerpigeon {{ {settings} }}"), new(), processBytes);
+
+    /// <summary>A heap of 96 MiB, of which objects and garbage occupy 90.</summary>
+    private sealed class FullHeap(Func<long> collect, TimeProvider time) : LiveHeap(96 * MiB, time)
+    {
+        public (long Index, long Survivors) Last { get; set; }
+
+        public override long ReadCommitted() => 90 * MiB;
+
+        public override long Collect() => collect();
+
+        protected override (long Index, long Survivors) FindLastCollection() => Last;
+    }
 }

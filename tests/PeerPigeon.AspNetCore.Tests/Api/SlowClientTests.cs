@@ -118,7 +118,7 @@ public sealed class SlowClientTests : IAsyncLifetime
         return await reader.ReadToEndAsync().WaitAsync(Hang);
     }
 
-    private HeapGuard LimitMemory() => ((PeerPigeonMesh)_peers.First).View.Heap = new(96 << 20, _ => Volatile.Read(ref _heapBytes), _time);
+    private HeapGuard LimitMemory() => ((PeerPigeonMesh)_peers.First).View.Heap = new(new SmallHeap(this), _time) { MayAlwaysCollect = true };
 
     // Returns when the request holds the only slot.
     private async Task<TcpClient> RequestAsync(HeapGuard heap, string head, string body = "")
@@ -140,5 +140,12 @@ public sealed class SlowClientTests : IAsyncLifetime
             },
             Hang, "end of the call");
         await task;
+    }
+
+    private sealed class SmallHeap(SlowClientTests test) : LiveHeap(96 << 20, test._time)
+    {
+        public override long ReadCommitted() => Volatile.Read(ref test._heapBytes);
+
+        public override long Collect() => ReadCommitted();
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Output;
@@ -114,7 +115,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     [Fact]
     public async Task Watch_with_little_memory_pauses_for_a_stalled_reader_and_then_prints_the_latest_version()
     {
-        ((PeerPigeonMesh)_peers.First).View.Heap = new(96 << 20, static _ => 0, TimeProvider.System);
+        ((PeerPigeonMesh)_peers.First).View.Heap = new(new EmptyHeap(), TimeProvider.System);
         using Screen printed = new();
         using StallingWriter reader = new(printed);
         await using LineWriter output = new(reader);
@@ -160,5 +161,10 @@ public sealed class DocumentCommandTests : IAsyncLifetime
                 Resumed.Task.Wait();
             target.Write(value);
         }
+    }
+
+    private sealed class EmptyHeap() : LiveHeap(96 << 20, TimeProvider.System)
+    {
+        public override long ReadCommitted() => 0;
     }
 }

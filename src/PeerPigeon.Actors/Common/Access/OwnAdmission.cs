@@ -27,27 +27,27 @@ internal sealed class OwnAdmission(ManagedNetwork network)
         : _refusal is not null ? MeshRoster.Admission.Refused
         : MeshRoster.Admission.Waiting;
 
-    /// <summary>The reason and the remedy; null for a member.</summary>
-    public string? Reason => State switch
+    /// <summary>Null for a member.</summary>
+    public Diagnosis? Reason => State switch
     {
         MeshRoster.Admission.Member => null,
-        MeshRoster.Admission.Removed =>
-            $"this peer has been removed from '{network.Profile.Network}'; to join again, it needs a new invitation and a new state directory. "
-            + "Its documents and unsent messages can still be read here",
-        MeshRoster.Admission.Refused => _refusal,
-        _ when IsWaiting =>
-            $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it; it has to be running",
+        MeshRoster.Admission.Removed => new(
+            $"this peer has been removed from '{network.Profile.Network}'",
+            "to join again, it needs a new invitation and a new state directory. Its documents and unsent messages can still be read here"),
+        MeshRoster.Admission.Refused => new(_refusal!, "ask an admin for a new invitation"),
+        _ when IsWaiting => new(
+            $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it", "it has to be running"),
         _ when network.Roster.Revision > 0 && _invitation is null =>
-            $"the roster of '{network.Profile.Network}' does not list this peer; if that lasts, ask an admin for a new invitation",
-        _ => $"waiting for a member of '{network.Profile.Network}' to send the roster",
+            new($"the roster of '{network.Profile.Network}' does not list this peer", "if that lasts, ask an admin for a new invitation"),
+        _ => new($"waiting for a member of '{network.Profile.Network}' to send the roster"),
     };
 
     /// <summary>The error of a call that needs membership; null for a member.</summary>
     public MeshException? Error => State switch
     {
         MeshRoster.Admission.Member => null,
-        MeshRoster.Admission.Waiting => new(MeshErrors.NotConnected, Reason ?? "try again"),
-        _ => new(MeshErrors.Forbidden, Reason ?? "try again"),
+        MeshRoster.Admission.Waiting => new(MeshErrors.NotConnected, Reason?.ToString() ?? "try again"),
+        _ => new(MeshErrors.Forbidden, Reason?.ToString() ?? "try again"),
     };
 
     /// <summary>Waits until the state no longer meets a condition. Returns false if the shutdown came first.</summary>

@@ -59,7 +59,7 @@ internal static class NetworkRules
 
     /// <summary>The error of a call that began in a network which the peer has left.</summary>
     public static MeshException Changed(NetworkName former) =>
-        new(MeshErrors.NetworkChanged, $"the peer left network '{former}' during the call; repeat it if it also applies to the current network");
+        new(MeshErrors.NetworkChanged, $"the peer left network '{former}' during the call", "repeat it if it also applies to the current network");
 
     // The status shows a fallback for a moment after it has been forbidden.
     public static bool IsAway(MeshStatus status) => status is { IsInFallbackMode: true, AllowGlobalFallback: true };

@@ -1,3 +1,4 @@
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MeshStatus;
 
 namespace PeerPigeon.Actors.Common;
@@ -32,8 +33,6 @@ internal static class ProblemCodes
         _ => new(code, "a problem that this version does not know", "see `pigeon status --member NAME`"),
     };
 
-    /// <summary>Makes a problem of a message that may end with its remedy.</summary>
-    public static Problem From(string code, string message) => message.LastIndexOf("; ", StringComparison.Ordinal) is > 0 and var end
-        ? new(code, message[..end], message[(end + 2)..])
-        : Describe(code) with { Detail = message };
+    /// <summary>A diagnosis without a remedy gets the general one of its code.</summary>
+    public static Problem From(string code, Diagnosis diagnosis) => new(code, diagnosis.Detail, diagnosis.Remedy ?? Describe(code).Remedy);
 }

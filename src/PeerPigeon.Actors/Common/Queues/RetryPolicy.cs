@@ -12,8 +12,6 @@ internal static class RetryPolicy
     public const string TimeLimitRemedy = "raise WorkTimeout at the sender, or set CallOptions.CancelOnWorkTimeout = false "
         + "to let the receiver finish; then cancel the message and enqueue it again";
 
-    private const string TimeLimitSuffix = " s (WorkTimeout)";
-
     /// <summary>How long a receiver may run before it is reported, and no longer holds back other topics.</summary>
     public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(5);
 
@@ -36,9 +34,4 @@ internal static class RetryPolicy
     public static int LimitOf(int first, int? second) => first > 0 && second > 0 ? Math.Min(first, second.Value) : Math.Max(first, second ?? 0);
 
     public static bool IsExhausted(int attempts, int limit) => limit > 0 && attempts >= limit;
-
-    public static string TimeLimitReason(TimeSpan limit) =>
-        FormattableString.Invariant($"its receiver did not finish within {limit.TotalSeconds:0.###}{TimeLimitSuffix}");
-
-    public static bool IsTimeLimitReason(string? reason) => reason?.EndsWith(TimeLimitSuffix, StringComparison.Ordinal) == true;
 }

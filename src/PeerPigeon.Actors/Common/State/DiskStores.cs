@@ -45,9 +45,9 @@ internal sealed class DiskStores : IStateStores
 
     public MemberTable Members { get; }
 
-    public string? Fault => _records.Fault ?? _documents.Fault;
+    public Diagnosis? Fault => _records.Diagnosis ?? _documents.Fault;
 
-    public string? Shortage => _documents.Shortage;
+    public Diagnosis? Shortage => _documents.Shortage;
 
     public ImmutableArray<string> Losses => _backup.Losses;
 

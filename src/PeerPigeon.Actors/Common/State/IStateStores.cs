@@ -16,10 +16,10 @@ internal interface IStateStores : IAsyncDisposable
     MemberTable Members { get; }
 
     /// <summary>Why the last write of records or documents has failed; null if both have succeeded.</summary>
-    string? Fault { get; }
+    Diagnosis? Fault { get; }
 
     /// <summary>A warning that the document file or its disk is nearly full; null if neither is.</summary>
-    string? Shortage { get; }
+    Diagnosis? Shortage { get; }
 
     /// <inheritdoc cref="MeshStatus.StorageLosses" />
     ImmutableArray<string> Losses { get; }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Documents;
 
@@ -9,7 +10,7 @@ internal sealed class DocumentsView
     private volatile ImmutableDictionary<ulong, BucketState> _buckets = [];
 
     /// <summary>A warning that the store is nearly full; null if it is not.</summary>
-    internal volatile string? Shortage;
+    internal volatile Diagnosis? Shortage;
 
     /// <summary>Whether the store nearly reaches a limit that the memory budget has lowered.</summary>
     internal volatile bool IsShortOfMemory;

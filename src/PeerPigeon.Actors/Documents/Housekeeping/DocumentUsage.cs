@@ -39,19 +39,22 @@ internal static class DocumentUsage
     ];
 
     /// <summary>The health warning for a nearly full store or bucket; null if neither is nearly full.</summary>
-    public static string? Shortage(Capacity store, BucketStore? nearlyFull)
+    public static Diagnosis? Shortage(Capacity store, BucketStore? nearlyFull)
     {
         if (store is { IsNearlyFull: true, IsSharedWithFormerNetworks: true })
-            return $"{store.Describe()}; {FormerNetworks.Remedy}";
+            return new(store.Describe(), FormerNetworks.Remedy) { IsAboutMemory = true };
         if (store.IsNearlyFull)
         {
-            return $"documents use {store.Bytes} of {store.Bounds.MaxBytes} bytes and {store.Entries} of "
-                + $"{store.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store";
+            return new(
+                $"documents use {store.Bytes} of {store.Bounds.MaxBytes} bytes and {store.Entries} of "
+                + $"{store.Bounds.MaxRecords} entries (storage.bytes, storage.documents)",
+                "pigeon store usage shows what fills the store");
         }
 
         return nearlyFull?.Table.Replica.Capacity is { } quota
-            ? $"bucket '{nearlyFull.Bucket}' uses {quota.Bytes} of {quota.Bounds.MaxBytes} bytes (storage.bucket-bytes); "
-                + "pigeon store usage shows what fills it"
+            ? new(
+                $"bucket '{nearlyFull.Bucket}' uses {quota.Bytes} of {quota.Bounds.MaxBytes} bytes (storage.bucket-bytes)",
+                "pigeon store usage shows what fills it")
             : null;
     }
 

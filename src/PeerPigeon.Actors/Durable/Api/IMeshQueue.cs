@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -181,6 +182,8 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 
     /// <summary>Why the last attempt or the message failed; otherwise null. It is text from another member.</summary>
     public string? Reason { get; init; }
+
+    internal FailureKind Failure => FailureReasons.KindOf(Reason);
 
     /// <summary>Its size, as quotas count it.</summary>
     public int Bytes { get; init; }

@@ -25,7 +25,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
     public bool HasUnregistered => !ReferenceEquals(_handlers, context.Endpoints.Current.Replicas) || (!_isConfirmed && _topics.Length > 0);
 
     /// <summary>Why its subscribers may miss events; null if there is no such reason.</summary>
-    public string? Warning => _refusal?.Message ?? (_isOverdue && !_isConfirmed ? DescribeDelay() : null);
+    public Diagnosis? Warning => _refusal?.Diagnosis ?? (_isOverdue && !_isConfirmed ? DescribeDelay() : null);
 
     public bool Runs(string subscriber) => Array.Exists(_topics, topic => topic.Subscriber == subscriber);
 
@@ -102,13 +102,11 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
     {
         string failure = $"the subscriber '{topic.Subscriber}' cannot be registered for '{topic.Pattern}', and gets no such events";
         if (rights.DenyOwn(topic.Pattern) is { } denied)
-            return new(denied.Code, $"{failure}: {denied.Message}");
+            return new(denied.Code, denied.Diagnosis.After($"{failure}: "));
         if (!registry.TryChange(topic, isDeleted: false))
         {
-            return new(
-                MeshErrors.TooLarge,
-                $"{failure}: the network has the limit of {RegistrationSet.MaxEntries} registered topics; delete unused subscribers, or use "
-                + "wildcards");
+            string detail = $"{failure}: the network has the limit of {RegistrationSet.MaxEntries} registered topics";
+            return new(MeshErrors.TooLarge, detail, "delete unused subscribers, or use wildcards");
         }
 
         _isConfirmed = false;
@@ -154,15 +152,15 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         });
     }
 
-    private string? DescribeDelay()
+    private Diagnosis? DescribeDelay()
     {
         if (!context.Members.HasLinks)
             return null;      // the missing connection is reported already
         string names = string.Join(", ", _topics.Select(topic => $"'{topic.Subscriber}'").Distinct());
-        string cause = FindStored() is { } entries && sync.FindLagging(entries).Take(1).ToArray() is [var member]
-            ? $"member {context.View.LabelOf(member)} has not confirmed it; check that member's health"
-            : "this peer has not been able to fetch or store the network's subscribers; check its links and its disk";
-        return $"the registration of the subscriber {names} is not confirmed, so it may miss events: {cause}";
+        Diagnosis cause = FindStored() is { } entries && sync.FindLagging(entries).Take(1).ToArray() is [var member]
+            ? new($"member {context.View.LabelOf(member)} has not confirmed it", "check that member's health")
+            : new("this peer has not been able to fetch or store the network's subscribers", "check its links and its disk");
+        return cause.After($"the registration of the subscriber {names} is not confirmed, so it may miss events: ");
     }
 
     private void Notify()

@@ -33,11 +33,11 @@ internal sealed class SubscriberReports(
     ];
 
     /// <summary>Describes the first problem; null if there is none.</summary>
-    public string? Review(IReadOnlyList<SubscriberStatus> subscribers)
+    public Diagnosis? Review(IReadOnlyList<SubscriberStatus> subscribers)
     {
         NextReview = null;
-        string? open = ReviewOpenEvents();
-        string? abandoned = IsOnline ? ReviewAbsent([.. subscribers.Where(one => one is { Replicas.Count: 0, Waiting: > 0 })]) : null;
+        Diagnosis? open = ReviewOpenEvents();
+        Diagnosis? abandoned = IsOnline ? ReviewAbsent([.. subscribers.Where(one => one is { Replicas.Count: 0, Waiting: > 0 })]) : null;
         return own.Warning ?? open ?? abandoned;
     }
 
@@ -62,7 +62,7 @@ internal sealed class SubscriberReports(
         };
     }
 
-    private string? ReviewOpenEvents()
+    private Diagnosis? ReviewOpenEvents()
     {
         long selected = log.Consumers.Find(To.Subscribers)?.Counts[QueueState.Handled] ?? 0;
         bool isWaiting = log.OpenEvents > 0 && IsOnline;
@@ -74,27 +74,28 @@ internal sealed class SubscriberReports(
 
         _openSince ??= context.Clock.Now;
         return HasPassed(context.Clock.Now - _openSince, BlockedTopics.StartupTime)
-            ? $"{Plural.Of(log.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because {ExplainOpenEvents()}"
+            ? ExplainOpenEvents().After($"{Plural.Of(log.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because ")
             : null;
     }
 
-    private string ExplainOpenEvents()
+    private Diagnosis ExplainOpenEvents()
     {
         if (registry.Stored.Digest != 0 && context.Queue.AwaitsStoredRegistry)
-            return "the outbox has not read the subscribers in its database; check the outbox's health";
+            return new("the outbox has not read the subscribers in its database", "check the outbox's health");
         return sync.HasSources
-            ? "this peer cannot fetch the subscribers from a member; check the members' health"
-            : "no other member that knows the network's subscribers is present; start a subscriber, or cancel the events";
+            ? new("this peer cannot fetch the subscribers from a member", "check the members' health")
+            : new("no other member that knows the network's subscribers is present", "start a subscriber, or cancel the events");
     }
 
-    private string? ReviewAbsent(SubscriberStatus[] absent)
+    private Diagnosis? ReviewAbsent(SubscriberStatus[] absent)
     {
         SubscriberStatus? abandoned = Array.Find(absent, one => one.Bytes >= LargeBacklog || HasPassed(one.OldestAge, AbandonedAfter));
         return abandoned is null
             ? null
-            : $"the subscriber '{abandoned.Name}' has no running replica, and "
-                + $"{Plural.Of(abandoned.Waiting, "event")} with {abandoned.Bytes} bytes {(abandoned.Waiting == 1 ? "waits" : "wait")} for it; "
-                + "start it, or delete it (pigeon queue unsubscribe) before its events fill the quota";
+            : new(
+                $"the subscriber '{abandoned.Name}' has no running replica, and "
+                + $"{Plural.Of(abandoned.Waiting, "event")} with {abandoned.Bytes} bytes {(abandoned.Waiting == 1 ? "waits" : "wait")} for it",
+                "start it, or delete it (pigeon queue unsubscribe) before its events fill the quota");
     }
 
     private bool HasPassed(TimeSpan? age, TimeSpan limit)

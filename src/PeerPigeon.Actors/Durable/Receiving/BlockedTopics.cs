@@ -12,17 +12,9 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
     private const int MaxListed = 1000;
 
     /// <summary>Describes the oldest block that needs an operator; null if there is none.</summary>
-    public static string? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
+    public static Diagnosis? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
         blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
-            ? $"{DescribeBlocked(first.Waiting, first.Topic)}: " + first.Reason switch
-            {
-                BlockedReason.NoReceiver => first.LastError ?? "the topic has no receiver; register one, or cancel the messages at their senders",
-                BlockedReason.Failing when RetryPolicy.IsTimeLimitReason(first.LastError) => $"{first.LastError}; {RetryPolicy.TimeLimitRemedy}",
-                BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message"
-                    + " at its sender, or reject a named one here (pigeon queue list --incoming)",
-                _ when first.LastError is { } error => $"{error}; restart this peer",
-                _ => $"{RetryPolicy.LongRunReason}; cancel the message at its sender, or restart this peer",
-            }
+            ? Explain(first).After($"{DescribeBlocked(first.Waiting, first.Topic)}: ")
             : null;
 
     /// <summary>Whether the warning can change merely because time passes.</summary>
@@ -39,4 +31,17 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
         waiting == 1 ? $"1 durable message on '{topic}' is blocked" : $"{waiting} durable messages on '{topic}' are blocked";
 
     private static bool IsStarting(BlockedTopic topic) => topic.Reason == BlockedReason.NoReceiver && topic.OldestAge < StartupTime;
+
+    private static Diagnosis Explain(BlockedTopic topic) => topic.Reason switch
+    {
+        BlockedReason.NoReceiver when topic.LastError is not null => Receivers.SubscriptionRefusal,
+        BlockedReason.NoReceiver => new("the topic has no receiver", "register one, or cancel the messages at their senders"),
+        BlockedReason.Failing when FailureReasons.KindOf(topic.LastError) == FailureKind.TimeLimit =>
+            new(topic.LastError!, RetryPolicy.TimeLimitRemedy),
+        BlockedReason.Failing => new(
+            $"its receiver keeps failing ({topic.LastError ?? "the process stopped"})",
+            "fix it, or cancel the message at its sender, or reject a named one here (pigeon queue list --incoming)"),
+        _ when topic.LastError is { } error => new(error, "restart this peer"),
+        _ => new(RetryPolicy.LongRunReason, "cancel the message at its sender, or restart this peer"),
+    };
 }

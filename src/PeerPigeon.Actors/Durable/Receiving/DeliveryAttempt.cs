@@ -81,7 +81,7 @@ internal sealed class DeliveryAttempt
         _items.RemoveAll(item => item.Run != this);
         _longTimer = After(RetryPolicy.LongRun, OnLongRun);
         if (_items[0].Content.TimeLimit is { } limit)
-            _limitTimer = After(limit, () => Interrupt(RetryPolicy.TimeLimitReason(limit)));
+            _limitTimer = After(limit, () => Interrupt(FailureReasons.OfTimeLimit(limit)));
         _ = _receivers.DeliverAsync(Endpoint, [.. _items], _turn, OnReturned, _cancel.Token);
     }
 
@@ -226,8 +226,8 @@ internal sealed record AttemptResult(Outcome? Outcome, ReplyStatus Status, strin
     /// <summary>Whether the application has seen the message, so that the attempt counts.</summary>
     public bool HasRun => Status is not (ReplyStatus.Busy or ReplyStatus.NoHandler or ReplyStatus.Forbidden);
 
-    /// <inheritdoc cref="Decline.IsInherited" />
-    public bool IsInherited { get; init; }
+    /// <summary>Null unless the receiver has declined it.</summary>
+    public DeclineKind? Declined { get; init; }
 
     public static AttemptResult NotRun(ReplyStatus status) => new(Outcome: null, status);
 
@@ -235,6 +235,6 @@ internal sealed record AttemptResult(Outcome? Outcome, ReplyStatus Status, strin
         ? new(outcome, reply.Status)
         : new(Outcome: null, reply.Status, Outcome.ReasonOf(delivery, reply), delivery.Decline?.RetryAfter)
         {
-            IsInherited = delivery.Decline?.IsInherited == true,
+            Declined = delivery.Decline?.Kind,
         };
 }

@@ -121,31 +121,37 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     }
 
     /// <summary>Describes the first sender of <see cref="Depths"/> that needs an operator; null if there is none.</summary>
-    public string? WarningOf(IReadOnlyList<QueueDepth> depths)
+    public Diagnosis? WarningOf(IReadOnlyList<QueueDepth> depths)
     {
         if (custody.FindUnreadable() is { } key)
         {
-            return $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed; "
-                + $"they go to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them";
+            return new(
+                $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed",
+                $"they go to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them");
         }
 
         if (depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed)
         {
-            return $"{Plural.Of(removed.Waiting, "durable message")} of the removed member '{removed.Member}' "
-                + $"{(removed.Waiting == 1 ? "is" : "are")} held here; at an admin, run "
-                + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`";
+            return new(
+                $"{Plural.Of(removed.Waiting, "durable message")} of the removed member '{removed.Member}' "
+                + $"{(removed.Waiting == 1 ? "is" : "are")} held here",
+                $"at an admin, run `pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`");
         }
 
         if (Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted)
         {
-            return $"{Plural.Of(encrypted.Length, "durable message is", "durable messages are")} encrypted for the machine that this one has "
-                + $"replaced, and '{NameOf(first.Key.From)}' has not sent its messages again; if it cannot, {DecryptRemedy}";
+            return new(
+                $"{Plural.Of(encrypted.Length, "durable message is", "durable messages are")} encrypted for the machine that this one has "
+                + $"replaced, and '{NameOf(first.Key.From)}' has not sent its messages again",
+                $"if it cannot, {DecryptRemedy}");
         }
 
         if (depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone)
         {
-            return $"{Plural.Of(gone.Failed, "durable message")} from '{gone.Member}' {(gone.Failed == 1 ? "has" : "have")} failed here, and the "
-                + "sender has not confirmed that it still has a copy; if it has none, see `pigeon queue list --incoming`, and retry or purge them";
+            return new(
+                $"{Plural.Of(gone.Failed, "durable message")} from '{gone.Member}' {(gone.Failed == 1 ? "has" : "have")} failed here, and the "
+                + "sender has not confirmed that it still has a copy",
+                "if it has none, see `pigeon queue list --incoming`, and retry or purge them");
         }
 
         return null;

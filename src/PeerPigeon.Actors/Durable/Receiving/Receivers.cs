@@ -31,6 +31,10 @@ internal sealed class Receivers
     /// <summary>Raised when a topic may have become blocked or unblocked.</summary>
     public event Action? BlocksChanged;
 
+    /// <summary>Why a topic has no receiver, although it has a subscription.</summary>
+    public static Diagnosis SubscriptionRefusal { get; } =
+        new("a subscription gets no durable messages by default", "use a handler, or set ReceiveOptions.AcceptDurable = true");
+
     public ReceiverSlots Slots { get; }
 
     /// <summary>The calls that delivery has continued without. Each keeps a slot, so enough of them stop their receiver for good.</summary>
@@ -70,7 +74,7 @@ internal sealed class Receivers
     /// <summary>The remedy if a topic without a receiver has a subscription, whose author may expect the messages; otherwise null.</summary>
     public string? ExplainRefusal(string topic, bool isWork) =>
         Array.Exists(Registry.Match(topic), endpoint => endpoint is Subscription { Options.AcceptDurable: null } && (endpoint.SharesWork || !isWork))
-            ? "a subscription gets no durable messages by default; use a handler, or set ReceiveOptions.AcceptDurable = true"
+            ? SubscriptionRefusal.ToString()
             : null;
 
     /// <summary>Passes one message, or a batch from one sender on one topic, to the application, and calls back on the actor.</summary>
@@ -88,7 +92,7 @@ internal sealed class Receivers
 
         // A denial is neither final nor an attempt, because a mistake in the policy would otherwise destroy every waiting message.
         if (denied?.Code == MeshErrors.Forbidden)
-            Array.ForEach(batch, delivery => delivery.Decline = new(denied.Message, DeniedRetry));
+            Array.ForEach(batch, delivery => delivery.Decline = new(DeclineKind.Denied, denied.Message, DeniedRetry));
 
         // While this peer has no roster, it cannot decide, and the message waits.
         SessionMessage.Reply reply = denied is null

@@ -179,10 +179,11 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
                 return BlockedReason.LongRunning;
         }
 
+        bool isPostponed = FailureReasons.KindOf(first.Reason) == FailureKind.Postponed;
         if (first is { IsPaused: true, NotBefore.At: > 0 })
-            return first.Reason == Decline.Postponed || first.Reason.Length == 0 ? BlockedReason.Postponed : BlockedReason.Failing;
+            return isPostponed || first.Reason.Length == 0 ? BlockedReason.Postponed : BlockedReason.Failing;
         int failures = first.Attempts - (run is null ? 0 : 1);
-        return failures >= RetryPolicy.PersistentFailures && first.Reason != Decline.Postponed ? BlockedReason.Failing : null;
+        return failures >= RetryPolicy.PersistentFailures && !isPostponed ? BlockedReason.Failing : null;
     }
 
     private void Advance()

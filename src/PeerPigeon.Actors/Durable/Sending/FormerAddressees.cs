@@ -57,7 +57,7 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
     }
 
     /// <summary>Describes the messages that wait for temporary members which are gone; null if there are none.</summary>
-    public string? DescribeAbandoned(OutgoingTable outgoing)
+    public Diagnosis? DescribeAbandoned(OutgoingTable outgoing)
     {
         // Temporary members are not stored, so after a start they are unknown until the member list has arrived.
         if (context.Managed is not null || !context.Members.HasLinks || context.Members.IsJoining)
@@ -66,8 +66,9 @@ internal sealed class FormerAddressees(QueueContext context, AddressBook address
         long waiting = outgoing.Addressees.Where(queue => queue.Key.MemberId is { } id && IsGone(id)).Sum(queue => queue.Value.Counts.Waiting);
         return waiting == 0
             ? null
-            : $"{Plural.Of(waiting, "durable message waits", "durable messages wait")} for temporary members that have left; "
-                + "see pigeon queue list --state waiting, and cancel them";
+            : new(
+                $"{Plural.Of(waiting, "durable message waits", "durable messages wait")} for temporary members that have left",
+                "see pigeon queue list --state waiting, and cancel them");
 
         bool IsGone(PeerId id) => !permanent.Contains(id) && !addresses.Temporary.Contains(id) && !addresses.IsListed(id);
     }

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
@@ -24,7 +25,7 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
     public void OnMatched(WorkQueue queue) => _matched.Set((queue.To, queue.SharedKey ?? queue.Topic), true);
 
     /// <summary>Describes the oldest stall; null if there is none.</summary>
-    public string? Review()
+    public Diagnosis? Review()
     {
         TimeSpan limit = context.Settings.StallAfter;
         Front[] fronts = limit == TimeSpan.Zero ? [] : [.. FindNamed(), .. FindWork().DistinctBy(front => front.Key)];
@@ -48,7 +49,7 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
     {
         foreach ((To to, AddresseeQueue queue) in table.Addressees)
         {
-            if (to.MemberId is not { } member || queue.Waiting.Min is not { Outcome.Reason: not Decline.Postponed } first)
+            if (to.MemberId is not { } member || queue.Waiting.Min is not { Outcome.Failure: not FailureKind.Postponed } first)
                 continue;
             if (member == context.Self || (context.Members.HasLinks && context.Members.IsPresent(member)))
                 yield return new Front((to, "", HasTaker: true), first.Topic, first.EnqueuedAt);
@@ -69,15 +70,15 @@ internal sealed class QueueStalls(QueueContext context, OutgoingTable table, Wor
         }
     }
 
-    private string Describe(Front front, TimeSpan limit)
+    private Diagnosis Describe(Front front, TimeSpan limit)
     {
         string stall = FormattableString.Invariant(
             $"durable messages on '{front.Topic}' for {describe(front.Key.To)} have been due for more than {limit.TotalMinutes:0.##} minutes");
         if (!front.Key.HasTaker)
-            return $"{stall}, and no worker has matched them since this peer started; check the topic and the selection, and start a worker";
+            return new($"{stall}, and no worker has matched them since this peer started", "check the topic and the selection, and start a worker");
         return front.Key.To.MemberId is null
-            ? $"{stall}, although a worker is present; check its health and pigeon queue list, add workers, or {Limit}"
-            : $"{stall}, although it is present; check its health and pigeon queue list, or {Limit}";
+            ? new($"{stall}, although a worker is present", $"check its health and pigeon queue list, add workers, or {Limit}")
+            : new($"{stall}, although it is present", $"check its health and pigeon queue list, or {Limit}");
     }
 
     /// <summary>The oldest due message of a queue.</summary>

@@ -100,6 +100,8 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
     public static Outcome Unreadable { get; } =
         new(QueueState.Rejected, Reason: "it is damaged, or cannot be decrypted", Cause: RejectionCause.Content);
 
+    public FailureKind Failure => FailureReasons.KindOf(Reason);
+
     /// <summary>Whether enqueueing with the deduplication key of its message sends that again.</summary>
     public bool CanBeRevived => State is QueueState.Rejected or QueueState.Expired;
 
@@ -111,8 +113,8 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
     public static Outcome? Of(Delivery delivery, SessionMessage.Reply reply) => reply.Status switch
     {
         ReplyStatus.BadContent => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply), RejectionCause.Content),
-        _ when delivery.Decline is { IsDeadLetter: true } => new(QueueState.Dead, delivery.Attempt, ReasonOf(delivery, reply)),
-        _ when delivery.Decline is { RetryAfter: null } => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply)),
+        _ when delivery.Decline?.Kind == DeclineKind.DeadLetter => new(QueueState.Dead, delivery.Attempt, ReasonOf(delivery, reply)),
+        _ when delivery.Decline?.Kind == DeclineKind.Rejected => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply)),
         ReplyStatus.Ok when delivery.Decline is null => new(QueueState.Handled, delivery.Attempt),
         _ => null,
     };

@@ -229,7 +229,7 @@ internal sealed class WorkAssignments(
         {
             _overdue.TryAdd(assignment.Job.Origin, []);
             _overdue[assignment.Job.Origin].Add(assignment.Worker.Id);
-            Fail(assignment, RetryPolicy.TimeLimitReason(limit), TimeSpan.Zero);
+            Fail(assignment, FailureReasons.OfTimeLimit(limit), TimeSpan.Zero);
         }
         else
         {
@@ -300,7 +300,7 @@ internal sealed class WorkAssignments(
         Job job = assignment.Job;
         int attempts = assignment.Attempt - (isSpared ? 1 : 0);
         Release(assignment);
-        if (reason != Messaging.Decline.Postponed)
+        if (FailureReasons.KindOf(reason) != FailureKind.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: attempts == 1, Now);
         Note(job, attempts, reason, loss);
         job.Edit().MaxAttempts = assignment.MaxAttempts;

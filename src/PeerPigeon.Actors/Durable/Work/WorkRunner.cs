@@ -260,7 +260,7 @@ internal sealed class WorkRunner
         {
             HandBack(job, result.Status == ReplyStatus.Busy ? WorkStatus.Busy : WorkStatus.Declined);
         }
-        else if (result.IsInherited)
+        else if (result.Declined == DeclineKind.BehindPostponed)
         {
             HandBack(job, WorkStatus.Busy, Briefly);
         }
@@ -268,7 +268,7 @@ internal sealed class WorkRunner
         {
             TimeSpan delay = result.RetryAfter ?? RetryPolicy.Backoff(job.Attempt, job.Line!.Endpoint.Options.MaxRetryDelay);
             HandBack(job, WorkStatus.Failed, delay, result.Reason);
-            if (result.Reason != Decline.Postponed && !job.IsCancelled)
+            if (FailureReasons.KindOf(result.Reason) != FailureKind.Postponed && !job.IsCancelled)
                 CountFailure(job.Topic, result.Reason);
         }
     }

@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Runtime.CompilerServices;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Documents;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Signaling;
 
 namespace PeerPigeon.Actors;
@@ -11,10 +12,13 @@ namespace PeerPigeon.Actors;
 /// <remarks>An option that is not set uses the value saved in <see cref="StatePath"/>, if there is one, and otherwise its default.</remarks>
 public sealed class MeshOptions
 {
+    private const int DefaultMaxPeers = 3, DefaultMinPeers = 2;
+
     // For a key that the configuration lacks, the configuration binder reads the property and writes the result back. That must not turn a default
     // into a choice, which would override NetworkKey and the state directory. The default name is recognised by reference, so it is not interned.
     private static readonly string DefaultNetworkName = new(Protocol.NetworkName.Global.Value);
-    private bool _wasFallbackDefaultRead;
+    private Choice<bool> _allowGlobalFallback, _autoConnect;
+    private Choice<int> _maxPeers, _minPeers;
 
     /// <summary>
     /// The name of the home network: 1 to 64 UTF-16 code units, without control characters or <c>:</c>. The default is the last network saved in
@@ -40,17 +44,14 @@ public sealed class MeshOptions
     /// <remarks>Reading the default true and assigning it back, as configuration binding does, leaves the option unset.</remarks>
     public bool AllowGlobalFallback
     {
-        get
-        {
-            _wasFallbackDefaultRead = GivenAllowGlobalFallback is null;
-            return GivenAllowGlobalFallback ?? FallsBackByDefault;
-        }
+        get => _allowGlobalFallback.Read(FallsBackByDefault);
         set
         {
-            bool isWriteBack = _wasFallbackDefaultRead && value && FallsBackByDefault;
-            _wasFallbackDefaultRead = false;
-            if (!isWriteBack)
-                GivenAllowGlobalFallback = value;
+            _allowGlobalFallback.Write(value, FallsBackByDefault);
+
+            // A refusal always counts, because a later option could make the default less safe.
+            if (!value)
+                GivenAllowGlobalFallback = false;
         }
     }
 
@@ -126,7 +127,7 @@ public sealed class MeshOptions
     public bool? LanDiscovery { get; set; }
 
     /// <summary>Whether the mesh connects to <see cref="SignalingUrl"/> and the LAN when the host starts. The default is true.</summary>
-    public bool AutoConnect { get; set; } = true;
+    public bool AutoConnect { get => _autoConnect.Read(true); set => _autoConnect.Write(value, true); }
 
     /// <summary>
     /// An explicit peer id of 40 hexadecimal characters. No key backs such an id, so other peers cannot authenticate it. If null (the default), the
@@ -192,13 +193,13 @@ public sealed class MeshOptions
 
     /// <summary>The maximum number of links, not counting reserve links. From 1 to 50; the default is 3.</summary>
     [Range(1, 50)]
-    public int MaxPeers { get; set; } = 3;
+    public int MaxPeers { get => _maxPeers.Read(DefaultMaxPeers); set => _maxPeers.Write(value, DefaultMaxPeers); }
 
     /// <summary>
     /// The number of links below which the mesh looks for more peers without pausing. From 0 to <see cref="MaxPeers"/>; the default is 2.
     /// </summary>
     [Range(0, 50)]
-    public int MinPeers { get; set; } = 2;
+    public int MinPeers { get => _minPeers.Read(DefaultMinPeers); set => _minPeers.Write(value, DefaultMinPeers); }
 
     /// <summary>Validates the options. The host calls this when it creates the mesh.</summary>
     /// <exception cref="ValidationException">An option is out of range, or two contradict each other; the message names it.</exception>
@@ -301,9 +302,18 @@ public sealed class MeshOptions
 
     internal string? GivenNetworkName { get; private set; }
 
-    internal bool? GivenAllowGlobalFallback { get; set; }
+    internal bool? GivenAllowGlobalFallback { get => _allowGlobalFallback.Given; set => _allowGlobalFallback.Given = value; }
 
     private bool FallsBackByDefault => NetworkKey is null && RoomNetworkName is null;
+
+    /// <summary>Takes those options with a default value that another instance has set.</summary>
+    internal void TakeChoicesOf(MeshOptions given)
+    {
+        _allowGlobalFallback.Given = given._allowGlobalFallback.Given ?? _allowGlobalFallback.Given;
+        _autoConnect.Given = given._autoConnect.Given ?? _autoConnect.Given;
+        _maxPeers.Given = given._maxPeers.Given ?? _maxPeers.Given;
+        _minPeers.Given = given._minPeers.Given ?? _minPeers.Given;
+    }
 
     private string? NoteIfNull(string? secret, [CallerMemberName] string option = "")
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Hosting;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -31,11 +32,11 @@ internal sealed partial class MeshHost
     }
 
     // The problem of a running drain has counts and ages, so not every change of it is logged.
-    private void ReportUnusedDirectories(string[] problems)
+    private void ReportUnusedDirectories(Diagnosis[] problems)
     {
-        string[] before = _view.Queue.UnusedDirectories;
-        foreach (string problem in problems.Length > before.Length ? problems.Except(before, StringComparer.Ordinal) : [])
-            MeshLog.MessagesStranded.To(_log, problem);
+        Diagnosis[] before = _view.Queue.UnusedDirectories;
+        foreach (Diagnosis problem in problems.Length > before.Length ? problems.Except(before) : [])
+            MeshLog.MessagesStranded.To(_log, problem.ToString());
         _view.Queue.UnusedDirectories = problems;
         _view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
     }

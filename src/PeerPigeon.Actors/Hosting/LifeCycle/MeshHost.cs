@@ -72,6 +72,9 @@ internal sealed partial class MeshHost
     /// <summary>Null until the mesh starts.</summary>
     public MeshPubSub? PubSub { get; private set; }
 
+    /// <inheritdoc cref="PubSub" />
+    public ActorSystem? System { get; private set; }
+
     /// <summary>The counters that the actors update.</summary>
     public MeshCounters Counters { get; } = new();
 
@@ -179,6 +182,7 @@ internal sealed partial class MeshHost
         if (system.Settings.SerializeAllMessages)
             throw new ConfigurationException(SerializationCheckUnsupported);
 
+        System = system;
         _clock = new MeshClock(system.Scheduler, _environment.WallClock);
         _log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), _room);
         _warnOfLocation?.Invoke(_log);
@@ -252,7 +256,7 @@ internal sealed partial class MeshHost
     private void ReportMetrics(ActorSystem system, MeshSettings settings)
     {
         UndeliveredMessages.Watch(system);
-        IDisposable metrics = MeshMeters.Add(_view, Counters, () => _view.StorageFault() is not null, settings.MaxMeteredRooms);
+        IDisposable metrics = MeshMeters.Add(_view, Counters, () => _view.StorageFault is not null, settings.MaxMeteredRooms);
         _view.Ending.Ended.UnsafeRegister(_ => metrics.Dispose(), null);
     }
 

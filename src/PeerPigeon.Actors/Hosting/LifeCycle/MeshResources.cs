@@ -89,8 +89,6 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     {
         IStateStores stores = await state.OpenStoresAsync(_view, settings, clock, log);
         _view.Stores = stores;
-        _view.StorageFault = () => stores.Fault;
-        _view.DiskShortage = () => stores.Shortage;
         return ports with
         {
             Records = stores.Records,

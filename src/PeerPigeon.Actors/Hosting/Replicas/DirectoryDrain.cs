@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Durable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Hosting;
 
@@ -37,9 +38,9 @@ internal sealed class DirectoryDrain
     /// <summary>Once it has ended: what to do about messages that are left. Null if it was interrupted, so that another drain can go on.</summary>
     public string? Remedy { get; private set; }
 
-    public string? Problem => Queue.Snapshot.Warning is { } warning
-        ? $"in the state directory '{_folder.PathOf(_number)}', which this replica drains until a further one starts: {warning}"
-        : null;
+    public Diagnosis[] Problems => Array.ConvertAll(
+        Queue.Warnings,
+        warning => warning.After($"in the state directory '{_folder.PathOf(_number)}', which this replica drains until a further one starts: "));
 
     private QueueView Queue => _peer.Mesh.View.Queue;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Durable;
+using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors.Hosting;
@@ -12,7 +13,7 @@ namespace PeerPigeon.Actors.Hosting;
 /// <param name="report">Receives the problems whenever they change.</param>
 /// <param name="warn">Receives the damage that was found in a database.</param>
 internal sealed class UnusedStateDirectories(
-    SharedStatePath folder, int own, Func<int, DirectoryDrain> drain, Action<string[]> report, Action<string> warn) : IAsyncDisposable
+    SharedStatePath folder, int own, Func<int, DirectoryDrain> drain, Action<Diagnosis[]> report, Action<string> warn) : IAsyncDisposable
 {
     /// <summary>So many successive reviews span 30 seconds, in which a restarting replica takes its directory again.</summary>
     public const int UnusedReviews = 4;
@@ -27,10 +28,10 @@ internal sealed class UnusedStateDirectories(
     private readonly Dictionary<int, DirectoryDrain> _drains = [];
 
     // The unused directories that have been examined, each with its problem. One without a problem stays empty until a replica takes it.
-    private readonly Dictionary<int, string?> _settled = [];
+    private readonly Dictionary<int, Diagnosis?> _settled = [];
 
     private DateTime _lastTakenAt;
-    private string[] _problems = [];
+    private Diagnosis[] _problems = [];
     private ITimer? _timer;
     private bool _isDisposed;
 
@@ -40,7 +41,7 @@ internal sealed class UnusedStateDirectories(
     {
         lock (_gate)
         {
-            if (_isDisposed || ReviewAll() is not { } problems || problems.SequenceEqual(_problems, StringComparer.Ordinal))
+            if (_isDisposed || ReviewAll() is not { } problems || problems.SequenceEqual(_problems))
                 return;
             _problems = problems;
             report(problems);
@@ -57,7 +58,7 @@ internal sealed class UnusedStateDirectories(
     }
 
     /// <returns>The problems; null if another replica does not release the folder lock.</returns>
-    private string[]? ReviewAll()
+    private Diagnosis[]? ReviewAll()
     {
         try
         {
@@ -69,36 +70,38 @@ internal sealed class UnusedStateDirectories(
             if (takenAt != _lastTakenAt)
                 _settled.Keys.ToList().ForEach(Forget);
             _lastTakenAt = takenAt;
-            return [.. folder.ListNumbers().Where(number => number != own).Select(ReviewOne).OfType<string>()];
+            return [.. folder.ListNumbers().Where(number => number != own).SelectMany(ReviewOne)];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return [$"the state directories of the other replicas cannot be listed: {error.Message}"];
+            return [new($"the state directories of the other replicas cannot be listed: {error.Message}")];
         }
     }
 
     [SuppressMessage("Design", "CA1031", Justification = "The fault is reported. On a timer's thread, it would end the process.")]
-    private string? ReviewOne(int number)
+    private Diagnosis[] ReviewOne(int number)
     {
         try
         {
             if (_drains.GetValueOrDefault(number) is { HasEnded: false } running)
-                return running.Problem ?? _settled.GetValueOrDefault(number);
+                return running.Problems is [_, ..] problems ? problems : FindSettled(number);
 
             _drains.Remove(number, out DirectoryDrain? ended);
             if (folder.IsInUse(number))
                 OnInUse(number);
             else if (ended?.Remedy is { } remedy)
                 OnDrained(number, remedy);
-            else if (!_settled.TryGetValue(number, out string? problem) || problem is not null)
+            else if (!_settled.TryGetValue(number, out Diagnosis? problem) || problem is not null)
                 OnUnused(number);
-            return _settled.GetValueOrDefault(number);
+            return FindSettled(number);
         }
         catch (Exception error)
         {
-            return $"the state directory '{folder.PathOf(number)}' of another replica cannot be drained: {error.Message}";
+            return [new($"the state directory '{folder.PathOf(number)}' of another replica cannot be drained: {error.Message}")];
         }
     }
+
+    private Diagnosis[] FindSettled(int number) => _settled.GetValueOrDefault(number) is { } problem ? [problem] : [];
 
     // Replicas would otherwise take turns to drain a directory that has only failed messages.
     private void OnInUse(int number)
@@ -136,8 +139,8 @@ internal sealed class UnusedStateDirectories(
         _reviewsLeft.Remove(number);
     }
 
-    private string? DescribeRemainder(int number, string remedy) => FindTopic(number) is { } topic
-        ? $"no replica uses the state directory '{folder.PathOf(number)}', which still has durable messages, such as one on '{topic}'; {remedy}"
+    private Diagnosis? DescribeRemainder(int number, string remedy) => FindTopic(number) is { } topic
+        ? new($"no replica uses the state directory '{folder.PathOf(number)}', which still has durable messages, such as one on '{topic}'", remedy)
         : null;
 
     /// <summary>The topic of a message that is waiting or has failed; null if there is none.</summary>

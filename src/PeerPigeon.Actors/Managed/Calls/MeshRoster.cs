@@ -39,7 +39,7 @@ public sealed partial class MeshRoster
     public Admission State => Network.Admission.State;
 
     /// <summary>Why this peer is not a member, and the remedy; null if it is one.</summary>
-    public string? Reason => Network.Admission.Reason;
+    public string? Reason => Network.Admission.Reason?.ToString();
 
     /// <summary>This peer's roles.</summary>
     public IReadOnlyList<string> Roles => Network.Access.RolesOf(Network.Self);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -213,6 +214,12 @@ public sealed class MeshException : Exception
     /// <param name="message">Describes what failed, the offending value, the limit and how to fix it.</param>
     public MeshException(string code, string message) : base(message) => Code = code;
 
+    internal MeshException(string code, Diagnosis diagnosis) : this(code, diagnosis.ToString()) => Diagnosis = diagnosis;
+
+    internal MeshException(string code, string detail, string remedy) : this(code, new Diagnosis(detail, remedy))
+    {
+    }
+
     internal MeshException(string code, IOException cause) : base(cause.Message, cause) => Code = code;
 
     private MeshException(Exception cause, string message) : base(message, cause) => Code = MeshErrors.BadContent;
@@ -238,6 +245,9 @@ public sealed class MeshException : Exception
     /// The index of the message for which <see cref="IPeerPigeonMesh.EnqueueBatchAsync"/> was refused; null if no one message is the cause.
     /// </summary>
     public int? BatchIndex { get; init; }
+
+    /// <summary>The message, with its remedy apart if that is known.</summary>
+    internal Diagnosis Diagnosis { get => field ?? new(Message); private init; }
 
     /// <summary>Whether a read has found nothing, and has given up waiting for the peer to catch up.</summary>
     internal bool IsCatchingUp { get; init; }

@@ -16,7 +16,7 @@ internal sealed class MeshCalls(MeshView view)
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _starting = new();
     private readonly List<MeshProtocol.ICommand> _beforeStart = [];
-    private readonly QueueCallCollector _queueCalls = new(view.Ending.Ended);
+    private readonly QueueCallSender _queueCalls = new(view.Ending.Ended);
     private int _maxInFlight;
     private int _inFlight;
     private int _awaited;
@@ -68,8 +68,10 @@ internal sealed class MeshCalls(MeshView view)
             }
         }
 
-        if (_actor.Task.IsCompletedSuccessfully)
-            _queueCalls.TellInOrder(_actor.Task.Result, command);
+        if (!_actor.Task.IsCompletedSuccessfully)
+            return;
+        _queueCalls.Flush();
+        _actor.Task.Result.Tell(command, ActorRefs.NoSender);
     }
 
     /// <summary>Sends a request that counts against the in-flight limit.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -26,7 +27,7 @@ public sealed partial class PeerPigeonMesh
     }
 
     /// <summary>Replaces the problems of an application's outbox among those of this peer.</summary>
-    internal void ReportOutbox(Type database, string[] problems)
+    internal void ReportOutbox(Type database, Diagnosis[] problems)
     {
         bool hadProblems = _view.Queue.OutboxProblems.GetValueOrDefault(database) is [_, ..];
         _view.Queue.OutboxProblems[database] = problems;

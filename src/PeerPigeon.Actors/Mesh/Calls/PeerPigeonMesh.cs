@@ -151,15 +151,6 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     internal Task<IActorRef> Actor => _calls.WhenStarted();
 
-    /// <summary>The error of the last record or document write; null if both succeeded, or without a state directory.</summary>
-    internal Func<string?> StorageFault { get => _view.StorageFault; set => _view.StorageFault = value; }
-
-    /// <summary>A warning that the document file or its disk is nearly full; null if neither is.</summary>
-    internal Func<string?> DiskShortage { get => _view.DiskShortage; set => _view.DiskShortage = value; }
-
-    /// <summary>A warning that document storage is running out of space; null if it is not.</summary>
-    internal string? StorageShortage => _view.StorageShortage;
-
     /// <inheritdoc cref="MeshPorts.Heap" />
     internal HeapGuard? Heap => _view.Heap;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Documents;
 using PeerPigeon.Actors.Managed;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.MeshStatus;
@@ -34,6 +35,8 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
     /// <summary>Whether the network has signed hubs, and this peer is connected to another.</summary>
     public bool IsAtReserve => view.Managed?.Roster.Hubs is [_, ..] signed && view.Status is { Connected: true, SignalingUrl: { } hub }
         && !signed.Any(one => HubAddress.WithoutToken(one) == hub);
+
+    private Diagnosis? RosterFault => view.Managed?.Fault is { } error ? new(error) : null;
 
     public ImmutableArray<Problem> Read() => [.. OfConnection(), .. OfStorage(), .. OfMemory(), .. OfClock(), .. OfRoster()];
 
@@ -71,12 +74,12 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
 
     private IEnumerable<Problem> OfStorage()
     {
-        if ((view.StorageFault() ?? view.Managed?.Fault ?? view.StorageShortage) is { } disk)
-            yield return ProblemCodes.From(IsAboutMemory(disk) ? Problem.Memory : Problem.Disk, disk);
+        if ((view.StorageFault ?? RosterFault ?? view.StorageShortage) is { } disk)
+            yield return ProblemCodes.From(disk.IsAboutMemory ? Problem.Memory : Problem.Disk, disk);
         if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
-        IEnumerable<string> ofOutboxes = view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value);
-        foreach (string warning in view.Queue.Warnings.Concat(ofOutboxes).Concat(view.Queue.UnusedDirectories))
+        IEnumerable<Diagnosis> ofOutboxes = view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value);
+        foreach (Diagnosis warning in view.Queue.Warnings.Concat(ofOutboxes).Concat(view.Queue.UnusedDirectories))
             yield return ProblemCodes.From(Problem.Messages, warning);
         foreach ((string network, int waiting) in view.Queue.OtherNetworks.Waiting)
         {
@@ -87,9 +90,6 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
                 "return to that name and key to deliver them, or to list and cancel them");
         }
     }
-
-    private static bool IsAboutMemory(string fault) =>
-        fault.EndsWith(HeapGuard.Remedy, StringComparison.Ordinal) || fault.EndsWith(FormerNetworks.Remedy, StringComparison.Ordinal);
 
     private IEnumerable<Problem> OfMemory()
     {
@@ -123,21 +123,28 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
 
     private IEnumerable<Problem> OfRoster()
     {
-        if (view.Managed is not { Roster: var roster } network)
+        if (view.Managed is not { } network)
             return UnmanagedRole is { } role ? [ProblemCodes.From(Problem.Roster, UnmanagedRoles.Explain(role))] : [];
-        string?[] own =
-        [
-            network.Admission.Reason,
-            mesh.Settings.NodeType == NodeType.Server && roster.IsMember(mesh.Self) && !roster.MayServe(mesh.Self)
-                ? "this peer is configured as a server, but the admins have named others; add it with `pigeon servers set`, or change its node type"
-            : mesh.Settings.NodeType != NodeType.Server && roster.NamedServers.Any(server => server.Id == mesh.Self)
-                ? "this peer is named as a server, but is not configured as one; start it with --node-type server"
-            : null,
-        ];
+
+        Diagnosis?[] own = [network.Admission.Reason, FindWrongNodeType(network.Roster)];
         return
         [
-            .. own.OfType<string>().Concat(RosterProblems.OfAdministration(network)).Select(text => ProblemCodes.From(Problem.Roster, text)),
-            .. RosterProblems.OfClones(network).Select(text => ProblemCodes.From(Problem.Cloned, text)),
+            .. own.OfType<Diagnosis>().Concat(RosterProblems.OfAdministration(network)).Select(one => ProblemCodes.From(Problem.Roster, one)),
+            .. RosterProblems.OfClones(network).Select(clone => ProblemCodes.From(Problem.Cloned, clone)),
         ];
+    }
+
+    private Diagnosis? FindWrongNodeType(Roster roster)
+    {
+        bool isServer = mesh.Settings.NodeType == NodeType.Server;
+        if (isServer && roster.IsMember(mesh.Self) && !roster.MayServe(mesh.Self))
+        {
+            return new(
+                "this peer is configured as a server, but the admins have named others", "add it with `pigeon servers set`, or change its node type");
+        }
+
+        return !isServer && roster.NamedServers.Any(server => server.Id == mesh.Self)
+            ? new("this peer is named as a server, but is not configured as one", "start it with --node-type server")
+            : null;
     }
 }

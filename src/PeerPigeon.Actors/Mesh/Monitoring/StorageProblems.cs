@@ -15,7 +15,7 @@ internal sealed class StorageProblems(MeshView view, IActorRef monitor)
         lock (_gate)
         {
             (bool, bool) before = _reported;
-            bool hasDiskProblem = view.StorageFault() is not null || view.Documents.Shortage is not null;
+            bool hasDiskProblem = view.StorageFault is not null || view.Documents.Shortage is not null;
             _reported = (Disk: hasDiskProblem, Messages: view.Queue.Warnings.Length > 0);
             if (_reported != before)
                 monitor.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);

@@ -61,7 +61,7 @@ internal abstract class BatchHandler<T>(MessagingView view, string pattern, Rece
         foreach (Delivery delivery in batch)
         {
             delivery.Decline ??= delivery.OwnReply is null ? postponed : null;
-            postponed = delivery.Decline is { RetryAfter: not null } ? delivery.Decline with { IsInherited = true } : postponed;
+            postponed = delivery.Decline is { RetryAfter: not null } ? delivery.Decline with { Kind = DeclineKind.BehindPostponed } : postponed;
             MessagingMeters.EndProcessing(started, this, delivery, isRequest: false, delivery.OwnReply?.ErrorType ?? errorType);
         }
 

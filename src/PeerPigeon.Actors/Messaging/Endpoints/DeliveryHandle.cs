@@ -17,15 +17,26 @@ internal readonly record struct DeliveryHandle(Delivery? Delivery, Activity? Spa
     public override int GetHashCode() => 0;
 }
 
-/// <summary>The application did not complete a message: it asked for a retry after a delay or, without one, rejected it.</summary>
-internal sealed record Decline(string Reason, TimeSpan? RetryAfter)
+/// <summary>Why a receiver has not completed a message.</summary>
+internal enum DeclineKind
 {
-    /// <summary>The reason of a retry that the application has asked for. Senders recognize it by its text.</summary>
-    public const string Postponed = "the receiver asked for a later retry";
+    Rejected,
 
-    /// <summary>Whether a rejected message becomes a dead letter, which its sender never evicts.</summary>
-    public bool IsDeadLetter { get; init; }
+    /// <summary>Rejected, and kept as a dead letter, which its sender never evicts.</summary>
+    DeadLetter,
 
-    /// <summary>Whether the application has postponed an earlier message of the batch, and may not have seen this one.</summary>
-    public bool IsInherited { get; init; }
+    /// <summary>The application has asked for a later retry.</summary>
+    Postponed,
+
+    /// <summary>It has postponed an earlier message of the batch, and may not have seen this one.</summary>
+    BehindPostponed,
+
+    /// <summary>The network's policy forbids it for now.</summary>
+    Denied,
 }
+
+/// <summary>A message that was not completed.</summary>
+/// <param name="Kind">Why.</param>
+/// <param name="Reason">The text for its sender.</param>
+/// <param name="RetryAfter">Null if it is not delivered again.</param>
+internal sealed record Decline(DeclineKind Kind, string Reason, TimeSpan? RetryAfter = null);

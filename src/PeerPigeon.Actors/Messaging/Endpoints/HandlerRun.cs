@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Messaging;

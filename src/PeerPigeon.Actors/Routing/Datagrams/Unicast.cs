@@ -46,8 +46,11 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
         : UnicastKind.Record;
 }
 
-/// <summary>A datagram for this peer, on its way to the actor that has registered for its kind (<see cref="MeshContext.Receivers"/>).</summary>
-internal sealed record UnicastReceived(NetworkName Network, PeerId From, RawJson Content) : IDeadLetterSuppression
+/// <summary>A datagram about documents, whose sender has been authenticated.</summary>
+internal sealed record DocumentDatagramReceived(NetworkName Network, PeerId From, RawJson Content) : IDeadLetterSuppression;
+
+/// <summary>A packet for a session of this peer.</summary>
+internal sealed record SessionPacketReceived(NetworkName Network, PeerId From, SessionPacket Packet) : IDeadLetterSuppression
 {
     /// <summary>Its frame, if the receiver has to authenticate the sender.</summary>
     public GossipFrame? Unverified { get; init; }
@@ -55,6 +58,6 @@ internal sealed record UnicastReceived(NetworkName Network, PeerId From, RawJson
     /// <summary>Its part of the link's receive window, which the receiver releases.</summary>
     public InboundFrame? Inbound { get; init; }
 
-    public static UnicastReceived OnLink(NetworkName network, NetworkRouterProtocol.LinkRecordsReceived received) =>
-        new(network, received.From, received.Content) { Inbound = received.Inbound };
+    public static SessionPacketReceived OnLink(NetworkName network, NetworkRouterProtocol.LinkPacketReceived received) =>
+        new(network, received.From, received.Packet) { Inbound = received.Inbound };
 }

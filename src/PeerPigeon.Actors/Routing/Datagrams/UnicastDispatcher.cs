@@ -38,8 +38,7 @@ internal sealed class UnicastDispatcher(
 
         if (kind == UnicastKind.Session && mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
         {
-            GossipFrame? unverified = signature.Status == FrameStanding.Verified ? null : frame;
-            sessions.Tell(new UnicastReceived(network, frame.From, frame.Content) { Unverified = unverified, Inbound = route.Inbound });
+            DeliverPacket(route, signature, sessions);
             return;
         }
 
@@ -53,23 +52,39 @@ internal sealed class UnicastDispatcher(
     }
 
     /// <summary>Dispatches a datagram from a sealed link, which authenticates its sender.</summary>
-    public void Dispatch(LinkRecordsReceived received)
+    public void Dispatch(LinkDatagramReceived received)
     {
-        UnicastKind kind = Unicast.KindOf(received.Content);
-        if (kind == UnicastKind.Session && mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
-        {
-            sessions.Tell(UnicastReceived.OnLink(network, received));
-        }
-        else if (kind == UnicastKind.Record && Records is { } records)
+        if (received.Kind == UnicastKind.Record && Records is { } records)
         {
             records.Tell(received);
+            return;
         }
+
+        if (received.Kind != UnicastKind.Record && IsWithinRate(received.From, LinkCost))
+            Deliver(received.From, received.Content, isRouted: false);
+        received.Inbound.Release();
+    }
+
+    /// <inheritdoc cref="Dispatch(LinkDatagramReceived)" />
+    public void Dispatch(LinkPacketReceived received)
+    {
+        if (mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
+            sessions.Tell(SessionPacketReceived.OnLink(network, received));
         else
-        {
-            if (kind is UnicastKind.Document or UnicastKind.Signal && IsWithinRate(received.From, LinkCost))
-                Deliver(received.From, received.Content, isRouted: false);
             received.Inbound.Release();
+    }
+
+    private void DeliverPacket(RouteFrame route, SignatureCheck signature, IActorRef sessions)
+    {
+        if (!SessionPacket.TryRead(route.Frame.Content, out SessionPacket packet))
+        {
+            mesh.Counters.Drop(DropReason.InvalidContent);
+            route.Inbound.Release();
+            return;
         }
+
+        GossipFrame? unverified = signature.Status == FrameStanding.Verified ? null : route.Frame;
+        sessions.Tell(new SessionPacketReceived(network, route.Frame.From, packet) { Unverified = unverified, Inbound = route.Inbound });
     }
 
     private void Deliver(PeerId from, RawJson content, bool isRouted)
@@ -88,7 +103,7 @@ internal sealed class UnicastDispatcher(
         if (isRouted && pairs?.TryOpen(from, payload, out payload) == false)
             mesh.Counters.Drop(DropReason.NotOpened);
         else
-            mesh.ReceiverOf(UnicastKind.Document)?.Tell(new UnicastReceived(network, from, payload), ActorRefs.NoSender);
+            mesh.ReceiverOf(UnicastKind.Document)?.Tell(new DocumentDatagramReceived(network, from, payload), ActorRefs.NoSender);
     }
 
     private bool IsWithinRate(PeerId via, double cost)

@@ -50,7 +50,10 @@ internal sealed class RoutedMessages
         {
             case Unicast m: OnUnicast(m); break;
             case SendRouted m: _unicast.Send(m); break;
-            case LinkRecordsReceived m: OnLinkRecords(m); break;
+            case LinkDatagramReceived m when IsGraylisted(m.From): _context.Drop(DropReason.Silenced, m.Inbound); break;
+            case LinkPacketReceived m when IsGraylisted(m.From): _context.Drop(DropReason.Silenced, m.Inbound); break;
+            case LinkDatagramReceived m: _dispatcher.Dispatch(m); break;
+            case LinkPacketReceived m: _dispatcher.Dispatch(m); break;
             case FrameTaken m: _frames.OnTaken(m.Frame, m.Peer); break;
             case MessageReceived m: _frames.OnReceived(m.Message, m.Peer); break;
             case FrameRefused m: _frames.OnRefused(m.Frame, m.Peer); break;
@@ -154,13 +157,7 @@ internal sealed class RoutedMessages
             _unicast.Send(datagram);
     }
 
-    private void OnLinkRecords(LinkRecordsReceived received)
-    {
-        if (_context.Neighbours.Find(received.From) is { IsGraylisted: true })
-            _context.Drop(DropReason.Silenced, received.Inbound);
-        else
-            _dispatcher.Dispatch(received);
-    }
+    private bool IsGraylisted(PeerId neighbour) => _context.Neighbours.Find(neighbour) is { IsGraylisted: true };
 
     private void OnAnnounced(LearnRoute route)
     {

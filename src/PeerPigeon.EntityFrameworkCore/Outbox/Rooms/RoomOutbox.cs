@@ -89,8 +89,8 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
         bool isStalled = _stall.IsStalled || _poller?.Value.IsStalled == true;
         if (!isStalled || Monitor.IsFailing)
             return Monitor.Latest;
-        string problem = $"the outbox has waited more than {StallWatch.Limit.TotalSeconds} s for its database; check that it is up and reachable";
-        return Monitor.Latest with { Problems = [problem] };
+        string stall = $"the outbox has waited more than {StallWatch.Limit.TotalSeconds} s for its database";
+        return Monitor.Latest with { Problems = [new(stall, "check that it is up and reachable")] };
     }
 
     public void OnDeleted() => _isDeleted = true;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -53,9 +54,10 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
         (string Room, OutboxReport Report)[] all = [.. Snapshot().Select(running => (running.Key.Name, running.Key.Report()))];
         (string Room, OutboxReport Report)[] troubled =
             [.. all.Where(one => one.Report.Problems.Length > 0).OrderBy(one => one.Room, StringComparer.Ordinal)];
-        List<string> problems = [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(text => $"room '{one.Room}': {text}"))];
+        List<Diagnosis> problems =
+            [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(problem => problem.After($"room '{one.Room}': ")))];
         if (troubled.Length > MaxNamedRooms)
-            problems.Add($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox");
+            problems.Add(new($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox"));
         return all.Aggregate(OutboxReport.Empty, (sum, one) => sum.Plus(one.Report with { Problems = [] })) with { Problems = [.. problems] };
     }
 

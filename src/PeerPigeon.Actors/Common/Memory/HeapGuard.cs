@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Common;
 
@@ -6,10 +7,8 @@ namespace PeerPigeon.Actors.Common;
 /// Refuses large values while the process's heap is nearly full, whether the peer or its application has filled it. Small ones pass, so that the
 /// peer keeps answering. Thread-safe.
 /// </summary>
-/// <param name="limit">The bytes that the heap may have.</param>
-/// <param name="measure">Returns the memory that the heap occupies; with true, the size of its live objects after a collection.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore holds no handle unless its wait handle is requested.")]
-internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvider time)
+internal sealed class HeapGuard(LiveHeap heap, TimeProvider time)
 {
     public const string Remedy = "give the process more memory";
 
@@ -29,57 +28,47 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
 
     private static readonly TimeSpan CollectionPause = TimeSpan.FromSeconds(1), ReportLifetime = TimeSpan.FromMinutes(10);
 
-    // The application may have released memory since the last collection. If the heap is still full, the runtime soon collects again.
-    private static readonly TimeSpan SurvivorsLifetime = TimeSpan.FromSeconds(10);
-
     private readonly Lock _gate = new();
-    private readonly long _usable = UsableOf(limit);
+    private readonly long _usable = UsableOf(heap.Limit);
     private (long At, long Used, long Bytes)? _refusal;
-    private (long Index, long SeenAt) _lastCollection;
 
     /// <summary>Whether the process is <c>pigeon</c>, where a collection pauses no application.</summary>
     public static bool OwnsProcess { get; set; }
 
-    /// <summary>Returns the number of the runtime's last full collection, and the bytes that survived it. If null, any value may force one.</summary>
-    public Func<(long Index, long Survivors)>? LastCollection { get; init; }
+    /// <summary>Whether any value may force a collection.</summary>
+    public bool MayAlwaysCollect { get; init; }
 
     /// <summary>The large documents that JSON Lines and HTTP may handle at once: one for every 128 MiB.</summary>
-    public SemaphoreSlim DocumentSlots { get; } = new((int)Math.Max(1, limit >> 27));
+    public SemaphoreSlim DocumentSlots { get; } = new((int)Math.Max(1, heap.Limit >> 27));
 
     /// <summary>Called when <see cref="Shortage"/> begins.</summary>
     public Action? ShortageBegan { get; set; }
 
     /// <summary>Describes the last refusal and its remedy; null if there has been none lately.</summary>
-    public string? Shortage
+    public Diagnosis? Shortage
     {
         get
         {
             lock (_gate)
             {
                 return _refusal is { } last && time.GetElapsedTime(last.At) < ReportLifetime
-                    ? $"{last.Bytes} bytes were refused, because the process was using {last.Used >> 20} of its {limit >> 20} MiB of memory; "
-                        + $"handle fewer large values at once, or {Remedy}"
+                    ? new(
+                        $"{last.Bytes} bytes were refused, because the process was using {last.Used >> 20} of its {LimitMiB} MiB of memory",
+                        $"handle fewer large values at once, or {Remedy}")
                     : null;
             }
         }
     }
 
+    private long LimitMiB => heap.Limit >> 20;
+
     /// <summary>Null if the process has ample memory, where a collection would take too long.</summary>
     public static HeapGuard? Of(long processBytes) => processBytes < MemoryBudget.AmpleBytes
-        ? new(processBytes, Measure, TimeProvider.System) { LastCollection = OwnsProcess ? null : FindLastCollection }
+        ? new(new LiveHeap(processBytes, TimeProvider.System), TimeProvider.System) { MayAlwaysCollect = OwnsProcess }
         : null;
 
     /// <summary>The usage beyond which a heap is nearly full.</summary>
     public static long UsableOf(long limit) => limit - Math.Min(limit / 4, 64 << 20);
-
-    /// <summary>Returns the number of the runtime's last full collection, and the bytes that survived it.</summary>
-    public static (long Index, long Survivors) FindLastCollection()
-    {
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
-        GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background);
-        GCMemoryInfo last = blocking.Index > background.Index ? blocking : background;
-        return (last.Index, Math.Min(last.PromotedBytes, GC.GetTotalMemory(forceFullCollection: false)));
-    }
 
     /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: there is no room for a value of this size.</exception>
     public void Require(long bytes)
@@ -94,35 +83,36 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     public void RequireSpaceForRoom(string room, long nativeBytes)
     {
         long maxUsed = _usable - RoomBytes;
-        if (measure(false) + nativeBytes <= maxUsed)
+        if (heap.ReadCommitted() + nativeBytes <= maxUsed)
             return;
         long used = MeasureLive(RoomBytes) + nativeBytes;
         if (used > maxUsed)
         {
             throw new MeshException(
                 MeshErrors.Busy,
-                $"the room '{room}' cannot open, because the process is using {used >> 20} of its {limit >> 20} MiB of memory; close other rooms, "
+                $"the room '{room}' cannot open, because the process is using {used >> 20} of its {LimitMiB} MiB of memory; close other rooms, "
                 + $"or {Remedy}");
         }
     }
 
     /// <summary>Returns why a document index with this many entries does not fit into the heap, or null if it does.</summary>
-    public string? RefuseIndex(long entries)
+    public Diagnosis? RefuseIndex(long entries)
     {
         long bytes = entries * LoadingEntryBytes;
-        long maxUsed = limit - ((limit - _usable) / 2) - bytes;
-        if (bytes < SmallBytes || measure(false) <= maxUsed)
+        long maxUsed = heap.Limit - ((heap.Limit - _usable) / 2) - bytes;
+        if (bytes < SmallBytes || heap.ReadCommitted() <= maxUsed)
             return null;
         if (maxUsed > 0 && MeasureLive(bytes) <= maxUsed)
             return null;
 
-        return $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {limit >> 20} MiB does not have free; {Remedy}";
+        string detail = $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {LimitMiB} MiB does not have free";
+        return new(detail, Remedy) { IsAboutMemory = true };
     }
 
     public bool Admits(long bytes)
     {
         long maxUsed = _usable - (Copies * bytes);
-        if (bytes < SmallBytes || measure(false) <= maxUsed)
+        if (bytes < SmallBytes || heap.ReadCommitted() <= maxUsed)
             return true;
         lock (_gate)
         {
@@ -141,26 +131,5 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     }
 
     // Only a full collection shows how much of the heap is garbage. Returns 0 if that is unknown.
-    private long MeasureLive(long neededBytes)
-    {
-        if (LastCollection is null || neededBytes >= Copies * HugeBytes)
-            return measure(true);
-        lock (_gate)
-        {
-            (long index, long survivors) = LastCollection();
-            if (index != _lastCollection.Index)
-                _lastCollection = (index, time.GetTimestamp());
-            return time.GetElapsedTime(_lastCollection.SeenAt) < SurvivorsLifetime ? survivors : 0;
-        }
-    }
-
-    // The heap's limit applies to committed memory. The runtime keeps empty regions committed, and can then fail to allocate a large object
-    // although most of the heap is free. Only an aggressive collection releases them.
-    private static long Measure(bool collects)
-    {
-        if (!collects)
-            return Math.Max(GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        return GC.GetTotalMemory(forceFullCollection: false);
-    }
+    private long MeasureLive(long neededBytes) => MayAlwaysCollect || neededBytes >= Copies * HugeBytes ? heap.Collect() : heap.FindRecentSurvivors();
 }

@@ -1,19 +1,18 @@
 using System.Collections.Concurrent;
-using Akka.Event;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors.Messaging;
+namespace PeerPigeon.Actors.Common;
 
 /// <summary>
-/// Carries commands from any thread to the <see cref="MessagingActor"/>, in order. The queue itself is the actor message, and is sent only when it
-/// stops being empty, so a burst of commands costs one message and shares its packets.
+/// Carries commands from any thread to one actor, in order. The queue itself is the actor message, and is sent only when it stops being empty, so a
+/// burst of commands costs one message, and shares its packets or its commit.
 /// </summary>
 /// <remarks>
-/// One packet often releases many callers or handlers, each of which adds a command a moment later. The queue is held back until the thread pool has
-/// started them all, because a packet costs far more than a message. A lone command is never held.
+/// One packet or commit often releases many callers or handlers, each of which adds a command a moment later. The queue is held back until the thread
+/// pool has started them all, because a packet or a commit costs far more than a command. A lone command is never held.
 /// </remarks>
 /// <param name="send">Sends the queue to the actor.</param>
-internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtocol.ICall, IDeadLetterSuppression
+internal sealed class CommandQueue(Action<CommandQueue> send) : MeshProtocol.ICommand, IHasPromise
 {
     // Lets the actor transmit and read acknowledgements during a long burst.
     private const int MaxBatch = 512;
@@ -22,7 +21,7 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
 
     private readonly ConcurrentQueue<object> _commands = [];
     private object? _current;
-    private bool _isSent;
+    private bool _isSent, _isClosed;
     private int _scheduled;
     private long _holdUntilTicks;
 
@@ -35,9 +34,20 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
     public void Add(object command)
     {
         _commands.Enqueue(command);
-        // The full fence pairs with the one in OnStarted, so that one of the two sends the queue.
-        if (Interlocked.CompareExchange(ref _scheduled, 0, 0) == 0)
+        // The full fence pairs with those in OnStarted and Close, so that one side sends the queue.
+        bool isHeld = Interlocked.CompareExchange(ref _scheduled, 0, 0) != 0;
+        if (Volatile.Read(ref _isClosed))
+            send(this);
+        else if (!isHeld)
             SendOnce();
+    }
+
+    /// <summary>Sends all of its commands now, so that no later message of the caller overtakes them. Later commands need another queue.</summary>
+    public void Close()
+    {
+        Interlocked.Exchange(ref _isClosed, true);
+        if (!_commands.IsEmpty)
+            send(this);
     }
 
     /// <summary>Work that will probably add a command has been queued on the thread pool. It must call <see cref="OnStarted"/>.</summary>
@@ -61,7 +71,8 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
     /// <summary>Handles a batch, on the actor. If that throws, only the current command fails.</summary>
     public void Run(Action<object> handle)
     {
-        for (var i = 0; i < MaxBatch && _commands.TryDequeue(out object? command); i++)
+        int limit = Volatile.Read(ref _isClosed) ? int.MaxValue : MaxBatch;
+        for (var i = 0; i < limit && _commands.TryDequeue(out object? command); i++)
         {
             _current = command;
             handle(command);
@@ -76,13 +87,13 @@ internal sealed class CommandQueue(Action<CommandQueue> send) : MessagingProtoco
     {
         if (_current is { } current)
         {
-            (current as MessagingProtocol.ICall)?.Fail(error);
+            (current as IHasPromise)?.Fail(error);
             _current = null;
         }
         else
         {
             while (_commands.TryDequeue(out object? command))
-                (command as MessagingProtocol.ICall)?.Fail(error);
+                (command as IHasPromise)?.Fail(error);
         }
 
         Rearm();
