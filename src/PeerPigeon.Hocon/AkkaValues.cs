@@ -66,7 +66,11 @@ internal static class AkkaValues
     /// <summary>A literal that preserves its exact text. Akka.NET trims strings, and treats a quoted "null" as null.</summary>
     private sealed class ExactText : HoconLiteral
     {
-        public ExactText(string? text) => (Text, Value) = (text, text ?? "null");
+        public ExactText(string? text)
+        {
+            Text = text;
+            Value = text ?? "null";
+        }
 
         public string? Text { get; }
     }

@@ -7,7 +7,12 @@ public sealed class HoconValue
 {
     private readonly object? _content;   // HoconObject, HoconValue[], string or null
 
-    private HoconValue(object? content, int depth, long length) => (_content, Depth, Length) = (content, depth, length);
+    private HoconValue(object? content, int depth, long length)
+    {
+        _content = content;
+        Depth = depth;
+        Length = length;
+    }
 
     /// <summary>Parses <paramref name="text"/> and resolves its substitutions from the text itself or from environment variables.</summary>
     /// <returns>The root object.</returns>
@@ -45,7 +50,11 @@ public sealed class HoconValue
     {
         var (depth, length) = (0, 1L);
         foreach (var element in elements)
-            (depth, length) = (Math.Max(depth, element.Depth + 1), length + element.Length);
+        {
+            depth = Math.Max(depth, element.Depth + 1);
+            length = length + element.Length;
+        }
+
         return new(elements, depth, length);
     }
 
@@ -53,7 +62,11 @@ public sealed class HoconValue
     {
         var (depth, length) = (0, 1L);
         foreach (var (key, value) in items.Items)
-            (depth, length) = (Math.Max(depth, value.Depth + 1), length + key.Length + value.Length);
+        {
+            depth = Math.Max(depth, value.Depth + 1);
+            length = length + key.Length + value.Length;
+        }
+
         return new(items, depth, length);
     }
 

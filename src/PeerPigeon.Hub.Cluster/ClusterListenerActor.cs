@@ -15,8 +15,12 @@ internal sealed class ClusterListenerActor : UntypedActor
     private readonly string? _role;
     private readonly bool _isStandalone;
 
-    public ClusterListenerActor(BrokenConnections broken, string? role, bool isStandalone) =>
-        (_broken, _role, _isStandalone) = (broken, role, isStandalone);
+    public ClusterListenerActor(BrokenConnections broken, string? role, bool isStandalone)
+    {
+        _broken = broken;
+        _role = role;
+        _isStandalone = isStandalone;
+    }
 
     /// <param name="broken">The set of dropped connections, which it maintains.</param>
     /// <param name="role">The role of the members that run the hub; null for all members.</param>

@@ -42,7 +42,11 @@ internal sealed class HubCluster : IHubCluster
                 $"actor system '{system.Name}' is not a member of a cluster: call WithClustering before WithPeerPigeonHubCluster, or use WithPeerPigeonHub");
         }
 
-        (_system, _cluster, _role, _isStandalone, _onStart) = (system, Akka.Cluster.Cluster.Get(system), role, isStandalone, onStart);
+        _system = system;
+        _cluster = Akka.Cluster.Cluster.Get(system);
+        _role = role;
+        _isStandalone = isStandalone;
+        _onStart = onStart;
         if (role is not null && !_cluster.SelfRoles.Contains(role))
             throw new ConfigurationException($"this member of the cluster does not have the role '{role}' that its hub requires; add it to akka.cluster.roles");
     }

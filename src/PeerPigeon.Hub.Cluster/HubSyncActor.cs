@@ -13,8 +13,12 @@ internal sealed class HubSyncActor : UntypedActor, IWithTimers
     private readonly TimeSpan _renewEvery;
     private readonly IActorRef _hub = Context.Parent;
 
-    public HubSyncActor(Func<IReadOnlyCollection<ActorSelection>> others, Func<Address, ActorSelection> at, TimeSpan renewEvery) =>
-        (_others, _at, _renewEvery) = (others, at, renewEvery);
+    public HubSyncActor(Func<IReadOnlyCollection<ActorSelection>> others, Func<Address, ActorSelection> at, TimeSpan renewEvery)
+    {
+        _others = others;
+        _at = at;
+        _renewEvery = renewEvery;
+    }
 
     /// <param name="others">The actors of this kind at other processes that can be reached.</param>
     /// <param name="at">Selects the actor of this kind at an address.</param>

@@ -16,7 +16,8 @@ internal sealed class LabCertificates
     public LabCertificates(string directory, IEnumerable<(string Name, string Address)> hubs)
     {
         _directory = directory;
-        (DateTimeOffset from, DateTimeOffset to) = (DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddDays(7));
+        DateTimeOffset from = DateTimeOffset.UtcNow.AddHours(-1);
+        DateTimeOffset to = DateTimeOffset.UtcNow.AddDays(7);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new("CN=pigeon lab", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));

@@ -33,7 +33,8 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     /// <summary>Called by Akka.Remote.</summary>
     public MeshTransport(ActorSystem system, Config config)
     {
-        (System, Config) = (system, config);
+        System = system;
+        Config = config;
         _setup = system.Settings.Setup.Get<MeshTransportSetup>() is { HasValue: true } setup
             ? setup.Value
             : throw new ConfigurationException("the transport akka.remote.pigeon cannot be enabled in HOCON alone; call WithPeerPigeonRemoting");

@@ -17,7 +17,8 @@ internal sealed class TunnelAssociation : AssociationHandle
 
     public TunnelAssociation(Address local, Address remote, ServiceStream stream, MemberAccess access) : base(local, remote)
     {
-        (_stream, _access) = (stream, access);
+        _stream = stream;
+        _access = access;
         access.Add(this);
         _ = ReadAsync();
     }

@@ -13,7 +13,12 @@ internal sealed class DatabaseSnapshot : Stream
     private readonly byte[] _page = new byte[PageBytes];
     private volatile string? _endedBy;
 
-    public DatabaseSnapshot(string path, SafeFileHandle file, LogFile log) => (_path, _log, _pages) = (path, log, new(file, log));
+    public DatabaseSnapshot(string path, SafeFileHandle file, LogFile log)
+    {
+        _path = path;
+        _log = log;
+        _pages = new(file, log);
+    }
 
     public bool IsOpen => _endedBy is null;
 

@@ -22,8 +22,10 @@ internal sealed class DocumentFile : IDisposable
 
     private DocumentFile(SqliteDatabase database, string file, SqliteRecordOptions options, LossReport losses)
     {
-        (Database, _connection) = (database, database.Connection);
-        (_reserve, _maxPages) = (new(DiskReserve.PathOf(file)), options.MaxFileBytes / SqliteFileOpener.PageBytes);
+        Database = database;
+        _connection = database.Connection;
+        _reserve = new(DiskReserve.PathOf(file));
+        _maxPages = options.MaxFileBytes / SqliteFileOpener.PageBytes;
         _shrinker = new(database, _reserve, LogFile.PathOf(file));
         _shrinker.OnOpened();
         Queue = new(_connection, () => losses.Add(QueueTables.DescribeLostHeads(file)));
@@ -154,7 +156,8 @@ internal sealed class DocumentFile : IDisposable
     /// <summary>Reads one row; null if it is missing or damaged. A damaged one is removed.</summary>
     public StoredEntry? Read(NetworkName network, ulong number, out bool isDamaged)
     {
-        (_read.Parameters[0].Value, _read.Parameters[1].Value) = (network.WireName, unchecked((long)number));
+        _read.Parameters[0].Value = network.WireName;
+        _read.Parameters[1].Value = unchecked((long)number);
         StoredEntry? entry;
         using (SqliteDataReader rows = _read.ExecuteReader())
         {
@@ -166,7 +169,8 @@ internal sealed class DocumentFile : IDisposable
         if (isDamaged)
         {
             using SqliteCommand delete = Delete();
-            (delete.Parameters[0].Value, delete.Parameters[1].Value) = (network.WireName, unchecked((long)number));
+            delete.Parameters[0].Value = network.WireName;
+            delete.Parameters[1].Value = unchecked((long)number);
             Database.Write(() => delete.ExecuteNonQuery());
         }
 
@@ -178,7 +182,8 @@ internal sealed class DocumentFile : IDisposable
     public long? Check(NetworkName network, long from, List<ulong> damaged)
     {
         using SqliteCommand command = _connection.Command($"{SelectEntries} AND number >= $number ORDER BY number", "$network", "$number");
-        (command.Parameters[0].Value, command.Parameters[1].Value) = (network.WireName, from);
+        command.Parameters[0].Value = network.WireName;
+        command.Parameters[1].Value = from;
         using SqliteDataReader rows = command.ExecuteReader();
         for (var count = 0; rows.Read(); count++)
         {
@@ -257,7 +262,8 @@ internal sealed class DocumentFile : IDisposable
 
     private static object[] ColumnsOf(long number, StoredEntry change)
     {
-        (long proof, string? signer) = ((long)change.Entry!.Proof.Level, change.Entry.Proof.Signer?.ToString());
+        long proof = (long)change.Entry!.Proof.Level;
+        string? signer = change.Entry.Proof.Signer?.ToString();
         byte[] entry = change.Entry.Entry.Encode().Utf8.ToArray();
         return
         [

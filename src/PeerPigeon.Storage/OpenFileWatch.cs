@@ -22,7 +22,8 @@ internal sealed class OpenFileWatch : IDisposable
         try
         {
             // A symbolic link has its own time and log, so only what holds now is checked later.
-            (_watchesFile, _watchesLog) = (IsFileInPlace(), Exists(LogFile.PathOf(file)));
+            _watchesFile = IsFileInPlace();
+            _watchesLog = Exists(LogFile.PathOf(file));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

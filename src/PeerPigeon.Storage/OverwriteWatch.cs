@@ -34,7 +34,8 @@ internal sealed class OverwriteWatch(SqliteConnection connection, string file, O
     /// <param name="isMerged">Whether the file must have the connection's stamp. That finds a copy which was made during the checkpoint.</param>
     public void WatchFile(bool isMerged)
     {
-        (_ofFile, _ofLog) = (null, null);
+        _ofFile = null;
+        _ofLog = null;
         try
         {
             (long offset, byte[] stamp) = LogStamp.Locate(connection);

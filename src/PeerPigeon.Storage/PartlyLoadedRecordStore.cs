@@ -19,7 +19,10 @@ internal sealed class PartlyLoadedRecordStore : IRecordStore
     public PartlyLoadedRecordStore(
         RecordWriter writer, RecordRules rules, StoreBounds bounds, int maxPending, (int Index, int Count) slice, IEnumerable<ProvenRecord> records)
     {
-        (_writer, _rules, _bounds, _slice) = (writer, rules, bounds, slice);
+        _writer = writer;
+        _rules = rules;
+        _bounds = bounds;
+        _slice = slice;
         _loaded = new(writer, rules, bounds, maxPending, []);
         foreach (ProvenRecord record in records)
         {
@@ -116,8 +119,11 @@ internal sealed class PartlyLoadedRecordStore : IRecordStore
             CountSurplus(next, 1);
     }
 
-    private void CountSurplus(ProvenRecord record, int sign) =>
-        (_surplus, _surplusBytes) = (_surplus + sign, _surplusBytes + (sign * MemoryRecordStore.SizeOf(record)));
+    private void CountSurplus(ProvenRecord record, int sign)
+    {
+        _surplus = _surplus + sign;
+        _surplusBytes = _surplusBytes + (sign * MemoryRecordStore.SizeOf(record));
+    }
 
     // False if the disk cannot tell.
     private bool TryFindSurplus(DhtKey key, out ProvenRecord? held)

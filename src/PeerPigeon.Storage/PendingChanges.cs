@@ -53,7 +53,11 @@ internal sealed class PendingChanges
     {
         TaskCompletionSource<string?>? waiting;
         lock (_gate)
-            (waiting, _requested) = (_requested, null);
+        {
+            waiting = _requested;
+            _requested = null;
+        }
+
         waiting?.SetResult(error);
     }
 
@@ -64,7 +68,8 @@ internal sealed class PendingChanges
         {
             Dictionary<DhtKey, ProvenRecord?> taken = _changes;
             _changes = [];
-            (_writing, _requested) = (_requested, null);
+            _writing = _requested;
+            _requested = null;
             return taken;
         }
     }
@@ -75,7 +80,8 @@ internal sealed class PendingChanges
         TaskCompletionSource<string?>? waiting;
         lock (_gate)
         {
-            (waiting, _writing) = (_writing, null);
+            waiting = _writing;
+            _writing = null;
             if (error is not null)
             {
                 foreach ((DhtKey key, ProvenRecord? record) in taken)

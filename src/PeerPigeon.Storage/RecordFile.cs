@@ -32,7 +32,8 @@ internal sealed class RecordFile : IDisposable
 
     private RecordFile(SqliteDatabase database)
     {
-        (Database, _connection) = (database, database.Connection);
+        Database = database;
+        _connection = database.Connection;
         _put = _connection.Command(
             "INSERT INTO records VALUES ($network, $slot, $key, $expires, $proof, $signer, $record) ON CONFLICT (network, slot, key) "
             + "DO UPDATE SET expires = excluded.expires, proof = excluded.proof, signer = excluded.signer, record = excluded.record",
@@ -94,8 +95,9 @@ internal sealed class RecordFile : IDisposable
         const string ProvenTime = "(SELECT max(expires) FROM records WHERE expires <= (SELECT max(expires) FROM records) - 2 * $day) - $day";
         using SqliteCommand command = _connection.Command(
             $"DELETE FROM records WHERE expires <= $now AND (NOT $mayBeAhead OR expires <= {ProvenTime})", "$now", "$mayBeAhead", "$day");
-        (command.Parameters[0].Value, command.Parameters[1].Value, command.Parameters[2].Value) =
-            (now.ToUnixTimeMilliseconds(), mayBeAhead, DhtRecord.LifetimeMs);
+        command.Parameters[0].Value = now.ToUnixTimeMilliseconds();
+        command.Parameters[1].Value = mayBeAhead;
+        command.Parameters[2].Value = DhtRecord.LifetimeMs;
         try
         {
             Database.Write(() => command.ExecuteNonQuery());

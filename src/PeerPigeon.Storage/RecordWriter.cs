@@ -160,8 +160,10 @@ internal sealed class RecordWriter
     {
         lock (_gate)
         {
-            (ready, _ready) = (_ready, []);
-            (reads, _reads) = (_reads, []);
+            ready = _ready;
+            _ready = [];
+            reads = _reads;
+            _reads = [];
             return ready.Count + reads.Count > 0 || !_isClosing;
         }
     }

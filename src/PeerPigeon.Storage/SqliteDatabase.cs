@@ -20,7 +20,10 @@ internal sealed class SqliteDatabase : IDisposable
 
     public SqliteDatabase(SqliteConnection connection, string file, bool sharesCache, LossReport losses)
     {
-        (Connection, _file, _commits, _watch) = (connection, file, new(file), new(file));
+        Connection = connection;
+        _file = file;
+        _commits = new(file);
+        _watch = new(file);
         _cache = sharesCache ? new(connection) : null;
         _overwrites = new(connection, file, _watch, losses);
         _overwrites.WatchFile(isMerged: false);

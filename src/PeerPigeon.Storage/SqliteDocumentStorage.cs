@@ -28,7 +28,9 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
 
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn)
     {
-        (_path, _options, Losses) = (path, options, new(path, warn));
+        _path = path;
+        _options = options;
+        Losses = new(path, warn);
         _idle = TimeProvider.System.CreateTimer(_ => OnIdle(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 

@@ -73,7 +73,8 @@ internal static class TcpDialer
                 if (later is { IsCompleted: true })
                 {
                     IPEndPoint[] more = await later;
-                    (untried, later) = (new(Interleave(more.Concat(untried).Except(tried)).Take(MaxAddresses - tried.Count)), null);
+                    untried = new(Interleave(more.Concat(untried).Except(tried)).Take(MaxAddresses - tried.Count));
+                    later = null;
                     continue;
                 }
 

@@ -44,7 +44,8 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         QueueQuery query = QueueFields.Query(fields);
         // The extra message shows whether another page follows.
         IReadOnlyList<QueuedMessage> found = await Queue.ListAsync(query with { Limit = query.Limit + 1 }, stop);
-        (JArray messages, long bytes) = ([], 0);
+        JArray messages = [];
+        long bytes = 0;
         bool withContent = fields.OptionalFlag("content");
         foreach (QueuedMessage message in found.Take(query.Limit).TakeWhile(_ => bytes < MaxContentBytes))
         {

@@ -75,7 +75,8 @@ internal static class QueueFields
     public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState)
     {
         To? to = Filter(fields);
-        (string? id, string state) = (fields.OptionalText("messageId"), fields.OptionalText("state") ?? defaultState);
+        string? id = fields.OptionalText("messageId");
+        string state = fields.OptionalText("state") ?? defaultState;
         if ((id, to ?? Sender(fields), fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
             throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
         if (id is not null && Array.Find(["state", "topic", "expiresInSeconds", "noExpiry"], fields.Has) is { } extra)

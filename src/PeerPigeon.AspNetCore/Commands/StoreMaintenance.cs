@@ -13,7 +13,8 @@ internal static class StoreMaintenance
     /// <summary><c>bucket</c>, <c>wait</c> (seconds).</summary>
     public static async Task<JObject> UsageAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
     {
-        (IMeshStorage storage, bool isScoped) = (DocumentFields.Bucket(home, fields), fields.Has("bucket"));
+        IMeshStorage storage = DocumentFields.Bucket(home, fields);
+        bool isScoped = fields.Has("bucket");
         TimeSpan? wait = fields.OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
         bool mayWait = wait is not null && await storage.WaitUntilCaughtUpAsync(wait.Value, stop) != CatchUpState.Pending && !isScoped;
         StorageUsage usage = await storage.GetUsageAsync(stop);

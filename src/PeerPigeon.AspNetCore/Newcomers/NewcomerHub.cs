@@ -36,7 +36,9 @@ internal sealed class NewcomerHub : IHubAdmission
     /// <exception cref="Akka.Configuration.ConfigurationException">A setting of the hub is out of bounds; the message names it.</exception>
     public NewcomerHub(IPeerPigeonMesh mesh, ActorSystem system, NewcomerAccess access)
     {
-        (_mesh, _system, _access) = (mesh, system, access);
+        _mesh = mesh;
+        _system = system;
+        _access = access;
         HubSettings settings = HubSettings.From(system.Settings.Config);
         _settings = settings with
         {
@@ -93,7 +95,12 @@ internal sealed class NewcomerHub : IHubAdmission
     {
         HubGate? hub;
         lock (_changing)
-            (hub, _hub, _member) = (_hub, null, null);
+        {
+            hub = _hub;
+            _hub = null;
+            _member = null;
+        }
+
         return hub?.StopAsync() ?? Task.CompletedTask;
     }
 

@@ -76,7 +76,8 @@ internal sealed partial class NodeApiEndpoints
     [
         new("GET", $"/api/{path}/{{**name}}", $"Read a {what}, or watch it", async http =>
         {
-            (ISharedValue<T> shared, CommandFields fields) = (find(http), QueryOf(http));
+            ISharedValue<T> shared = find(http);
+            CommandFields fields = QueryOf(http);
             (shared as SharedCalls<T>)?.ReadsRaw = true;
             if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
                 await OkAsync(http, await FieldAsync(map, field, http.RequestAborted));
@@ -149,7 +150,8 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task SetFieldAsync(HttpContext http)
     {
-        (string field, JToken value) = (QueryOf(http).Text("field"), await ReadValueAsync(http));
+        string field = QueryOf(http).Text("field");
+        JToken value = await ReadValueAsync(http);
         ISharedMap map = StorageOf(http).Map(NameIn(http, "maps"));
         if (DocumentFields.IsDefault(QueryOf(http)))
         {

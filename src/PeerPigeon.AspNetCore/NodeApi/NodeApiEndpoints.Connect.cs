@@ -48,7 +48,8 @@ internal sealed partial class NodeApiEndpoints
     private async Task ConnectAsync(HttpContext http)
     {
         CommandFields fields = QueryFields.Of(http.Request);
-        (To to, string service) = (To.Parse(fields.Text("to")), ServiceNames.Check(fields.Text("service")));
+        To to = To.Parse(fields.Text("to"));
+        string service = ServiceNames.Check(fields.Text("service"));
         if (!http.WebSockets.IsWebSocketRequest)
             throw new MeshException(MeshErrors.BadCommand, "this route needs a WebSocket; use `pigeon connect`");
 

@@ -29,7 +29,8 @@ internal sealed partial class NodeApiEndpoints
         if (http.Request.Query["topic"].Count > 1)
             throw new MeshException(MeshErrors.BadTopic, "'topic' is given more than once; use a pattern, or one stream for each topic");
         CommandFields fields = QueryOf(http);
-        (string topic, ReceiveOptions options) = (fields.Text("topic"), MessagingFields.SubscribeOptions(fields));
+        string topic = fields.Text("topic");
+        ReceiveOptions options = MessagingFields.SubscribeOptions(fields);
         return _streams.ServeAsync(
             http,
             stop => _commands.Messaging.SubscribeAsync(topic, options, stop),

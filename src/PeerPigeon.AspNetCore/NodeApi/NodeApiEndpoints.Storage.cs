@@ -225,7 +225,8 @@ internal sealed partial class NodeApiEndpoints
     private async Task<T> WithCopiesAsync<T>(HttpContext http, Func<Task<T>> writeAsync)
     {
         CommandFields fields = QueryOf(http);
-        (long? copies, TimeSpan timeout) = (fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies), DocumentFields.Timeout(fields));
+        long? copies = fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies);
+        TimeSpan timeout = DocumentFields.Timeout(fields);
         T written = await writeAsync();
         if (copies is { } members)
             await StorageOf(http).WaitForCopiesAsync((int)members, timeout, http.RequestAborted);

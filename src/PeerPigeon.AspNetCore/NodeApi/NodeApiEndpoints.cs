@@ -36,7 +36,9 @@ internal sealed partial class NodeApiEndpoints : IDisposable
 
     private NodeApiEndpoints(IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, NodeAccess access)
     {
-        (_mesh, _commands, _time) = (mesh, commands, time);
+        _mesh = mesh;
+        _commands = commands;
+        _time = time;
         _history = new(events, commands.Status, time);
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);

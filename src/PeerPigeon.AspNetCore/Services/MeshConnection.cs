@@ -21,7 +21,8 @@ internal sealed class MeshConnection : DefaultConnectionContext
 
     public MeshConnection(ServiceStream stream)
     {
-        (_stream, Transport) = (stream, new DuplexPipe(_input.Reader, _output.Writer));
+        _stream = stream;
+        Transport = new DuplexPipe(_input.Reader, _output.Writer);
         RemoteEndPoint = AddressOf(stream.Tunnel.Peer);
         LocalEndPoint = new IPEndPoint(IPAddress.IPv6Any, 0);
         Features.Set(stream);

@@ -33,7 +33,8 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
         Task<int> sending = new Sender(mesh.Peers[0], perSecond).RunAsync(stopSending.Token);
         await Task.Delay(arguments.Quick ? QuickWarmUp : WarmUp, stop);
 
-        (TimeSpan cpu, long began) = (mesh.Cpu, Stopwatch.GetTimestamp());
+        TimeSpan cpu = mesh.Cpu;
+        long began = Stopwatch.GetTimestamp();
         double[] millis = [];
         // On a busy machine a short window can pass without any delivery.
         while (millis.Length == 0 && Stopwatch.GetElapsedTime(began) < StallTimeout)
@@ -44,7 +45,8 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
             millis = [.. receivers.SelectMany(receiver => receiver.End())];
         }
 
-        (cpu, TimeSpan took) = (mesh.Cpu - cpu, Stopwatch.GetElapsedTime(began));
+        cpu = mesh.Cpu - cpu;
+        TimeSpan took = Stopwatch.GetElapsedTime(began);
 
         await stopSending.CancelAsync();
         int due = await sending * receivers.Length;

@@ -32,7 +32,8 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
     private async Task JoinAsync(int count)
     {
         await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
-        (TimeSpan cpu, long began) = (hub.Cpu, Stopwatch.GetTimestamp());
+        TimeSpan cpu = hub.Cpu;
+        long began = Stopwatch.GetTimestamp();
         using LoadClientPool pool = await LoadClientPool.JoinAsync(hub.Addresses, count, networkSize: count, stop);
         cpu = hub.Cpu - cpu;
         double seconds = Stopwatch.GetElapsedTime(began, pool.IntroducedAt).TotalSeconds;
@@ -56,10 +57,13 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
 
         foreach (RelayPair pair in pairs)
             pair.TakeMillis();
-        (TimeSpan cpu, long began, long before) = (hub.Cpu, Stopwatch.GetTimestamp(), pairs.Sum(pair => pair.Arrived));
+        TimeSpan cpu = hub.Cpu;
+        long began = Stopwatch.GetTimestamp();
+        long before = pairs.Sum(pair => pair.Arrived);
         await Task.Delay(TimeSpan.FromSeconds(arguments.Seconds), stop);
         long relayed = pairs.Sum(pair => pair.Arrived) - before;
-        (cpu, TimeSpan took) = (hub.Cpu - cpu, Stopwatch.GetElapsedTime(began));
+        cpu = hub.Cpu - cpu;
+        TimeSpan took = Stopwatch.GetElapsedTime(began);
         double[] millis = [.. pairs.SelectMany(pair => pair.TakeMillis())];
         if (relayed == 0 || millis.Length == 0)
             throw new TimeoutException($"the hub relayed nothing within {took.TotalSeconds:0.0} s");

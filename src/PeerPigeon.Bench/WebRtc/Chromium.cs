@@ -24,7 +24,11 @@ internal sealed class Chromium : IAsyncDisposable
     private readonly ChildProcess _process;
     private readonly string _profile;
 
-    private Chromium(ChildProcess process, string profile) => (_process, _profile) = (process, profile);
+    private Chromium(ChildProcess process, string profile)
+    {
+        _process = process;
+        _profile = profile;
+    }
 
     /// <summary>The last lines of its standard error.</summary>
     public string LastErrors => string.Join(" | ", _process.LastErrors);

@@ -95,7 +95,8 @@ internal sealed class DotnetCases(RemoteSide remote, DatagramSocketKind kind, We
     private async Task IdleAsync(int count)
     {
         await Task.Delay(plan.Settle, stop);
-        (TimeSpan? before, long began) = (remote.Cpu, Stopwatch.GetTimestamp());
+        TimeSpan? before = remote.Cpu;
+        long began = Stopwatch.GetTimestamp();
         await Task.Delay(plan.Idle, stop);
         double? percent = 100 * ((remote.Cpu - before) / Stopwatch.GetElapsedTime(began));
         view.Add(ConnectionsCase("idle", count, (BenchColumn.CorePercent, percent)));

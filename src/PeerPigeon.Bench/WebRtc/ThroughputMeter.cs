@@ -21,7 +21,8 @@ internal static class ThroughputMeter
         Func<Task<TrafficCounters>> counters, Func<TimeSpan?> sender, Func<TimeSpan?> receiver, WebRtcPlan plan, CancellationToken stop)
     {
         await Task.Delay(plan.WarmUp, stop);
-        (TimeSpan? sent, TimeSpan? received) = (sender(), receiver());
+        TimeSpan? sent = sender();
+        TimeSpan? received = receiver();
         TrafficCounters first = await counters();
         await Task.Delay(plan.Measure, stop);
         TrafficCounters last = await counters();

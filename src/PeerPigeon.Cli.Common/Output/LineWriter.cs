@@ -204,7 +204,8 @@ internal sealed class LineWriter : IAsyncDisposable
             while (_isWriting || (!HasWork && !_closed))
                 Monitor.Wait(_gate);
             _isWriting = HasWork;
-            (flushed, _flushed) = (_flushed, null);
+            flushed = _flushed;
+            _flushed = null;
             (_queue, batch) = (batch, _queue);
             _pendingChars = 0;
             Monitor.PulseAll(_gate);

@@ -21,7 +21,9 @@ internal sealed class DurableReceipts : IDisposable
 
     public DurableReceipts(QueueCommands queue, MeshEventLines events)
     {
-        (_queue, _events, _view) = (queue, events, MeshProbe.QueueOf(queue.Mesh));
+        _queue = queue;
+        _events = events;
+        _view = MeshProbe.QueueOf(queue.Mesh);
         _view?.Finished += OnFinished;
         _ = EmitReceiptsAsync();
     }

@@ -18,7 +18,8 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
 
     public void Ready(string hub, IReadOnlyList<DemoPeer> peers, bool served)
     {
-        (_hub, _served) = (hub, served);
+        _hub = hub;
+        _served = served;
         _peers = peers;
         output.Write($"hub on {hub}{(served ? $", with the HTTP API of {peers[0].Name}" : "")}");
         foreach (IGrouping<string, DemoPeer> network in peers.GroupBy(peer => peer.Home.Value, StringComparer.Ordinal))

@@ -95,7 +95,8 @@ internal sealed partial class DemoScenario
         List<string> refused = [];
         foreach ((string fromName, string toName, string text) in DemoScript.DirectMessages)
         {
-            (DemoPeer from, DemoPeer to) = (Find(fromName), Find(toName));
+            DemoPeer from = Find(fromName);
+            DemoPeer to = Find(toName);
             try
             {
                 SentDirectMessage sent = await from.Mesh.SendDirectMessageAsync(to.Mesh.PeerId, new JValue(text), null, stop);

@@ -66,7 +66,8 @@ internal static class DemoVerb
                 Services = services => services.AddPeerPigeonApiDescription().AddPeerPigeonHub()
                     .AddDashboard(page =>
                     {
-                        (page.Mesh, page.Neighbourhood) = (peers[0].Mesh, peers.ToDictionary(peer => peer.Name, peer => peer.Mesh));
+                        page.Mesh = peers[0].Mesh;
+                        page.Neighbourhood = peers.ToDictionary(peer => peer.Name, peer => peer.Mesh);
                         page.PeerPackageDirectory = arguments.NpmDirectory ?? page.PeerPackageDirectory;
                     }),
                 Endpoints = host =>

@@ -39,7 +39,11 @@ internal sealed partial class FileReceiver : IDisposable
     public FileReceiver(
         IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, AnsiColors colors, Func<long>? free = null)
     {
-        (_mesh, _directory, _transfers, _show, _colors) = (mesh, Directory.CreateDirectory(directory).FullName, transfers, show, colors);
+        _mesh = mesh;
+        _directory = Directory.CreateDirectory(directory).FullName;
+        _transfers = transfers;
+        _show = show;
+        _colors = colors;
         _quota = new(_directory, quotaBytes, free);
         _parts = new(_directory, transfers.Time);
         Sweep(reportsAll: true);

@@ -13,7 +13,8 @@ internal sealed class FileRefuser : IDisposable
 
     public FileRefuser(IPeerPigeonMesh mesh, Action<string> show)
     {
-        (_mesh, _show) = (mesh, show);
+        _mesh = mesh;
+        _show = show;
         mesh.StreamReceived += OnStream;
     }
 

@@ -20,7 +20,10 @@ internal sealed class JoinFooter : IDisposable
 
     public JoinFooter(Prompt prompt, IPeerPigeonMesh mesh, Transfers transfers, CliEnvironment env)
     {
-        (_prompt, _mesh, _transfers, _env) = (prompt, mesh, transfers, env);
+        _prompt = prompt;
+        _mesh = mesh;
+        _transfers = transfers;
+        _env = env;
         prompt.Complete = new JoinCompletion(mesh, new(mesh, env.Time)).Of;
         prompt.Footer = Rows;
         _timer = env.Time.CreateTimer(_ => prompt.Refresh(), null, Interval, Interval);

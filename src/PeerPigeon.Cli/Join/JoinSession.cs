@@ -100,7 +100,8 @@ internal sealed class JoinSession
     {
         for (MeshRoster? roster = _mesh.FindRoster(); roster is not null;)
         {
-            (MeshRoster.Admission state, string? reason) = (roster.State, roster.Reason);
+            MeshRoster.Admission state = roster.State;
+            string? reason = roster.Reason;
             if (_arguments.Json)
                 events.Emit("admission", ("state", RosterCommands.TextOf(state)), ("reason", reason));
             else

@@ -15,7 +15,9 @@ internal sealed class HubOutageReporter : IDisposable
     /// <param name="reportWaiting">Gets the notice that the address is the peer's own, which is not an outage; null to leave it out.</param>
     public HubOutageReporter(IPeerPigeonMesh mesh, Action<string> report, Action<string>? reportWaiting = null)
     {
-        (_mesh, _report, _reportWaiting) = (mesh, report, reportWaiting);
+        _mesh = mesh;
+        _report = report;
+        _reportWaiting = reportWaiting;
         mesh.StatusChanged += OnStatus;
     }
 

@@ -54,7 +54,8 @@ internal static class AskCommand
 
     private static async Task<JObject> ReadRequestAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        (string? member, string? tag) = (parsed.GetValue(Member), parsed.GetValue(Tag));
+        string? member = parsed.GetValue(Member);
+        string? tag = parsed.GetValue(Tag);
         if (member is not null && (tag is not null || parsed.GetValue(All)))
             throw Usage.Error("ask", "--to selects one member; omit --tag and --all");
         if (parsed.GetValue(RequireAll) && !parsed.GetValue(All))
@@ -93,7 +94,8 @@ internal static class AskCommand
         request["includeAbsent"] = true;
         JObject answer = await node.PostAsync("api/ask/all", request, ("replies", JTokenType.Array));
         JObject[] outcomes = [.. NodeJson.Objects(answer["replies"])];
-        (JObject[] replies, JObject[] absent) = (Array.FindAll(outcomes, reply => !IsAbsent(reply)), Array.FindAll(outcomes, IsAbsent));
+        JObject[] replies = Array.FindAll(outcomes, reply => !IsAbsent(reply));
+        JObject[] absent = Array.FindAll(outcomes, IsAbsent);
         foreach (JObject reply in replies)
         {
             if (json)

@@ -84,7 +84,8 @@ internal static class BackupFile
     public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, Action<JObject>? onHeader, [EnumeratorCancellation] CancellationToken stop)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        (JObject? header, JObject? end) = (null, null);
+        JObject? header = null;
+        JObject? end = null;
         await foreach ((long number, string text) in LinesAsync(file, stop))
         {
             JObject json = Parse(text) ?? throw Bad(file, $"line {number} is not a JSON object");

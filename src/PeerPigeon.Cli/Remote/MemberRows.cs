@@ -28,7 +28,8 @@ internal sealed record MemberRows(JObject[] Rows, JObject? Roster)
         // A member that has just been removed stays in the current list for a moment.
         HashSet<PeerId?> admitted = [.. NodeJson.Objects(roster?["members"]).Select(IdOf)];
         JObject[] listed = [.. NodeJson.Objects(list["members"]).Where(member => roster is null || admitted.Contains(IdOf(member)))];
-        (ILookup<PeerId?, JObject> current, ILookup<PeerId?, JObject> table) = (listed.ToLookup(IdOf), entries.ToLookup(IdOf));
+        ILookup<PeerId?, JObject> current = listed.ToLookup(IdOf);
+        ILookup<PeerId?, JObject> table = entries.ToLookup(IdOf);
         IEnumerable<JObject> rows = roster is not null ? NodeJson.Objects(roster["members"]).Select(WithRoster).Concat(Vacant())
             : listed.Concat(entries.Where(entry => !NodeJson.Flag(entry["online"]) && !current.Contains(IdOf(entry))))
                 .Select(member => RowOf(IdOf(member)))
@@ -74,7 +75,12 @@ internal sealed record MemberRows(JObject[] Rows, JObject? Roster)
         current["problems"] = entry["problems"];
         // A member that has stopped responding stays in the current list for a while.
         if (!NodeJson.Flag(entry["online"]) && NodeJson.Number(entry["lastSeen"]) is { } lastSeen)
-            (current["path"], current["lastSeen"], current["offlineReason"]) = (Offline, lastSeen, entry["offlineReason"]);
+        {
+            current["path"] = Offline;
+            current["lastSeen"] = lastSeen;
+            current["offlineReason"] = entry["offlineReason"];
+        }
+
         return current;
     }
 

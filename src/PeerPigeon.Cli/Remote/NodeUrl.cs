@@ -55,7 +55,11 @@ internal static class NodeUrl
     {
         string? given = parsed.GetValue(Option), source = "--node";
         if (given is null)
-            (given, source) = (env.Variable(Variable), Variable);
+        {
+            given = env.Variable(Variable);
+            source = Variable;
+        }
+
         if (string.IsNullOrEmpty(given))
         {
             throw Usage.Error(

@@ -65,7 +65,8 @@ internal static class PublishCommand
             {
                 current = line;
                 bool wasMixed = hasJson && hasText;
-                (hasJson, hasText) = (hasJson || value is JContainer, hasText || value.Type == JTokenType.String);
+                hasJson = hasJson || value is JContainer;
+                hasText = hasText || value.Type == JTokenType.String;
                 if (hasJson && hasText && !wasMixed)
                     env.Error.WriteLine($"pigeon pub: warning: by line {line}, the input has both JSON and text lines; --text publishes all as text");
                 await PublishAsync(node, message, value);

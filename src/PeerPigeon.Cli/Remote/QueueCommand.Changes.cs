@@ -218,7 +218,8 @@ internal static partial class QueueCommand
     private static Task CancelAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue cancel";
-        (string[] ids, string? topic) = (parsed.GetValue(Ids) ?? [], parsed.GetValue(CancelledTopic));
+        string[] ids = parsed.GetValue(Ids) ?? [];
+        string? topic = parsed.GetValue(CancelledTopic);
         if (ids.Length == 0 == topic is null)
             throw Usage.Error(Name, "give either the ids of the messages, or --topic");
         if (topic is not null)

@@ -108,7 +108,8 @@ internal static partial class QueueCommand
         {
             foreach (JObject line in result.Lines)
             {
-                (line["member"], line["memberId"]) = (member["name"], member["peerId"]);
+                line["member"] = member["name"];
+                line["memberId"] = member["peerId"];
                 env.WriteEvent(result.Event, line);
             }
 

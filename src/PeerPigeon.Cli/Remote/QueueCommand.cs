@@ -213,7 +213,8 @@ internal static partial class QueueCommand
                 $"{api}/queue/messages?limit={Math.Min(left, pageSize)}{query}{after}", ("messages", JTokenType.Array));
             JObject[] messages = [.. NodeJson.Objects(page["messages"])];
             onPage(messages);
-            (next, left) = (messages.Length == 0 ? null : NodeJson.Raw(page["next"]), left - messages.Length);
+            next = messages.Length == 0 ? null : NodeJson.Raw(page["next"]);
+            left = left - messages.Length;
         }
         while (next is not null && left > 0);
 

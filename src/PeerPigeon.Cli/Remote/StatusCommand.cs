@@ -148,7 +148,9 @@ internal static class StatusCommand
 
     private static (string, string) Port(JObject port)
     {
-        (string service, string address, string member) = (NodeJson.Text(port["service"]), NodeJson.Text(port["address"]), NodeJson.Text(port["member"]));
+        string service = NodeJson.Text(port["service"]);
+        string address = NodeJson.Text(port["address"]);
+        string member = NodeJson.Text(port["member"]);
         string figures = $"{NodeJson.Number(port["connections"])} open of {NodeJson.Number(port["totalConnections"])} connections, "
             + $"{NodeJson.Number(port["failedConnections"])} failed, sent {ProgressText.Bytes(NodeJson.Number(port["bytesSent"]) ?? 0)}, "
             + $"received {ProgressText.Bytes(NodeJson.Number(port["bytesReceived"]) ?? 0)}";

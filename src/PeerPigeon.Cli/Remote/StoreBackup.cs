@@ -66,7 +66,8 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
         string[] names = [.. buckets.Select(bucket => bucket.Name ?? "default")];
         string? uncompared = Array.Find(names, bucket => !HasCompared(store, bucket));
-        (string? target, string? doubt) = (path, null);
+        string? target = path;
+        string? doubt = null;
         int written = await BackupFile.WriteAsync(
             path, BackupFile.HeaderOf(source, time.GetUtcNow(), buckets.Exists(bucket => bucket.Name is not null), hasCompared: uncompared is null),
             buckets.ToAsyncEnumerable()
@@ -337,7 +338,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private async Task WriteAsync(JObject item, long asOf)
     {
-        (string kind, string name, JToken value) = ((string)item["kind"]!, Escaped(item["name"]), item["value"]!);
+        string kind = (string)item["kind"]!;
+        string name = Escaped(item["name"]);
+        JToken value = item["value"]!;
         string bucket = BucketQuery(NodeJson.Raw(item["bucket"]));
         string dated = string.Create(CultureInfo.InvariantCulture, $"&asOf={asOf}");
         switch (kind)

@@ -47,7 +47,8 @@ internal sealed class LineEditor(History history, int maxChars)
 
     public void Clear()
     {
-        (Text, Cursor) = ("", 0);
+        Text = "";
+        Cursor = 0;
         Touch();
     }
 
@@ -122,7 +123,11 @@ internal sealed class LineEditor(History history, int maxChars)
     }
 
     // Restarts the history search, with the current text as its prefix.
-    private void Touch() => (_typed, _recalled) = (Text, history.Count);
+    private void Touch()
+    {
+        _typed = Text;
+        _recalled = history.Count;
+    }
 
     // Up and Down visit the lines that begin with the typed prefix. Moving past the newest one restores the typed text.
     private void Recall(int step)

@@ -26,7 +26,10 @@ internal sealed class RequestWindow
     public RequestWindow(int most, TimeSpan timeout)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(most, Least);
-        (_maxSize, _timeout, _size, _threshold) = (most, timeout, Math.Min(InitialSize, most), most);
+        _maxSize = most;
+        _timeout = timeout;
+        _size = Math.Min(InitialSize, most);
+        _threshold = most;
     }
 
     /// <summary>Requests that may be under way now.</summary>

@@ -21,7 +21,8 @@ internal sealed class BeaconBranches
     {
         _before = Redundant(now);
         _redundant = default;
-        (_beacon, _since) = (beacon, now);
+        _beacon = beacon;
+        _since = now;
     }
 
     /// <summary>Records a duplicate of the beacon on this link.</summary>

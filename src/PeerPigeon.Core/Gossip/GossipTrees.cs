@@ -40,7 +40,11 @@ internal sealed class GossipTrees
     {
         Tree tree = FindOrAdd(origin);
         if (tree.Established.IsEmpty)
-            (tree.Established, tree.Lazy) = (open, tree.Lazy.Or(redundant));
+        {
+            tree.Established = open;
+            tree.Lazy = tree.Lazy.Or(redundant);
+        }
+
         return open.Except(tree.Established).Or(tree.Lazy);
     }
 

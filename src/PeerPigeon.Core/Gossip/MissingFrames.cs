@@ -38,7 +38,11 @@ internal sealed class MissingFrames(GossipRules rules)
         if (_byId.TryGetValue(id, out RequestState? missing))
         {
             if (hops < missing.NearestHops)
-                (missing.Nearest, missing.NearestHops) = (slot, hops.Value);
+            {
+                missing.Nearest = slot;
+                missing.NearestHops = hops.Value;
+            }
+
             missing.From = missing.From.With(slot);
             if (missing.Tries == 0 && now + delay < missing.DueAt)
                 missing.DueAt = now + delay;

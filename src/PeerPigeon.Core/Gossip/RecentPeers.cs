@@ -16,7 +16,9 @@ internal sealed class RecentPeers
     public RecentPeers(int capacity, TimeSpan window, MonotonicTime now)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
-        (_peers, _window, _rotatedAt) = (new(capacity), window, now);
+        _peers = new(capacity);
+        _window = window;
+        _rotatedAt = now;
     }
 
     /// <summary>Whether the peer was added recently.</summary>

@@ -30,7 +30,8 @@ internal sealed class SeenFrames
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(origins, 1);
         _ids = new(capacity);
-        (_evictedUntil, _incarnations) = (new(origins), new(origins));
+        _evictedUntil = new(origins);
+        _incarnations = new(origins);
         _window = window;
         _rotatedAt = now;
     }

@@ -23,7 +23,9 @@ internal sealed class Transit
 {
     internal Transit(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
     {
-        (Frame, From, Utf8) = (frame, from, utf8);
+        Frame = frame;
+        From = from;
+        Utf8 = utf8;
         RemainingHops = new(ways);
     }
 
@@ -86,8 +88,14 @@ internal sealed class Transits
     /// <param name="mostBytes">Their maximum total size.</param>
     /// <param name="hopTimeout">The minimum acknowledgement timeout, which can grow to half of <paramref name="hold"/>.</param>
     /// <param name="hold">How long an acknowledged frame is kept, in case the neighbour later reports that it has no route.</param>
-    public Transits(int capacity, long mostBytes, TimeSpan hopTimeout, TimeSpan hold) =>
-        (_capacity, _maxBytes, _hopTimeout, _hold, _ackTimeout) = (capacity, mostBytes, hopTimeout, hold, hopTimeout);
+    public Transits(int capacity, long mostBytes, TimeSpan hopTimeout, TimeSpan hold)
+    {
+        _capacity = capacity;
+        _maxBytes = mostBytes;
+        _hopTimeout = hopTimeout;
+        _hold = hold;
+        _ackTimeout = hopTimeout;
+    }
 
     /// <summary>The number of pending frames.</summary>
     public int Count => _all.Count;
@@ -128,7 +136,10 @@ internal sealed class Transits
             return new TransitStep.GiveUp(transit);
         }
 
-        (transit.Hop, transit.IsAcknowledged, transit.IsRepeated, transit.SentAt) = (hop, false, false, now);
+        transit.Hop = hop;
+        transit.IsAcknowledged = false;
+        transit.IsRepeated = false;
+        transit.SentAt = now;
         SetDue(transit, now + _ackTimeout);
         return new TransitStep.Send(transit, hop);
     }

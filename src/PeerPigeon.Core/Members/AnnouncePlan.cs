@@ -101,7 +101,11 @@ internal sealed class AnnouncePlan
     {
         // Single members return from outages all day, and must not add up to a merge.
         if (now - _countingSince > _rules.Frequent.PauseFor(members))
-            (_countingSince, _unknownMembers) = (now, 0);
+        {
+            _countingSince = now;
+            _unknownMembers = 0;
+        }
+
         if (++_unknownMembers < Math.Max(2, members / 16))
             return;
         _unknownMembers = 0;

@@ -61,10 +61,18 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     public bool IsSound(MonotonicTime now) => this is { IsConfirmed: true, IsSilent: false, Suspicion: null } && ExpiresAt > now;
 
     /// <summary>Replaces the profile, because the roster has changed the member's roles.</summary>
-    public void SetProfile(MemberProfile profile) => (Announcement, _fact) = (Announcement with { Profile = profile }, null);
+    public void SetProfile(MemberProfile profile)
+    {
+        Announcement = Announcement with { Profile = profile };
+        _fact = null;
+    }
 
     /// <summary>Records that this peer is cut off.</summary>
-    public void Unconfirm(MonotonicTime now) => (_cutOffAt, _fact) = (_cutOffAt ?? now, null);
+    public void Unconfirm(MonotonicTime now)
+    {
+        _cutOffAt = _cutOffAt ?? now;
+        _fact = null;
+    }
 
     /// <summary>Ends its lease no later than the given time.</summary>
     public void LimitLease(MonotonicTime end) => ExpiresAt = MonotonicTime.Earlier(ExpiresAt, end);
@@ -77,8 +85,12 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         bool isChanged = Suspicion is not null || !IsConfirmed || before.Incarnation != now.Incarnation || before.Agent != now.Agent
             || !before.Capabilities.SequenceEqual(now.Capabilities) || IsUnreadable(announcement) != IsUnreadable(Announcement)
             || !(announcement.Profile?.IsSameVersion(Announcement.Profile) ?? Announcement.Profile is null);
-        (_cutOffAt, AnnouncedAt) = (null, StartOf(announcement, expiresAt));
-        (Announcement, ExpiresAt, Suspicion, _fact) = (announcement, expiresAt, null, null);
+        AnnouncedAt = StartOf(announcement, expiresAt);
+        _cutOffAt = null;
+        Announcement = announcement;
+        ExpiresAt = expiresAt;
+        Suspicion = null;
+        _fact = null;
         HasFailedLink = false;
         IsSilent = false;
         return isChanged;
@@ -88,7 +100,11 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     public Suspicion Suspect(MonotonicTime now)
     {
         if (Suspicion is null)
-            (Suspicion, _fact) = (new(now), null);
+        {
+            Suspicion = new(now);
+            _fact = null;
+        }
+
         return Suspicion;
     }
 

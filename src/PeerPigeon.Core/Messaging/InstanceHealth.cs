@@ -63,7 +63,8 @@ internal sealed class InstanceHealth
     private double Sample(double failure, MonotonicTime now)
     {
         double weight = Math.Max(MinWeight, 1 - Math.Pow(0.5, (now - _sampledAt) / HalfLife));
-        (_failureRate, _sampledAt) = (_failureRate + ((failure - _failureRate) * weight), now);
+        _failureRate = _failureRate + ((failure - _failureRate) * weight);
+        _sampledAt = now;
         return weight;
     }
 }

@@ -87,14 +87,16 @@ internal sealed class PublicationJournal(long id)
         {
             History merged = new();
             merged._buckets.AddRange(histories.SelectMany(history => history._buckets).OrderBy(bucket => bucket.First));
-            (merged.Total, merged.Last) = (merged._buckets.Sum(bucket => bucket.Count), merged._buckets.Max(bucket => bucket.Last));
+            merged.Total = merged._buckets.Sum(bucket => bucket.Count);
+            merged.Last = merged._buckets.Max(bucket => bucket.Last);
             merged.Compact(now);
             return merged;
         }
 
         public void Add(MonotonicTime now)
         {
-            (Total, Last) = (Total + 1, now);
+            Total = Total + 1;
+            Last = now;
             if (_buckets is [.., var last] && now - last.First < Resolution)
             {
                 _buckets[^1] = last.Merge(new(now));

@@ -96,8 +96,11 @@ internal sealed class SegmentSender
         for (var i = 0; i < count; i++)
             bytes += _unacknowledged[i].Data.Length;
         _unacknowledged.RemoveRange(0, count);
-        (_transmitted, _bytesInFlight) = (Math.Max(0, _transmitted - count), Math.Max(0, _bytesInFlight - bytes));
-        (Acknowledged, Timeouts, BufferedBytes) = (ack, 0, BufferedBytes - bytes);
+        _transmitted = Math.Max(0, _transmitted - count);
+        _bytesInFlight = Math.Max(0, _bytesInFlight - bytes);
+        BufferedBytes = BufferedBytes - bytes;
+        Timeouts = 0;
+        Acknowledged = ack;
         Measure(roundTrip, now);
         int growth = IsDelayed ? -bytes / 2 : wasWindowUsed ? bytes : 0;
         _window = LinkSegmentBytes is null ? Math.Clamp(_window + growth, MinWindow, MaxWindow) : MinWindow;
@@ -123,7 +126,8 @@ internal sealed class SegmentSender
         _baselineUntil = MonotonicTime.MinValue;
         if (!resends)
             return;
-        (Timeouts, _timerStart) = (0, null);
+        Timeouts = 0;
+        _timerStart = null;
         GoBack();
     }
 
@@ -136,13 +140,22 @@ internal sealed class SegmentSender
         if (now >= _baselineUntil)
             _window = MinWindow;
         if (now >= _baselineUntil || roundTrip <= _baseline)
-            (_baseline, _baselineUntil) = (roundTrip, now + BaselineLifetime);
+        {
+            _baselineUntil = now + BaselineLifetime;
+            _baseline = roundTrip;
+        }
+
         IsDelayed = roundTrip > (isFirst ? LongRoundTrip : _baseline + TargetDelay);
     }
 
     private static TimeSpan Backoff(int attempts) => TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(attempts, 8), MaxBackoff.Ticks));
 
-    private void GoBack() => (_transmitted, _bytesInFlight, _window) = (0, 0, MinWindow);
+    private void GoBack()
+    {
+        _window = MinWindow;
+        _bytesInFlight = 0;
+        _transmitted = 0;
+    }
 }
 
 /// <summary>A segment that is kept until it is acknowledged.</summary>

@@ -85,7 +85,8 @@ internal sealed class Roster
 
         Policy = policy is null ? null : IsValid(policy) ? policy.Policy : AccessPolicy.DenyAll;
         AddMembers(graph, revocations, disputed);
-        (HasRevocations, Former) = (graph.Epoch > 0, new(graph, this));
+        Former = new(graph, this);
+        HasRevocations = graph.Epoch > 0;
         Hubs = [.. StatementNotes.EntriesOf(LatestList(StatementNotes.Hubs)?.Statement)
             .Select(text => Uri.TryCreate(text, UriKind.Absolute, out Uri? hub) && NetworkProfile.IsHub(hub) ? hub : null).OfType<Uri>()];
         ServerNames = [.. StatementNotes.EntriesOf(LatestList(StatementNotes.Servers)?.Statement)];

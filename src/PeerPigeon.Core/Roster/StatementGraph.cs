@@ -86,7 +86,11 @@ internal sealed class StatementGraph
         _heads.RemoveAll(node.Parents.Contains);
         _heads.Add(node);
         if (statement.IsRevocation)
-            (Epoch, EpochDigest) = (Epoch + 1, unchecked(EpochDigest + statement.Id.High));
+        {
+            Epoch = Epoch + 1;
+            EpochDigest = unchecked(EpochDigest + statement.Id.High);
+        }
+
         if (node is { Grant: null, Index: > 0 })
             LatestRecovery = statement;
         if (statement.Kind == StatementKind.Policy)

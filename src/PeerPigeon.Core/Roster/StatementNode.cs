@@ -11,7 +11,10 @@ internal sealed class StatementNode
 
     public StatementNode(RosterStatement statement, int index, StatementNode[] parents, StatementNode? grant)
     {
-        (Statement, Index, Parents, Grant) = (statement, index, parents, grant);
+        Statement = statement;
+        Index = index;
+        Parents = parents;
+        Grant = grant;
         foreach (StatementNode parent in parents)
         {
             Depth = Math.Max(Depth, parent.Depth + 1);

@@ -74,7 +74,11 @@ internal static class LinkSeeking
 
         // Exceed the target only for full neighbours; a slot that is free anyway can go to any peer.
         if (forFull > slots && candidates.FindAll(peer => state.Known[peer].Traits.IsOurs) is { Count: > 0 } full)
-            (candidates, slots) = (full, forFull);
+        {
+            candidates = full;
+            slots = forFull;
+        }
+
         // If some links are already idle, prefer introduced peers.
         if (idle > 0 && candidates.Exists(peer => state.Known[peer].IsIntroduced))
             candidates.RemoveAll(peer => !state.Known[peer].IsIntroduced);

@@ -74,7 +74,11 @@ internal sealed class Uplinks(TopologyRules rules, MonotonicTime startedAt)
     public void OnPresent(PeerId peer, MonotonicTime now)
     {
         if (_candidates.TryGetValue(peer, out Candidate? candidate))
-            (candidate.Failures, candidate.RetryAt, candidate.IsAbsent) = (0, MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase), false);
+        {
+            candidate.Failures = 0;
+            candidate.RetryAt = MonotonicTime.Earlier(candidate.RetryAt, now + rules.RetryBase);
+            candidate.IsAbsent = false;
+        }
     }
 
     /// <summary>Records a server of the member list.</summary>
@@ -107,7 +111,10 @@ internal sealed class Uplinks(TopologyRules rules, MonotonicTime startedAt)
         _attempts.Remove(peer);
         _links.Add(peer);
         OnPresent(peer, now);
-        (IsStandalone, _wasLinked, _nextPathCheck, _pathChecks) = (false, true, now + FirstPathCheck, 0);
+        IsStandalone = false;
+        _wasLinked = true;
+        _nextPathCheck = now + FirstPathCheck;
+        _pathChecks = 0;
     }
 
     /// <summary>Records a closed link. A lost one counts as a failure, because the hub still lists a peer that has lost power.</summary>
@@ -117,7 +124,8 @@ internal sealed class Uplinks(TopologyRules rules, MonotonicTime startedAt)
             return;
         if (_candidates.TryGetValue(peer, out Candidate? closed))
         {
-            (closed.Failures, closed.FailingSince) = (isLost ? 1 : 0, now);
+            closed.Failures = isLost ? 1 : 0;
+            closed.FailingSince = now;
             closed.RetryAt = MonotonicTime.Later(closed.RetryAt, now + rules.RetryBase);
         }
 

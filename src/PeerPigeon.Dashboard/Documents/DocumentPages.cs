@@ -26,7 +26,8 @@ internal sealed class DocumentPages(IMeshStorage storage)
     public Task FilterAsync(DocumentQuery filter)
     {
         _before.Clear();
-        (_filter, _after) = (filter with { Limit = Size }, null);
+        _filter = filter with { Limit = Size };
+        _after = null;
         return ReloadAsync();
     }
 

@@ -25,8 +25,13 @@ internal sealed class ChangeNotifier : IDisposable
     /// <param name="first">Called when the first listener subscribes.</param>
     /// <param name="last">Called when the last listener unsubscribes.</param>
     /// <param name="second">Called once a second while there are listeners.</param>
-    public ChangeNotifier(TimeProvider time, Action first, Action last, Action second) =>
-        (_time, _first, _last, _second) = (time, first, last, second);
+    public ChangeNotifier(TimeProvider time, Action first, Action last, Action second)
+    {
+        _time = time;
+        _first = first;
+        _last = last;
+        _second = second;
+    }
 
     public int Listeners
     {

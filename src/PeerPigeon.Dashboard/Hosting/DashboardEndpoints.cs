@@ -72,7 +72,11 @@ public static class DashboardEndpoints
         app.Use(next => http =>
         {
             if (prefix.Length > 0 && http.Request.Path.StartsWithSegments(prefix, StringComparison.OrdinalIgnoreCase, out PathString rest))
-                (http.Request.PathBase, http.Request.Path) = (http.Request.PathBase.Add(prefix), rest);
+            {
+                http.Request.PathBase = http.Request.PathBase.Add(prefix);
+                http.Request.Path = rest;
+            }
+
             return gate.ServeAsync(http, next);
         });
         app.Use(next => http =>

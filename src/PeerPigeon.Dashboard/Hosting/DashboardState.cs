@@ -23,7 +23,8 @@ internal sealed class DashboardState : IDisposable
     /// <param name="system">The actor system that publishes the hub's events.</param>
     public DashboardState(DashboardOptions options, IPeerPigeonMesh? mesh, Func<HubGate?> findHub, ActorSystem? system, TimeProvider time)
     {
-        (_findHub, _system) = (findHub, system);
+        _findHub = findHub;
+        _system = system;
         Options = options;
         Time = time;
         Mesh = mesh is null ? null : new(mesh, time, options.KeepsHistory);

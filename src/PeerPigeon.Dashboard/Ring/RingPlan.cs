@@ -112,7 +112,10 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
             {
                 double lacks = gap - (angles[i] - angles[i - 1]);
                 if (lacks > 0)
-                    (angles[i - 1], angles[i]) = (angles[i - 1] - lacks / 2, angles[i] + lacks / 2);
+                {
+                    angles[i - 1] = angles[i - 1] - lacks / 2;
+                    angles[i] = angles[i] + lacks / 2;
+                }
             }
         }
 

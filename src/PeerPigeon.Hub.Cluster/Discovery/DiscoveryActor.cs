@@ -39,7 +39,9 @@ internal sealed class DiscoveryActor : UntypedActor, IWithTimers
 
     public DiscoveryActor(IMembership membership, IProcessFinder finder, int quorum, TimeSpan settle)
     {
-        (_membership, _finder, _quorum) = (membership, finder, quorum);
+        _membership = membership;
+        _finder = finder;
+        _quorum = quorum;
         _formation = new(membership.Self, quorum, settle);
     }
 

@@ -20,8 +20,12 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private MonotonicTime _probeAt;
 
-    public SeedProbeActor(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
-        (_membership, _seeds, _formation) = (membership, seeds, new(membership.Self, quorum: 1, settle));
+    public SeedProbeActor(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle)
+    {
+        _membership = membership;
+        _seeds = seeds;
+        _formation = new(membership.Self, quorum: 1, settle);
+    }
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
@@ -61,7 +65,11 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
 
         IEnumerable<Address> targets = _formation.KnownProcesses;
         if (Now >= _probeAt)
-            (targets, _probeAt) = (targets.Union(_seeds), Now + ProbeEvery);
+        {
+            targets = targets.Union(_seeds);
+            _probeAt = Now + ProbeEvery;
+        }
+
         foreach (Address other in targets.Except(members))
             _membership.At(other).Tell(own, Self);
     }

@@ -58,7 +58,9 @@ internal sealed class PauseAwareFailureDetector : PhiAccrualFailureDetector
     {
         lock (_gate)
         {
-            (_countedUntil, _silentMs, _suspicion) = (_clock(), 0, null);
+            _countedUntil = _clock();
+            _silentMs = 0;
+            _suspicion = null;
             base.HeartBeat();
         }
     }
@@ -77,7 +79,8 @@ internal sealed class PauseAwareFailureDetector : PhiAccrualFailureDetector
             return false;
         if (_suspicion is null || _silentMs - _suspectedAtMs >= ProbeEveryMs)
         {
-            (_suspicion, _suspectedAtMs) = (new(Address), _silentMs);
+            _suspicion = new(Address);
+            _suspectedAtMs = _silentMs;
             _investigate(_suspicion);
         }
 

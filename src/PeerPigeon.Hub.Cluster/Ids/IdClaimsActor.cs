@@ -38,8 +38,13 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     private readonly IActorRef?[] _registryActors = new IActorRef?[IdRegistry.Count];
     private bool _isCheckScheduled;
 
-    public IdClaimsActor(HubContext context, IActorRef registries, Func<IReadOnlyCollection<ActorSelection>> others) =>
-        (_settings, _registries, _others, _heartbeats) = (context.Settings, registries, others, new(context.Settings.TakeOverWait));
+    public IdClaimsActor(HubContext context, IActorRef registries, Func<IReadOnlyCollection<ActorSelection>> others)
+    {
+        _settings = context.Settings;
+        _registries = registries;
+        _others = others;
+        _heartbeats = new(context.Settings.TakeOverWait);
+    }
 
     /// <param name="context">What the hub's actors share.</param>
     /// <param name="registries">The shard region of the <see cref="IdRegistryActor"/> entities.</param>

@@ -27,7 +27,8 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action resend)
         if (entity.Equals(_entity))
             return;
         bool mayLack = _entity is not null || _hasEnded || sentCount > 1;
-        (_entity, _hasEnded) = (entity, false);
+        _entity = entity;
+        _hasEnded = false;
         watch(entity);
         if (mayLack)
             resend();
@@ -37,7 +38,8 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action resend)
     {
         if (!entity.Equals(_entity))
             return;
-        (_entity, _hasEnded) = (null, true);
+        _entity = null;
+        _hasEnded = true;
         resend();
     }
 

@@ -135,7 +135,11 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
     {
         MonotonicTime now = Context.System.Scheduler.MonotonicNow;
         if (_counts is null)
-            (_counts, _countsSince) = (Context.ActorOf(HomeCountsActor.Props(_context)), now);
+        {
+            _counts = Context.ActorOf(HomeCountsActor.Props(_context));
+            _countsSince = now;
+        }
+
         if (presence.IsRejoin && _unsettled is null && now - _countsSince < SettleTime)
         {
             _unsettled = [];

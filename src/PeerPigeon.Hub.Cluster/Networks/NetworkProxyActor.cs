@@ -20,7 +20,9 @@ internal sealed class NetworkProxyActor : UntypedActor, IWithTimers
 
     public NetworkProxyActor(NetworkName network, HubContext context, IActorRef entities)
     {
-        (_network, _counters, _entities) = (network, context.Counters, entities);
+        _network = network;
+        _counters = context.Counters;
+        _entities = entities;
         IUntypedActorContext self = Context;
         _entity = new(entity => self.Watch(entity), ResendAll);
     }

@@ -17,7 +17,8 @@ internal sealed class CertificateFiles
     /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public CertificateFiles(string certificatePath, string authorityPath, DateTimeOffset now)
     {
-        (_certificatePath, _authorityPath) = (Path.GetFullPath(certificatePath), Path.GetFullPath(authorityPath));
+        _certificatePath = Path.GetFullPath(certificatePath);
+        _authorityPath = Path.GetFullPath(authorityPath);
         Reload(now);
     }
 
@@ -38,7 +39,9 @@ internal sealed class CertificateFiles
         bool hasChanged = _current is null || !certificate.SequenceEqual(_certificateBytes) || !authority.SequenceEqual(_authorityBytes);
         ClusterCertificates loaded = hasChanged ? new(ParseCertificate(certificate), ParseAuthorities(authority)) : Current;
         loaded.CheckOwn(CertificateName, now);
-        (_certificateBytes, _authorityBytes, _current) = (certificate, authority, loaded);
+        _certificateBytes = certificate;
+        _authorityBytes = authority;
+        _current = loaded;
         return hasChanged;
     }
 

@@ -17,7 +17,8 @@ internal sealed class ClusterTls
 
     private ClusterTls(Func<ClusterCertificates> certificates, CertificateFiles? files)
     {
-        (_certificates, _files) = (certificates, files);
+        _certificates = certificates;
+        _files = files;
         DotNettySslSetup? reloading = files is null ? null : CreateReloadingSetup();
         _reloads = reloading is not null;
         Setup = reloading ?? new(

@@ -27,7 +27,8 @@ internal sealed class IsolatedTcpTransport : RemoteTransport
     /// <param name="config">The section <c>akka.remote.dot-netty.tcp</c>.</param>
     public IsolatedTcpTransport(ActorSystem system, Config config)
     {
-        (System, Config) = (system, config);
+        System = system;
+        Config = config;
         _isolated = CreateIsolatedSystem(system);
         try
         {

@@ -8,7 +8,11 @@ public sealed class HubVerdict
     // Peers refuse an error with a longer text.
     private const int LongestReason = 1_024;
 
-    private HubVerdict(int status, string reason) => (Status, Reason) = (status, reason);
+    private HubVerdict(int status, string reason)
+    {
+        Status = status;
+        Reason = reason;
+    }
 
     /// <summary>Admits the client.</summary>
     public static HubVerdict Admitted { get; } = new(StatusCodes.Status200OK, "");

@@ -9,7 +9,11 @@ public sealed class HubVisitor
     /// <summary>Creates a client that is not authenticated yet.</summary>
     /// <param name="peerId">The peer id that the client claims.</param>
     /// <param name="address">The client's IP address.</param>
-    public HubVisitor(PeerId? peerId, string? address) => (PeerId, Address) = (peerId, address);
+    public HubVisitor(PeerId? peerId, string? address)
+    {
+        PeerId = peerId;
+        Address = address;
+    }
 
     /// <summary>The peer id that the client claims, which is not verified; null if it is missing or invalid.</summary>
     public PeerId? PeerId { get; }

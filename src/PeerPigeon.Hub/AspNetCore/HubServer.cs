@@ -58,7 +58,8 @@ public sealed class HubServer : IAsyncDisposable
 
     private HubServer(WebApplication web, ActorSystem system, bool isInCluster)
     {
-        (_web, _isInCluster) = (web, isInCluster);
+        _web = web;
+        _isInCluster = isInCluster;
         System = system;
         Gate = HubExtension.Of(system);
         _stopped = new(StopOnceAsync);

@@ -74,7 +74,8 @@ internal sealed class UpgradedStream(Stream inner, WebSocketHubSocket socket) : 
     {
         _ = await inner.ReadAsync(Memory<byte>.Empty, cancellationToken);
         byte[] ahead = ArrayPool<byte>.Shared.Rent(ReadAhead);
-        (_start, _end) = (0, 0);
+        _start = 0;
+        _end = 0;
         try
         {
             _end = await inner.ReadAsync(ahead, cancellationToken);

@@ -46,7 +46,11 @@ internal sealed class IntroductionBatcher(Action<TimeSpan> schedule)
         if (_isBurst)
             return;
         if (now >= _intervalEnds)
-            (_intervalEnds, _deliveries) = (now + Interval, 0);
+        {
+            _intervalEnds = now + Interval;
+            _deliveries = 0;
+        }
+
         if (++_deliveries <= MaxImmediate)
             SendAll();
         else

@@ -19,7 +19,8 @@ internal sealed class NetworkRoster
 
     public NetworkRoster(IntroductionRules rules, Random random)
     {
-        (_rules, _random) = (rules, random);
+        _rules = rules;
+        _random = random;
         _amongNonLeaves = new(_nonLeaves, _native);
         _amongLeaves = new(_leaves, _leaves);
     }

@@ -21,7 +21,9 @@ internal sealed class RelayServer : IDisposable
 
     public RelayServer(RelaySettings settings, bool limitsOwnMachine, HubCounters counters, HubMemory memory, TimeProvider time)
     {
-        (Counters, Memory, Time) = (counters, memory, time);
+        Counters = counters;
+        Memory = memory;
+        Time = time;
         Clock = new(time);
         Limiter = new(settings, limitsOwnMachine);
         _sweepTimer = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -25,7 +25,8 @@ internal sealed class StunListener : IDisposable
     /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
     public StunListener(IPEndPoint address, TraversalCounters counters, TimeProvider time)
     {
-        (_counters, _clock) = (counters, new(time));
+        _counters = counters;
+        _clock = new(time);
         _socket = DatagramSockets.Open(address);
         Address = (IPEndPoint)_socket.LocalEndPoint!;
         _ = RunAsync();

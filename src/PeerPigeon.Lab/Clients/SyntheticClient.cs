@@ -26,7 +26,9 @@ internal sealed class SyntheticClient
 
     public SyntheticClient(SyntheticClientPool pool, IReadOnlyList<Uri> hubs, int number, NetworkName network)
     {
-        (_pool, _hub, Network) = (pool, number % hubs.Count, network);
+        _pool = pool;
+        _hub = number % hubs.Count;
+        Network = network;
         Span<byte> id = stackalloc byte[PeerId.ByteLength];
         Random.Shared.NextBytes(id);
         Id = PeerId.FromBytes(id);

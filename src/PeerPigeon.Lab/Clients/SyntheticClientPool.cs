@@ -26,7 +26,10 @@ internal sealed class SyntheticClientPool : IDisposable
         foreach (SyntheticClient[] members in _clients.GroupBy(client => client.Network).Select(network => network.ToArray()))
         {
             for (var i = 0; i < members.Length; i++)
-                (members[i].Neighbour, members[i].Members) = (members[(i + 1) % members.Length].Id, members.Length);
+            {
+                members[i].Neighbour = members[(i + 1) % members.Length].Id;
+                members[i].Members = members.Length;
+            }
         }
     }
 

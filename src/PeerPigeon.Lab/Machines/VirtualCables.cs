@@ -89,7 +89,9 @@ internal sealed class VirtualCables(params IReadOnlyCollection<string> changing)
     // With a rate, even one that is never reached, netem keeps packets in order.
     private static async Task ShapeAsync(string space, string device, NetworkImpairment impairment)
     {
-        (double delay, double jitter, double loss) = (impairment.Delay.TotalMilliseconds, impairment.Jitter.TotalMilliseconds, impairment.Loss * 100);
+        double delay = impairment.Delay.TotalMilliseconds;
+        double jitter = impairment.Jitter.TotalMilliseconds;
+        double loss = impairment.Loss * 100;
         string netem = string.Create(
             CultureInfo.InvariantCulture, $"root netem limit 20000 delay {delay:0.###}ms {jitter:0.###}ms loss {loss:0.####}% rate 10gbit");
         await NetworkTool.RunAsync("tc", ["-n", space], [$"qdisc replace dev {device} {netem}"]);

@@ -28,7 +28,10 @@ internal sealed partial class PeerEnvironments
     /// <param name="machines">The virtual machines; null if all processes use loopback.</param>
     public PeerEnvironments(LabPlan plan, LabHubs hubs, LabMachines? machines, string directory)
     {
-        (_plan, _hubs, _machines, _directory) = (plan, hubs, machines, directory);
+        _plan = plan;
+        _hubs = hubs;
+        _machines = machines;
+        _directory = directory;
 
         // The offset keeps concurrent labs apart.
         int offset = Random.Shared.Next(PortCount);
@@ -135,7 +138,9 @@ internal sealed partial class PeerEnvironments
         Dictionary<string, string> values = new(StringComparer.Ordinal) { ["shared"] = shared.FullName };
         if (peer is not null)
         {
-            (values["name"], values["number"], values["port"]) = (peer.Name, Text(peer.Number), Text(_ports[peer.Name]));
+            values["name"] = peer.Name;
+            values["number"] = Text(peer.Number);
+            values["port"] = Text(_ports[peer.Name]);
             values["data"] = shared.CreateSubdirectory(peer.Name).FullName;
         }
 

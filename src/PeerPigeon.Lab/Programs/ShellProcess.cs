@@ -41,7 +41,9 @@ internal sealed class ShellProcess : IAsyncDisposable
 
     private ShellProcess(Process process, WindowsJob? job, OutputLog? log)
     {
-        (_process, _job, Output) = (process, job, new(log));
+        _process = process;
+        _job = job;
+        Output = new(log);
         Exited = Task.Run(AwaitExitAsync, CancellationToken.None);
     }
 

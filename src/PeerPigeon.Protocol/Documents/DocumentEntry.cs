@@ -47,7 +47,11 @@ public sealed class DocumentEntry
 
     private DocumentEntry(DhtKey key, RawJson value, PeerId writer, long time, long life)
     {
-        (Key, Value, Writer, Time, Life) = (key, value, writer, time, life);
+        Key = key;
+        Value = value;
+        Writer = writer;
+        Time = time;
+        Life = life;
     }
 
     /// <summary>Its network and name. The name determines write access.</summary>

@@ -20,7 +20,11 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IEquatable<string>
     private readonly string? _value;
     private readonly string? _wireName;
 
-    private NetworkName(string value, string? wireName = null) => (_value, _wireName) = (value, wireName);
+    private NetworkName(string value, string? wireName = null)
+    {
+        _value = value;
+        _wireName = wireName;
+    }
 
     /// <summary>The shared global network, to which peers of other networks fall back.</summary>
     public static NetworkName Global => default;

@@ -16,7 +16,11 @@ internal sealed record AnnouncedBuckets
 
     private const int IdBytes = 6, IdCharacters = 8;
 
-    private AnnouncedBuckets(string text, ImmutableArray<ulong> ids) => (Text, Ids) = (text, ids);
+    private AnnouncedBuckets(string text, ImmutableArray<ulong> ids)
+    {
+        Text = text;
+        Ids = ids;
+    }
 
     public static AnnouncedBuckets All { get; } = new("*", []);
 

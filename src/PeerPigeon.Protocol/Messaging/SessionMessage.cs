@@ -52,7 +52,11 @@ internal abstract partial record SessionMessage
         long type = fields.ReadNumber();
         ImmutableSortedDictionary<string, string>? headers = MessageHeaders.None;
         if (type == HeadersType)
-            (headers, type) = (MessageHeaders.Read(ref fields), fields.ReadNumber());
+        {
+            headers = MessageHeaders.Read(ref fields);
+            type = fields.ReadNumber();
+        }
+
         if (headers is null)
             return null;
         SessionMessage? message = type switch

@@ -47,7 +47,11 @@ internal sealed class AccessPolicy
 
     private const string Example = """{ "roles": { "shop": { "publish": ["sales.{name}"] } } }""";
 
-    private AccessPolicy(string text, ImmutableArray<AccessRule> rules) => (Text, Rules) = (text, rules);
+    private AccessPolicy(string text, ImmutableArray<AccessRule> rules)
+    {
+        Text = text;
+        Rules = rules;
+    }
 
     public static AccessPolicy DenyAll { get; } = new("""{"roles":{}}""", []);
 

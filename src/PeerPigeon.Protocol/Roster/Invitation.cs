@@ -80,7 +80,8 @@ internal sealed record Invitation(NetworkProfile Profile, PeerId Issuer, Stateme
             return null;
         var fields = new BinaryFieldReader(bytes);
         bool isValid = NetworkName.TryParse(fields.ReadText(MaxTextBytes), out NetworkName network, out _) && !network.IsGlobal;
-        (PeerId root, ReadOnlyMemory<byte> meeting) = (fields.ReadPeer(), fields.ReadBytes(SecretBytes));
+        PeerId root = fields.ReadPeer();
+        ReadOnlyMemory<byte> meeting = fields.ReadBytes(SecretBytes);
         var hubs = new Uri[fields.ReadNumber(MaxHubs)];
         for (var i = 0; i < hubs.Length; i++)
             isValid &= Uri.TryCreate(fields.ReadText(MaxLength), UriKind.Absolute, out hubs[i]!) && NetworkProfile.IsHub(hubs[i]);

@@ -36,7 +36,11 @@ internal sealed class IdleLeavesQuiet(SimulatedWorld world, Findings findings, I
         _bytes[observed.Receiver] = _bytes.GetValueOrDefault(observed.Receiver) + observed.Payload.Length;
     }
 
-    public void Begin() => (_bytes, _since) = ([], Now);
+    public void Begin()
+    {
+        _since = Now;
+        _bytes = [];
+    }
 
     /// <returns>The bytes per day of the noisiest leaf since <see cref="Begin"/>.</returns>
     public double End()

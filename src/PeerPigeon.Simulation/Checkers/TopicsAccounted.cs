@@ -28,14 +28,17 @@ internal sealed class TopicsAccounted(SimulatedWorld world, Findings findings) :
     /// <summary>Registers a subscription that opens now, and returns the receiver of its messages.</summary>
     public Action<TopicMessage<ServicePayload>> Open(string name)
     {
-        (int latest, int earliest) = (Published, _publishedAt.FindLastIndex(time => time < Now - MaxHeadStart) + 1);
+        int latest = Published;
+        int earliest = _publishedAt.FindLastIndex(time => time < Now - MaxHeadStart) + 1;
         long? next = null;
         return message =>
         {
             long number = message.Value.Number, accounted = number - message.Missed;
             if (next is null ? accounted < earliest || accounted > latest : accounted != next)
                 Report(name, $"{name} received #{number} with {message.Missed} missed, but expected #{next ?? latest}");
-            (next, Received, MissedTotal) = (number + 1, Received + 1, MissedTotal + message.Missed);
+            next = number + 1;
+            Received = Received + 1;
+            MissedTotal = MissedTotal + message.Missed;
         };
     }
 }

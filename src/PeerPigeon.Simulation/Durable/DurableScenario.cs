@@ -24,7 +24,8 @@ internal sealed class DurableScenario
 
     private DurableScenario(SimulatedWorld world, Findings findings, ScenarioArguments arguments)
     {
-        (_world, _oracle) = (world, new(findings));
+        _world = world;
+        _oracle = new(findings);
         _fleet = new(world, _oracle, Math.Clamp(arguments.Nodes, 6, 32));
         _workload = new(_fleet, _oracle, world.Random);
         string first = arguments.Plan ?? _fleet.Pick(Plans);
@@ -45,7 +46,8 @@ internal sealed class DurableScenario
         string window = arguments.Seed % 4 == 1 ? ", queue-window = 2" : "";
         string settings = $"peerpigeon.storage {{ queue-bytes = {QueueBytes}{window} }}";
         using SimulatedWorld world = new(arguments.Seed, trace, config: HoconConfig.Parse(settings));
-        (Findings findings, DateTimeOffset start) = (new(world), world.Now);
+        Findings findings = new(world);
+        DateTimeOffset start = world.Now;
         DurableScenario scenario = new(world, findings, arguments);
         try
         {

@@ -15,7 +15,8 @@ internal sealed class QueueFleet : WorldObserver
 
     public QueueFleet(SimulatedWorld world, QueueOracle oracle, int size)
     {
-        (_world, _oracle) = (world, oracle);
+        _world = world;
+        _oracle = oracle;
         world.Observers.Add(this);
         bool hasServers = Random.Next(3) > 0;
         All = [.. Enumerable.Range(0, size).Select(index => new QueueMember(world, oracle, $"m{index}", TypeOf(index), receives: index is 1 or 2))];
@@ -99,7 +100,8 @@ internal sealed class QueueFleet : WorldObserver
 
     public void ShiftClock(QueueMember member)
     {
-        (member.Peer.ClockSkew, member.HasSetClock) = (MaxSkew * Random.Next(-300, 301) / 300, true);
+        member.Peer.ClockSkew = MaxSkew * Random.Next(-300, 301) / 300;
+        member.HasSetClock = true;
         member.Log($"has a clock error of {member.Peer.ClockSkew}");
     }
 

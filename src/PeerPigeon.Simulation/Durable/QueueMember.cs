@@ -13,7 +13,10 @@ internal sealed class QueueMember
 
     public QueueMember(SimulatedWorld world, QueueOracle oracle, string name, NodeType type, bool receives)
     {
-        (_oracle, Name, _receives, _isLeaf) = (oracle, name, receives, type == NodeType.Leaf);
+        _isLeaf = type == NodeType.Leaf;
+        _receives = receives;
+        Name = name;
+        _oracle = oracle;
         Peer = world.AddStopped(new()
         {
             NetworkName = ScenarioContext.Name("shops"), AllowGlobalFallback = false, Name = name, NodeType = type, StatePath = "state",
@@ -96,7 +99,8 @@ internal sealed class QueueMember
 
     private void Start()
     {
-        (Process, WasFull) = (new(Peer), Peer.Disk.IsFull);
+        Process = new(Peer);
+        WasFull = Peer.Disk.IsFull;
         if (!_receives)
             return;
         Begin("registers its receivers", process =>

@@ -34,7 +34,8 @@ internal sealed class QueueOracle(Findings findings)
     public void Accepted(TrackedMessage message, string id)
     {
         CheckId(message, id);
-        (message.Accepted, message.IsRefused) = (message.Accepted ?? Tick(), false);
+        message.Accepted = message.Accepted ?? Tick();
+        message.IsRefused = false;
     }
 
     // With a key, an earlier call that a crash interrupted may have stored the message.

@@ -81,7 +81,10 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
         if (Of(sender).FirstOrDefault(message => message is { IsAtSender: true, Outcome: QueueState.Dead, IsRetried: false }) is not { } message)
             return;
         // Until the call returns, the message may be in either state.
-        (message.IsRetried, message.Accepted, message.Outcome, message.Copies) = (true, null, null, 0);
+        message.IsRetried = true;
+        message.Accepted = null;
+        message.Outcome = null;
+        message.Copies = 0;
         sender.Begin(
             $"retries {message}",
             async process =>

@@ -132,7 +132,8 @@ internal sealed class DeviceFleet : IDisposable
         IGrouping<string, Device>[] keepers =
             [.. (from device in online from bucket in device.Buckets group device by bucket).Where(bucket => bucket.Skip(1).Any())];
         long limit = World.Links.Counters.BytesDelivered + MaxMeetingBytes;
-        (ulong[][] digests, DateTimeOffset changed) = ([], World.Now);
+        ulong[][] digests = [];
+        DateTimeOffset changed = World.Now;
         for (TimeSpan pause = Second / 4; World.Now - changed < 2.5 * Minute; pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, 5 * Second.Ticks)))
         {
             World.Advance(pause);
@@ -142,7 +143,11 @@ internal sealed class DeviceFleet : IDisposable
                 throw new ViolationException(QuietChecks.TrafficStops, $"devices {string.Join<Device>(' ', online)} exchange data without end");
             ulong[][] current = [.. keepers.Select(bucket => bucket.Select(device => DigestOf(device, bucket.Key)).ToArray())];
             if (!current.SelectMany(bucket => bucket).SequenceEqual(digests.SelectMany(bucket => bucket)))
-                (digests, changed) = (current, World.Now);
+            {
+                digests = current;
+                changed = World.Now;
+            }
+
             if (current.All(bucket => bucket.Distinct().Count() == 1)
                 && keepers.All(bucket => bucket.All(device => device.Storage.Bucket(bucket.Key).CatchUp == CatchUpState.Compared)))
                 break;

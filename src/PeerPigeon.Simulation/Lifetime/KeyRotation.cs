@@ -55,7 +55,8 @@ internal sealed class KeyRotation(DeviceFleet fleet, DocumentModel model, Worklo
         foreach (Device device in devices)
         {
             fleet.Stop(device);
-            (device.Backup, device.Peer.ClockSkew) = (null, TimeSpan.Zero);
+            device.Backup = null;
+            device.Peer.ClockSkew = TimeSpan.Zero;
         }
 
         fleet.Meet(devices);

@@ -30,10 +30,14 @@ internal sealed class LifetimeScenario
 
     private LifetimeScenario(DeviceFleet fleet, ImmutableArray<string> features)
     {
-        (_fleet, _features) = (fleet, features);
+        _fleet = fleet;
+        _features = features;
         _workload = new(fleet, _model, ChooseItems()) { Expiring = Has("expiry") ? 0.4 : 0 };
-        (_checks, _quiet) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
-        (_writers, _faults, _bulk) = (new(fleet, _workload, _checks), new(fleet, _model, _workload, _checks), new(fleet, _workload, _quiet));
+        _checks = new(fleet, _model, _workload);
+        _quiet = new(fleet, _model, _workload);
+        _writers = new(fleet, _workload, _checks);
+        _faults = new(fleet, _model, _workload, _checks);
+        _bulk = new(fleet, _workload, _quiet);
         _private = new(fleet);
         _rotation = new(fleet, _model, _workload);
     }

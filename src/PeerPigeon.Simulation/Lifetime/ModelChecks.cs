@@ -69,7 +69,8 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
     private string? CounterDifference(Device device, Item counter, long total)
     {
         (Operation[] must, Operation[] may) = model.Read(counter, device.Known, fleet.World.Now);
-        (int least, int most) = (must.Sum(addition => addition.Number), may.Sum(addition => addition.Number));
+        int least = must.Sum(addition => addition.Number);
+        int most = may.Sum(addition => addition.Number);
         return total < least || total > most ? $"the model expects {least} to {most}" : null;
     }
 

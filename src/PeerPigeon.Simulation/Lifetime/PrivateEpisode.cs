@@ -16,7 +16,8 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
     public void Play()
     {
         Device[] guests = [.. Enumerable.Range(0, Bystanders + 2).Select(_ => fleet.Add())];
-        (Device owner, Device reader) = (guests[0], guests[1]);
+        Device owner = guests[0];
+        Device reader = guests[1];
         List<Device> others = [.. fleet.Regulars, .. guests[2..]];
         fleet.Meet([owner, reader, .. others]);
 

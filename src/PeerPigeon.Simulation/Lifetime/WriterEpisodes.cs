@@ -44,7 +44,9 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
     {
         Device host = fleet.Pick(fleet.Regulars);
         Item item = workload.ItemFor(host);
-        (int size, double informed, double staying) = (fleet.Pick(CrowdSizes), fleet.Pick([0, 0, 0.5, 1]), fleet.Pick([0.1, 0.3, 1]));
+        int size = fleet.Pick(CrowdSizes);
+        double informed = fleet.Pick([0, 0, 0.5, 1]);
+        double staying = fleet.Pick([0.1, 0.3, 1]);
         OperationKind? same = fleet.Random.Next(3) == 0 ? null : workload.KindFor(item, mayDelete: false);
         for (var i = 0; i < size; i++)
         {
@@ -76,7 +78,8 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
     public void RestartSeries()
     {
         Device device = fleet.Pick(fleet.Regulars);
-        (int count, bool mayDelete) = (fleet.Pick(RestartCounts), fleet.Random.Next(2) == 0);
+        int count = fleet.Pick(RestartCounts);
+        bool mayDelete = fleet.Random.Next(2) == 0;
         for (var run = 0; run < count; run++)
         {
             fleet.Restart(device);

@@ -20,7 +20,9 @@ internal sealed class ManagedFleet
     /// <summary>Creates the network, and starts its first admin.</summary>
     public ManagedFleet(SimulatedWorld world, RosterCheckers checkers)
     {
-        (_world, _checkers, RecoveryKey) = (world, checkers, world.NewKey());
+        _world = world;
+        _checkers = checkers;
+        RecoveryKey = world.NewKey();
 
         // The world has to know a peer's home before it starts, so each member is also given the key of the adopted network.
         _key = NetworkKey.Create(world.Random).ToText();

@@ -15,7 +15,8 @@ internal sealed class ManagedMember
 
     public ManagedMember(SimulatedWorld world, RosterCheckers checkers, MeshOptions options)
     {
-        (_checkers, Name) = (checkers, options.Name!);
+        _checkers = checkers;
+        Name = options.Name!;
         Peer = world.AddStopped(options);
         Peer.Restarted += Start;
     }

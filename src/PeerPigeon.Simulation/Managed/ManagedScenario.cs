@@ -24,7 +24,8 @@ internal sealed class ManagedScenario
 
     private ManagedScenario(SimulatedWorld world, Findings findings)
     {
-        (_world, _checkers) = (world, new(findings));
+        _world = world;
+        _checkers = new(findings);
         world.Observers.Add(_checkers);
         _fleet = new(world, _checkers);
         _workload = new(_fleet, _checkers);
@@ -59,7 +60,8 @@ internal sealed class ManagedScenario
         ScenarioArguments arguments, SimulationTrace trace, Func<ManagedScenario, ImmutableArray<(string, double)>> play)
     {
         using SimulatedWorld world = new(arguments.Seed, trace);
-        (Findings findings, DateTimeOffset start) = (new(world), world.Now);
+        Findings findings = new(world);
+        DateTimeOffset start = world.Now;
         ManagedScenario scenario = new(world, findings);
         ImmutableArray<(string, double)> measures = [];
         try
@@ -231,7 +233,9 @@ internal sealed class ManagedScenario
         }
 
         _world.Advance(10 * Minute);
-        (ManagedMember removed, DateTimeOffset start, long before) = (_fleet.All[^1], _world.Now, _world.Links.Counters.BytesDelivered);
+        ManagedMember removed = _fleet.All[^1];
+        DateTimeOffset start = _world.Now;
+        long before = _world.Links.Counters.BytesDelivered;
         long rosterBefore = _checkers.RosterBytes;
         Office.Require(mesh => mesh.Roster.RemoveAsync(removed.Peer.Id));
         bool hasSpread = _world.Runtime.RunUntil(() => _fleet.All.All(member => member == removed || member.KnowsRemovalOf(removed)), Minute);
@@ -239,7 +243,8 @@ internal sealed class ManagedScenario
         _world.Advance(Minute);
 
         // The total includes the repair of the overlay, which follows any departure and depends on the member's place in it.
-        (long bytes, long total) = ((_checkers.RosterBytes - rosterBefore) / size, (_world.Links.Counters.BytesDelivered - before) / size);
+        long bytes = (_checkers.RosterBytes - rosterBefore) / size;
+        long total = (_world.Links.Counters.BytesDelivered - before) / size;
         _checkers.Expect(RosterCheckers.RostersConverge, hasSpread && seconds <= 5, $"the removal took {seconds} s to reach every member");
         _checkers.Expect("Totals", bytes is > 0 and < 5000, $"the removal cost each member {bytes} bytes");
         return [("seconds", seconds), ("bytesPerMember", bytes), ("withRepair", total)];

@@ -57,7 +57,8 @@ internal sealed class RosterCheckers(Findings findings) : WorldObserver
     public void OnReceived(ManagedMember receiver, int number, PeerId? from)
     {
         (ManagedItem item, (ManagedMember, ManagedMember)[] knowledge) = _items[number];
-        (ManagedMember sender, string what) = (item.Sender, $"{receiver} has received the {item.Kind} #{number} of {item.Sender}");
+        ManagedMember sender = item.Sender;
+        string what = $"{receiver} has received the {item.Kind} #{number} of {item.Sender}";
         if (sender == receiver)
             return;
         Deliveries++;
@@ -78,7 +79,8 @@ internal sealed class RosterCheckers(Findings findings) : WorldObserver
     public override void LinkSent(in ObservedFrame observed)
     {
         RosterBytes += observed.Payload.Span.StartsWith("{\"type\":\"pigeon\",\"kind\":\"roster\""u8) ? observed.Payload.Length : 0;
-        (Participant from, Participant to) = (observed.Sender, observed.Receiver);
+        Participant from = observed.Sender;
+        Participant to = observed.Receiver;
         if (to is not SimulatedPeer { IgnoresRules: true } || from is not SimulatedPeer { IgnoresRules: false, IsRunning: true } sender
             || sender.Mesh.View.Managed!.Roster.RemovalOf(to.Id) is null)
             return;

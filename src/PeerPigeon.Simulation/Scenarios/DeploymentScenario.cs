@@ -24,7 +24,9 @@ internal sealed class DeploymentScenario
 
     private DeploymentScenario(ScenarioContext scenario)
     {
-        (_scenario, _outcomes, _topics) = (scenario, new(scenario.World, scenario.Findings), new(scenario.World, scenario.Findings));
+        _scenario = scenario;
+        _outcomes = new(scenario.World, scenario.Findings);
+        _topics = new(scenario.World, scenario.Findings);
         _instances = [.. Enumerable.Range(1, Math.Max(3, scenario.Nodes))
             .Select(number => new DeployedInstance(scenario, Add($"api-{number}"), _outcomes, _topics, job => _jobRuns[job]++))];
         _callers = [Add("gateway"), Add(name: null)];

@@ -81,7 +81,9 @@ internal static class DirectMessageScenario
     private static Phase Send(ScenarioContext scenario, AcknowledgedArrived watch, int count, Func<(SimulatedPeer, PeerId)> pick)
     {
         int first = watch.All.Count;
-        (long frames, long bytes, long retries) = (watch.Frames, watch.Bytes, Total(scenario, RoutingEvent.DirectRetried));
+        long frames = watch.Frames;
+        long bytes = watch.Bytes;
+        long retries = Total(scenario, RoutingEvent.DirectRetried);
         TimeSpan within = count < MinPairs ? SendWithin / 6 : SendWithin;
         for (var i = 0; i < count; i++)
         {

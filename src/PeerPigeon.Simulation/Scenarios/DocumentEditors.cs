@@ -28,8 +28,12 @@ internal sealed class DocumentEditors
 
     /// <param name="checks">The checkers to notify of every operation.</param>
     /// <param name="end">The time after which no operation starts.</param>
-    public DocumentEditors(ScenarioContext scenario, DocumentChecks checks, DateTimeOffset end) =>
-        (_scenario, _checks, _end) = (scenario, checks, end);
+    public DocumentEditors(ScenarioContext scenario, DocumentChecks checks, DateTimeOffset end)
+    {
+        _scenario = scenario;
+        _checks = checks;
+        _end = end;
+    }
 
     /// <summary>Documents that were read.</summary>
     public int Reads { get; private set; }

@@ -12,7 +12,9 @@ internal sealed class DocumentFaults
 
     public DocumentFaults(ScenarioContext scenario, SimulatedPeer[] team, SimulatedPeer[] shop)
     {
-        (_scenario, _team, _shop) = (scenario, team, shop);
+        _scenario = scenario;
+        _team = team;
+        _shop = shop;
         _kinds =
         [
             ("crashes", length => Return(Crash(noticed: true), length)), ("vanished", length => Return(Crash(noticed: false), length)),

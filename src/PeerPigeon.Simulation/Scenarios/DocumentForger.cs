@@ -21,7 +21,11 @@ internal sealed class DocumentForger
 
     public DocumentForger(ScenarioContext scenario, DocumentLedger ledger, OnlyOwnersWrite owners, SimulatedPeer peer)
     {
-        (_scenario, _ledger, _owners, _peer, _key) = (scenario, ledger, owners, peer, scenario.World.NewKey());
+        _scenario = scenario;
+        _ledger = ledger;
+        _owners = owners;
+        _peer = peer;
+        _key = scenario.World.NewKey();
         owners.Distrust(peer);
     }
 

@@ -70,7 +70,9 @@ internal sealed class FleetScenario
         var found = 0;
         for (var i = 0; i < Records; i++)
         {
-            (string key, FleetMember writer, FleetMember reader) = ($"key-{i}", _scenario.Pick(_leaves), _scenario.Pick(_leaves));
+            string key = $"key-{i}";
+            FleetMember writer = _scenario.Pick(_leaves);
+            FleetMember reader = _scenario.Pick(_leaves);
             writer.RecordsWritten++;
             writer.Begin(async process =>
             {
@@ -135,7 +137,8 @@ internal sealed class FleetScenario
     {
         if (!leaf.Peer.IsUp)
             return;
-        (ServiceProcess process, bool isSettled) = (leaf.Process, World.Now - leaf.StartedAt >= ServedWithin);
+        ServiceProcess process = leaf.Process;
+        bool isSettled = World.Now - leaf.StartedAt >= ServedWithin;
         Publish(leaf);
         leaf.Ask(FleetMember.All(NodeType.Server), isAnswered =>
         {
@@ -169,7 +172,9 @@ internal sealed class FleetScenario
         server.Peer.Join();
         _askAll.Ask(server);
 
-        (DateTimeOffset start, DateTimeOffset last, int served) = (World.Now, World.Now, 0);
+        DateTimeOffset start = World.Now;
+        DateTimeOffset last = World.Now;
+        int served = 0;
         foreach (FleetMember leaf in _leaves)
             leaf.AskUntilAnswered(To.Name(server.Name), () => (served, last) = (served + 1, World.Now));
         _scenario.Advance(ServedWithin);

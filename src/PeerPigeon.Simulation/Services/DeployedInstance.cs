@@ -17,7 +17,11 @@ internal sealed class DeployedInstance
 
     public DeployedInstance(ScenarioContext scenario, SimulatedPeer peer, OutcomesTrue outcomes, TopicsAccounted topics, Action<int> onJob)
     {
-        (_scenario, Peer, _outcomes, _topics, _onJob) = (scenario, peer, outcomes, topics, onJob);
+        _scenario = scenario;
+        Peer = peer;
+        _outcomes = outcomes;
+        _topics = topics;
+        _onJob = onJob;
         Start();
         peer.Restarted += Start;
     }

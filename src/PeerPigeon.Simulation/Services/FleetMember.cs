@@ -20,7 +20,9 @@ internal sealed class FleetMember
 
     public FleetMember(ScenarioContext scenario, string name, NodeType type, string? networkKey, TimeSpan joinWithin)
     {
-        (_scenario, _type, Name) = (scenario, type, name);
+        _scenario = scenario;
+        _type = type;
+        Name = name;
         Peer = scenario.AddPeer("fleet", joinWithin, strict: true, configure: options =>
         {
             options.Name = name;
@@ -80,7 +82,8 @@ internal sealed class FleetMember
     /// <summary>Runs application code. A refused call ends it, and any other exception is a violation.</summary>
     public void Begin(Func<ServiceProcess, Task> work)
     {
-        (SimulatedWorld world, ServiceProcess process) = (_scenario.World, Process);
+        SimulatedWorld world = _scenario.World;
+        ServiceProcess process = Process;
         world.After(TimeSpan.Zero, () => _ = RunAsync());
 
         async Task RunAsync()
@@ -117,7 +120,8 @@ internal sealed class FleetMember
 
     private ServiceProcess Start()
     {
-        (Process, StartedAt) = (new(Peer), _scenario.World.Now);
+        Process = new(Peer);
+        StartedAt = _scenario.World.Now;
         _scenario.World.Trace.Add(StartedAt, "service-started", Peer.IdText, ("name", Name));
         Begin(async process =>
         {

@@ -14,7 +14,10 @@ internal sealed class SimulatedService
 
     public SimulatedService(ScenarioContext scenario, ServiceChecks checks, ServiceNetwork network, SimulatedPeer peer, bool subscribes)
     {
-        (_scenario, _checks, _network, Subscribes) = (scenario, checks, network, subscribes);
+        _scenario = scenario;
+        _checks = checks;
+        _network = network;
+        Subscribes = subscribes;
         Process = Start(peer);
         peer.Restarted += () => Process = Start(peer);
     }
@@ -60,7 +63,8 @@ internal sealed class SimulatedService
         TrackedRequest request = _checks.Ask(Process, isToAll, isIdempotent);
         Begin("ask", request.Number, async process =>
         {
-            (string topic, ServicePayload payload) = ($"work.{_network.Marker}", NewPayload(request.Number));
+            string topic = $"work.{_network.Marker}";
+            ServicePayload payload = NewPayload(request.Number);
             try
             {
                 if (isToAll)
@@ -127,7 +131,8 @@ internal sealed class SimulatedService
     // Not PeerHost.Begin, which limits how long a call may take: a receipt can take as long as the addressee is away.
     private void Begin(string action, int number, Func<ServiceProcess, Task> call)
     {
-        (SimulatedWorld world, ServiceProcess process) = (_scenario.World, Process);
+        SimulatedWorld world = _scenario.World;
+        ServiceProcess process = Process;
         world.Trace.Add(world.Now, action, process.Peer.IdText, ("number", number));
         world.After(TimeSpan.Zero, () => _ = RunAsync());
         world.Settle();

@@ -45,7 +45,8 @@ internal sealed class CrossShardQueue
         {
             if (!_handedOver.TryDequeue(out List<CrossShardEvent>? more))
                 return false;
-            (_taken, _next) = (more, 0);
+            _taken = more;
+            _next = 0;
             return true;
         }
     }

@@ -33,7 +33,8 @@ internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkT
 
         public Attempt(Shard shard, ILinkAttemptObserver observer, Func<ILinkAttemptObserver, ILinkAttempt> begin)
         {
-            (_shard, _observer) = (shard, observer);
+            _shard = shard;
+            _observer = observer;
             shard.PostToWorld(() => _inner = begin(this));
         }
 

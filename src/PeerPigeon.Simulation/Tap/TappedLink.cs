@@ -116,7 +116,8 @@ internal sealed class TappedTransport(SimulatedWorld world, Participant owner, I
 
         public Attempt(TappedTransport transport, ILinkAttemptObserver observer, Func<ILinkAttemptObserver, ILinkAttempt> begin)
         {
-            (_transport, _observer) = (transport, observer);
+            _transport = transport;
+            _observer = observer;
             _inner = begin(this);
         }
 

@@ -34,7 +34,8 @@ internal static class DocumentMigration
             using (SqliteTransaction transaction = connection.BeginTransaction(deferred: false))
             using (SqliteCommand move = connection.Command(MoveBatch, "$network", "$number"))
             {
-                (move.Parameters[0].Value, move.Parameters[1].Value) = (network, number);
+                move.Parameters[0].Value = network;
+                move.Parameters[1].Value = number;
                 move.ExecuteNonQuery();
                 transaction.Commit();
             }

@@ -35,7 +35,8 @@ internal sealed class CommitCount(string database) : IDisposable
             return false;
         }
 
-        (long stamp, long count) = (BinaryPrimitives.ReadInt64BigEndian(bytes), BinaryPrimitives.ReadInt64BigEndian(bytes[CountAt..]));
+        long stamp = BinaryPrimitives.ReadInt64BigEndian(bytes);
+        long count = BinaryPrimitives.ReadInt64BigEndian(bytes[CountAt..]);
         return BinaryPrimitives.ReadInt64BigEndian(bytes[CheckAt..]) == CheckOf(stamp, count)
             && count > log.Commits && LogStamp.NonceIn(database) == stamp;
     }
@@ -45,7 +46,11 @@ internal sealed class CommitCount(string database) : IDisposable
 
     /// <summary>A log has begun with the commit of its stamp.</summary>
     /// <param name="stamp">The nonce of the stamp before that; null if the log could not be stamped.</param>
-    public void Restart(long? stamp) => (_stamp, _count) = (stamp, 1);
+    public void Restart(long? stamp)
+    {
+        _stamp = stamp;
+        _count = 1;
+    }
 
     /// <summary>Counts a commit. It never throws, because the commit has happened.</summary>
     public void Increment()

@@ -15,7 +15,8 @@ internal sealed class DatabasePages
 
     public DatabasePages(SafeFileHandle file, LogFile log)
     {
-        (_file, _log) = (file, log);
+        _file = file;
+        _log = log;
         Count = log.PageCount ?? (uint)((RandomAccess.GetLength(file) + PageBytes - 1) / PageBytes);
         foreach (LogFile.Frame frame in log.Frames.Where(frame => frame.IsIntact))
             _latest[frame.Page] = frame;

@@ -66,7 +66,8 @@ internal sealed class LogFile : IDisposable
 
     private static ulong Checksum(ulong seed, ReadOnlySpan<byte> bytes, bool isBigEndian)
     {
-        (uint first, uint second) = ((uint)(seed >> 32), (uint)seed);
+        uint first = (uint)(seed >> 32);
+        uint second = (uint)seed;
         for (; !bytes.IsEmpty; bytes = bytes[sizeof(ulong)..])
         {
             first += WordOf(bytes) + second;
@@ -85,18 +86,22 @@ internal sealed class LogFile : IDisposable
         ReadOrClear(bytes.AsSpan(0, HeaderBytes), offset: 0);
         uint magic = BinaryPrimitives.ReadUInt32BigEndian(bytes);
         bool isBigEndian = (magic & ~1u) == Magic ? magic != Magic : !BitConverter.IsLittleEndian;
-        (ulong stored, ulong computed) = (NumberAt(24), Checksum(seed: 0, bytes.AsSpan(0, 24), isBigEndian));
+        ulong stored = NumberAt(24);
+        ulong computed = Checksum(seed: 0, bytes.AsSpan(0, 24), isBigEndian);
         bool hasHeader = (magic & ~1u) == Magic && stored == computed;
         isBigEndian = hasHeader ? isBigEndian : !BitConverter.IsLittleEndian;
 
         // The salt tells current frames from those that are left of earlier use. It is not covered by a frame's checksum.
         ulong? salt = hasHeader ? NumberAt(16) : null;
-        (bool isUnbroken, bool followsIntact, bool followsDroppedCommit) = (hasHeader, hasHeader, !hasHeader);
+        bool isUnbroken = hasHeader;
+        bool followsIntact = hasHeader;
+        bool followsDroppedCommit = !hasHeader;
         (int Frames, uint? Pages) accepted = default, recoverable = default;
         for (long offset = HeaderBytes; count-- > 0; offset += FrameBytes)
         {
             ReadOrClear(bytes, offset);
-            (uint page, uint pagesAfterCommit) = ((uint)(NumberAt(0) >> 32), (uint)NumberAt(0));
+            uint page = (uint)(NumberAt(0) >> 32);
+            uint pagesAfterCommit = (uint)NumberAt(0);
             ulong expected = ChecksumAfter(stored);
             // If only the stored checksum of the frame before is damaged, this one continues from the computed one, and proves its content.
             bool provesPrevious = computed != stored && ChecksumAfter(computed) == NumberAt(16);
@@ -117,7 +122,9 @@ internal sealed class LogFile : IDisposable
             }
 
             followsDroppedCommit = (!hasHeader && salt is null) || (!isUnbroken && pagesAfterCommit > 0 && (isIntact || isCurrent));
-            (followsIntact, stored, computed) = (isIntact, NumberAt(16), isIntact ? NumberAt(16) : expected);
+            followsIntact = isIntact;
+            stored = NumberAt(16);
+            computed = isIntact ? NumberAt(16) : expected;
         }
 
         (int kept, PageCount) = HasGap ? recoverable : accepted;

@@ -21,7 +21,8 @@ internal sealed class LossReport
     /// <param name="warn">Receives each new loss.</param>
     public LossReport(string database, Action<string> warn)
     {
-        (_path, _warn) = (database + Extension, warn);
+        _path = database + Extension;
+        _warn = warn;
         _losses = File.Exists(_path) ? Load() : [];
     }
 
@@ -40,7 +41,8 @@ internal sealed class LossReport
                 return;
             string line = string.Create(CultureInfo.InvariantCulture, $"{TimeProvider.System.GetUtcNow():u}: {loss}");
             ImmutableArray<string> all = [.. _losses.Where(known => !known.EndsWith(loss, StringComparison.Ordinal)).TakeLast(MaxLosses - 1), line];
-            (_isUnsaved, _losses) = (!TrySave(all, mustPersist), all);
+            _isUnsaved = !TrySave(all, mustPersist);
+            _losses = all;
         }
 
         _warn(loss);
@@ -60,7 +62,9 @@ internal sealed class LossReport
         lock (_gate)
         {
             File.Delete(_path);
-            (ImmutableArray<string> cleared, _losses, _isUnsaved) = (_losses, [], false);
+            ImmutableArray<string> cleared = _losses;
+            _losses = [];
+            _isUnsaved = false;
             return cleared;
         }
     }

@@ -95,7 +95,9 @@ internal static class QueueNetworks
 
         using SqliteCommand update = connection.Command(
             $"UPDATE {Heads} SET network = $original WHERE number = $number AND CAST(network AS BLOB) = $name", "$original", "$number", "$name");
-        (update.Parameters[0].Value, update.Parameters[1].Value, update.Parameters[2].Value) = (original, number, name);
+        update.Parameters[0].Value = original;
+        update.Parameters[1].Value = number;
+        update.Parameters[2].Value = name;
         update.ExecuteNonQuery();
     }
 }

@@ -16,7 +16,8 @@ internal sealed class ProxyHandler : DelegatingHandler
         SocketsHttpHandler direct = OutboundHttp.CreateHandler(proxy: null), proxied = OutboundHttp.CreateHandler(proxy);
         configure(direct);
         configure(proxied);
-        (_direct, InnerHandler) = (new(direct), proxied);
+        _direct = new(direct);
+        InnerHandler = proxied;
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -9,7 +9,8 @@ internal sealed class EncryptionKey : IDisposable
 {
     private EncryptionKey(ECDiffieHellman pair, DateTimeOffset created)
     {
-        (Pair, Created) = (pair, created);
+        Pair = pair;
+        Created = created;
         byte[] point = CurvePoint.Of(pair);
         PublicKey = Base64Url.EncodeToString(point);
         Name = NameOf(point);

@@ -43,7 +43,8 @@ internal sealed class HpkeContext : IDisposable
         [NotNullWhen(true)] out HpkeContext? context, ECDiffieHellman? ephemeral = null)
     {
         using ECDiffieHellman pair = ephemeral ?? ECDiffieHellman.Create(ECCurve.NamedCurves.nistP256);
-        (encapsulated, context) = (null, null);
+        encapsulated = null;
+        context = null;
         if (!CurvePoint.TryAgree(pair, recipient, out byte[]? agreed))
             return false;
         encapsulated = CurvePoint.Of(pair);

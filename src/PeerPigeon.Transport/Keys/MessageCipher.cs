@@ -41,8 +41,12 @@ internal sealed class MessageCipher : IDisposable
     /// <param name="keys">The keys, newest last. If empty, the first is generated on demand.</param>
     /// <param name="save">Persists all keys before a new one is announced. It must not throw. Null keeps them in memory only.</param>
     /// <param name="random">As for <see cref="EncryptionKey.Create"/>.</param>
-    public MessageCipher(IEnumerable<EncryptionKey> keys, Action<IReadOnlyList<EncryptionKey>>? save = null, Random? random = null) =>
-        (_keys, _save, _random) = ([.. keys], save, random);
+    public MessageCipher(IEnumerable<EncryptionKey> keys, Action<IReadOnlyList<EncryptionKey>>? save = null, Random? random = null)
+    {
+        _keys = [.. keys];
+        _save = save;
+        _random = random;
+    }
 
     /// <summary>The monotonic clock, which keeps a wall clock that is ahead from erasing keys. Without it, the caller's time is trusted.</summary>
     internal Func<TimeSpan>? Monotonic { get; init; }
@@ -172,7 +176,8 @@ internal sealed class MessageCipher : IDisposable
     {
         if (Monotonic?.Invoke() is not { } time)
             return false;
-        (TimeSpan elapsed, _countedAt) = (time - (_countedAt ?? time), time);
+        TimeSpan elapsed = time - (_countedAt ?? time);
+        _countedAt = time;
         var isDue = false;
         foreach (EncryptionKey key in _keys)
         {

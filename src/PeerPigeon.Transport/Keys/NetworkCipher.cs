@@ -52,7 +52,8 @@ internal sealed class NetworkCipher : IDisposable
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(random);
-        (_random, _time) = (random, time);
+        _random = random;
+        _time = time;
         _networkSalt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
         _secrets = SecretsOf(key);
         // Independent of the network name, so that subscriptions survive a change of the home network.
@@ -88,7 +89,9 @@ internal sealed class NetworkCipher : IDisposable
                 if (managed is { Hint: var hint })
                     BinaryPrimitives.WriteUInt32BigEndian(salt, hint);
                 _encryptionKey?.Dispose();
-                (_encryptionKey, _current, _number) = (new DerivedKey(managed is null ? secret.ToArray() : Extract(secret), salt), secret, 0);
+                _encryptionKey = new DerivedKey(managed is null ? secret.ToArray() : Extract(secret), salt);
+                _current = secret;
+                _number = 0;
             }
 
             Span<byte> head = result.AsSpan(0, HeadBytes);

@@ -30,7 +30,11 @@ public sealed class NetworkKey
     private const int SecretBytes = 32, CheckDigits = 8;
     private const string WirePrefix = "pk1-";
 
-    private NetworkKey(byte[] meeting, ImmutableArray<MessageSecret> messages) => (Meeting, Messages) = (meeting, messages);
+    private NetworkKey(byte[] meeting, ImmutableArray<MessageSecret> messages)
+    {
+        Meeting = meeting;
+        Messages = messages;
+    }
 
     /// <summary>The number of message keys.</summary>
     public int MessageKeyCount => Messages.Length;

@@ -27,7 +27,10 @@ internal sealed class LanMulticast : IDisposable
     /// <param name="receiver">Receives the interfaces and the datagrams.</param>
     public LanMulticast(ImmutableArray<string> names, NetworkMonitor monitor, TimeProvider time, ILanReceiver receiver, Func<LocalNetwork> list)
     {
-        (_names, _monitor, _receiver, _list) = (names, monitor, receiver, list);
+        _names = names;
+        _monitor = monitor;
+        _receiver = receiver;
+        _list = list;
         _timer = time.CreateTimer(_ => Update(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         monitor.Notified += Refresh;
         Refresh();

@@ -66,7 +66,8 @@ internal sealed class LanService
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong) + SaltBytes];
         random.NextBytes(bytes);
-        (_key, Instance) = (key, new(BitConverter.ToUInt64(bytes), rank, port));
+        _key = key;
+        Instance = new(BitConverter.ToUInt64(bytes), rank, port);
         string salt = Base64Url.EncodeToString(bytes[^SaltBytes..]);
         _text = [Version, $"s={salt}", $"t={Base64Url.EncodeToString(key.Tag(TagLabel, Tagged(Instance, salt)))}"];
     }

@@ -71,7 +71,9 @@ internal sealed class SocketLan(int port, ImmutableArray<string> interfaceNames,
 
         public Endpoint(Socket? listener, LanMulticast multicast, TimeProvider time, ILanReceiver receiver)
         {
-            (_listener, _multicast, _time) = (listener, multicast, time);
+            _listener = listener;
+            _multicast = multicast;
+            _time = time;
             Port = (listener?.LocalEndPoint as IPEndPoint)?.Port ?? 0;
             if (listener is null)
                 receiver.OnTrouble("no TCP port can be opened, so this peer can call other members but cannot be called; allow it to listen");

@@ -29,7 +29,8 @@ public sealed class InMemoryNetwork
         ArgumentNullException.ThrowIfNull(time);
         Clock = new(time);
         MemoryScheduler = new(Clock);
-        (Handshakes, Datagrams) = (new(this), new(this));
+        Handshakes = new(this);
+        Datagrams = new(this);
         Seed = seed;
         _options = options ?? new();
     }

@@ -124,7 +124,8 @@ internal sealed class MemoryLan(InMemoryNetwork network)
                 }
 
                 Pipe near = new(lan, this), far = new(lan, other);
-                (near.Other, far.Other) = (far, near);
+                near.Other = far;
+                far.Other = near;
                 Pipes.Add(near);
                 other.Pipes.Add(far);
                 other.Receiver.OnAccepted(new(far, Address));

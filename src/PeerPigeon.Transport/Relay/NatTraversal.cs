@@ -33,7 +33,12 @@ internal sealed class NatTraversal : IDisposable
     public NatTraversal(
         PeerId self, PeerEndpoints? endpoints, IRelayConnector connector, NatTraversalOptions options, NetworkMonitor? monitor, TimeProvider time)
     {
-        (_self, _endpoints, _connector, _options, _monitor, _time) = (self, endpoints, connector, options, monitor, time);
+        _self = self;
+        _endpoints = endpoints;
+        _connector = connector;
+        _options = options;
+        _monitor = monitor;
+        _time = time;
         endpoints?.PathSilent += OnPathSilent;
         monitor?.Changed += OnNetworkChanged;
     }
@@ -62,7 +67,8 @@ internal sealed class NatTraversal : IDisposable
         lock (_gate)
         {
             isRejoin = _hub is not null;
-            (_hub, _hubHasRelay) = (hub, description?.Capabilities.Contains(Capabilities.Relay) == true);
+            _hub = hub;
+            _hubHasRelay = description?.Capabilities.Contains(Capabilities.Relay) == true;
             foreach (RelayPool relay in _relays.Values)
                 relay.UseHub(_hubHasRelay ? hub : null);
         }

@@ -59,7 +59,10 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     public RelayClient(IRelayConnector connector, PeerId self, NetworkName network, TimeProvider time)
     {
-        (_connector, _self, _network, _time) = (connector, self, network, time);
+        _connector = connector;
+        _self = self;
+        _network = network;
+        _time = time;
         _retryTimer = NewTimer(time, Resume);
         _pongTimer = NewTimer(time, OnPongOverdue);
         _lingerTimer = NewTimer(time, OnLingerOver);
@@ -88,7 +91,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
                 _fault = null;
             }
 
-            (_hub, _backoff) = (hub, InitialBackoff);
+            _backoff = InitialBackoff;
+            _hub = hub;
             Resume();
         }
     }
@@ -173,7 +177,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     {
         if (connection.IsAwaitingPong && connection.PongTimeout <= timeout)
             return;
-        (connection.IsAwaitingPong, connection.PongTimeout) = (true, timeout);
+        connection.IsAwaitingPong = true;
+        connection.PongTimeout = timeout;
         connection.Send(RelayFrame.Ping);
         _pongTimer.Change(timeout, Timeout.InfiniteTimeSpan);
     }
@@ -334,7 +339,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     private void BackOff(RelayFault fault)
     {
-        (_fault, _isBackingOff) = (fault, true);
+        _fault = fault;
+        _isBackingOff = true;
         _retryTimer.Change(_backoff * (0.5 + Random.Shared.NextDouble()), Timeout.InfiniteTimeSpan);
         _backoff = 2 * _backoff < MaxBackoff ? 2 * _backoff : MaxBackoff;
     }
@@ -342,7 +348,10 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private void OnAccepted()
     {
         lock (_gate)
-            (_fault, _backoff) = (null, InitialBackoff);
+        {
+            _backoff = InitialBackoff;
+            _fault = null;
+        }
     }
 
     private void OnClosed(Connection connection, string reason)

@@ -91,7 +91,11 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
         _write ??= ArrayPool<byte>.Shared.Rent(WriteBufferBytes);
         buffer.Span.CopyTo(_write.AsSpan(_held));
         if (_isPingNext && buffer.Span is [FinalBinaryFrame, ..])
-            (_write[_held], _isPingNext) = (PingFrame, false);
+        {
+            _write[_held] = PingFrame;
+            _isPingNext = false;
+        }
+
         _held += buffer.Length;
         return ValueTask.CompletedTask;
     }
@@ -132,7 +136,8 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        (_readStart, _readEnd) = (0, 0);
+        _readStart = 0;
+        _readEnd = 0;
         _readEnd = await ReadWithYieldAsync(_read, cancellationToken);
         return TakeBuffered(buffer);
     }

@@ -26,7 +26,8 @@ internal sealed class LinkCipher(TrafficKey sendKey, TrafficKey receiveKey) : ID
     /// <returns>False: it is not the next message that the other end sealed.</returns>
     public bool TryOpen(ReadOnlySpan<byte> message, [NotNullWhen(true)] out byte[]? payload, out bool isBinary)
     {
-        (payload, isBinary) = (null, false);
+        payload = null;
+        isBinary = false;
         if (message.Length < Overhead || message[0] > Binary)
             return false;
         byte[] opened = GC.AllocateUninitializedArray<byte>(message.Length - Overhead);
@@ -39,7 +40,8 @@ internal sealed class LinkCipher(TrafficKey sendKey, TrafficKey receiveKey) : ID
             return false;
         }
 
-        (payload, isBinary) = (opened, message[0] == Binary);
+        payload = opened;
+        isBinary = message[0] == Binary;
         return true;
     }
 

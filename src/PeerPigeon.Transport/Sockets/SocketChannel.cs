@@ -302,7 +302,8 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     {
         if (_seal is not null)
             return _reader.TryTake(_seal, out payload, out isBinary);
-        (payload, isBinary) = (_reader.Take(), kind == MessageKind.Binary);
+        payload = _reader.Take();
+        isBinary = kind == MessageKind.Binary;
         return true;
     }
 

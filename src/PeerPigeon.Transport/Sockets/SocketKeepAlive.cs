@@ -36,7 +36,11 @@ internal sealed class SocketKeepAlive : IDisposable
     /// <param name="dead">Called once, when a ping got nothing in return.</param>
     public SocketKeepAlive(KeepAliveTimes times, TimeProvider time, Action ping, Action dead)
     {
-        (_times, _time, _ping, _dead, _receivedAt) = (times, time, ping, dead, time.GetTimestamp());
+        _times = times;
+        _time = time;
+        _ping = ping;
+        _dead = dead;
+        _receivedAt = time.GetTimestamp();
         _timer = time.CreateTimer(static self => ((SocketKeepAlive)self!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(times.Idle, Timeout.InfiniteTimeSpan);
     }
@@ -55,7 +59,8 @@ internal sealed class SocketKeepAlive : IDisposable
             return;
         lock (_gate)
         {
-            (_sentAt, _hasSent) = (_time.GetTimestamp(), true);
+            _sentAt = _time.GetTimestamp();
+            _hasSent = true;
             if (_isWatchingSends || _hasPinged)
                 return;
             _isWatchingSends = true;
@@ -85,7 +90,8 @@ internal sealed class SocketKeepAlive : IDisposable
 
     private Action? Step()
     {
-        (Action? action, TimeSpan wait) = (null, _hasPinged ? _times.Timeout - _time.GetElapsedTime(_pingedAt) : UntilPing());
+        Action? action = null;
+        TimeSpan wait = _hasPinged ? _times.Timeout - _time.GetElapsedTime(_pingedAt) : UntilPing();
         if (!_hasPinged && wait <= TimeSpan.Zero)
             (action, wait, _pingedAt, _hasPinged, _hadGrace) = (_ping, _times.Timeout, _time.GetTimestamp(), true, false);
         else if (wait < -Grace && !_hadGrace)

@@ -139,7 +139,8 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
 
         public DatagramPort(RtcEndpoint endpoint, Action<IPEndPoint, byte[]> received)
         {
-            (_endpoint, _received) = (endpoint, received);
+            _endpoint = endpoint;
+            _received = received;
             endpoint.ReceivePlain((from, datagram) => _received?.Invoke(from, datagram));
         }
 

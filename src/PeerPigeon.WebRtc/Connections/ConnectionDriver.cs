@@ -33,7 +33,10 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     /// <param name="roaming">Null if the connection is not to roam.</param>
     public ConnectionDriver(RtcEngine engine, PeerConnection connection, IPeerConnectionObserver observer, SendBudget budget, Roaming? roaming)
     {
-        (_engine, _connection, _budget, _roaming) = (engine, connection, budget, roaming);
+        _engine = engine;
+        _connection = connection;
+        _budget = budget;
+        _roaming = roaming;
         _applyRelease = ApplyRelease;
         Observer = new(observer, fault => engine.OnObserverError(this, fault));
     }
@@ -275,7 +278,8 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
 
     private void UpdatePathStatus(PeerSession session)
     {
-        (IceAgent ice, PathFault? fault) = (session.Ice, session.PathFault);
+        IceAgent ice = session.Ice;
+        PathFault? fault = session.PathFault;
         var roundTrip = TimeSpan.FromMicroseconds(ice.RoundTrip);
         if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes, path.Fault)
             != (ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault))

@@ -54,7 +54,8 @@ public sealed class PeerConnection : IDisposable
         {
             if (!_negotiation.TryOffer(out string? sdp, out fault))
                 return false;
-            (IceCredentials local, (string, int) section) = (_negotiation.Local, _negotiation.Section);
+            IceCredentials local = _negotiation.Local;
+            (string, int) section = _negotiation.Section;
             _engine.Post(Driver, now => Driver.SetLocalDescription(now, local, section, isOffer: true, sdp, remote: null));
             return true;
         }
@@ -71,7 +72,8 @@ public sealed class PeerConnection : IDisposable
             if (!_negotiation.TryAnswer(offer, out string? sdp, out RemoteParameters? remote, out fault))
                 return false;
             RemoteFingerprint = remote.Fingerprint.Hash.ToArray();
-            (IceCredentials local, (string, int) section) = (_negotiation.Local, _negotiation.Section);
+            IceCredentials local = _negotiation.Local;
+            (string, int) section = _negotiation.Section;
             _engine.Post(Driver, now => Driver.SetLocalDescription(now, local, section, isOffer: false, sdp, remote));
             return true;
         }

@@ -250,7 +250,8 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
         RecordState before = _records!.State;
         long packets = _packets;
-        (_now, _monitor.Source) = (now, path);
+        _now = now;
+        _monitor.Source = path;
         _records.Receive(now, datagram, this);
         bool taken = before == RecordState.Handshaking || _packets != packets || _records.State != before;
         if (taken)
@@ -286,7 +287,8 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private void OnPathChanged(long now)
     {
         bool wasQueued = Ice.InUse == _pair && Math.Max(Ice.RoundTrip, _channels?.Association.Statistics.SmoothedRoundTrip ?? 0) > SlowRoundTrip;
-        (_pathChanges, _pair) = (Ice.PathChanges, Ice.InUse);
+        _pathChanges = Ice.PathChanges;
+        _pair = Ice.InUse;
         if (!wasQueued)
             _channels?.Association.OnPathChanged(now);
     }

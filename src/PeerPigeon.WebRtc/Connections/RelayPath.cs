@@ -27,14 +27,16 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
 
     public RelayPath(RtcEngine engine, ConnectionDriver connection, IPacketRelay relay, IceSession session)
     {
-        (_engine, _connection) = (engine, connection);
+        _engine = engine;
+        _connection = connection;
         _channel = relay.Open(KeyOf(session), this);
     }
 
     /// <summary>Names our end of the channel. Only the two sides know both ICE passwords; their keys differ in the lowest bit.</summary>
     public static UInt128 KeyOf(IceSession session)
     {
-        (string localPassword, string remotePassword) = (session.Local.Password, session.Remote.Password);
+        string localPassword = session.Local.Password;
+        string remotePassword = session.Remote.Password;
         bool isFirst = string.CompareOrdinal(localPassword, remotePassword) < 0;
         byte[] hash = SHA256.HashData(Encoding.ASCII.GetBytes(isFirst ? $"relay/1\n{localPassword}\n{remotePassword}" : $"relay/1\n{remotePassword}\n{localPassword}"));
         return (BinaryPrimitives.ReadUInt128BigEndian(hash) & ~UInt128.One) | (isFirst ? UInt128.Zero : UInt128.One);
@@ -43,7 +45,11 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
     public void Send(long now, ReadOnlySpan<byte> datagrams, int segment)
     {
         if (now >= _unbatchedUntil)
-            (_unbatchedUntil, _unbatchedLeft) = (now + UnbatchedPeriod, UnbatchedBytes);
+        {
+            _unbatchedUntil = now + UnbatchedPeriod;
+            _unbatchedLeft = UnbatchedBytes;
+        }
+
         for (; _unbatchedLeft > 0 && datagrams.Length > segment; datagrams = datagrams[segment..])
         {
             _channel.Send(datagrams[..segment], segment);
@@ -60,7 +66,11 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
     public void OnLinkTraffic(long now)
     {
         if (now >= _periodEnds)
-            (_periodEnds, _datagrams) = (now + Period, 0);
+        {
+            _periodEnds = now + Period;
+            _datagrams = 0;
+        }
+
         if (++_datagrams == BusyDatagrams)
             _channel.Prepare(isUrgent: false);
     }

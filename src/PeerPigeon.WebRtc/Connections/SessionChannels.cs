@@ -31,7 +31,10 @@ internal sealed class SessionChannels : IDataChannelObserver
         RtcOptions options, RemoteParameters remote, LineLoad? load, RandomFill random, IPeerSessionObserver observer, Action connected,
         Action<string> ended)
     {
-        (Remote, _observer, _connected, _ended) = (remote, observer, connected, ended);
+        Remote = remote;
+        _observer = observer;
+        _connected = connected;
+        _ended = ended;
         SctpOptions sctp = SctpOptionsOf(options) with
         {
             RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits, SendsHeartbeats = !remote.HasKeepAlive, Load = load,

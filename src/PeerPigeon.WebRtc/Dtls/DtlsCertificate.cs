@@ -6,7 +6,12 @@ namespace PeerPigeon.WebRtc;
 /// <summary>A self-signed certificate (ECDSA, P-256) and its key. Each endpoint has its own, so it does not link two endpoints.</summary>
 internal sealed class DtlsCertificate : IDisposable
 {
-    private DtlsCertificate(byte[] der, ECDsa key) => (Der, Key, Fingerprint) = (der, key, DtlsFingerprint.Sha256Of(der));
+    private DtlsCertificate(byte[] der, ECDsa key)
+    {
+        Der = der;
+        Key = key;
+        Fingerprint = DtlsFingerprint.Sha256Of(der);
+    }
 
     /// <summary>SHA-256 of the certificate, for <c>a=fingerprint</c>.</summary>
     public DtlsFingerprint Fingerprint { get; }

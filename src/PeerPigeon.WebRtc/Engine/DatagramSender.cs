@@ -79,7 +79,11 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         public void Add(IcePath to, int length)
         {
             if (Count == 0)
-                (Segment, Path) = (length, to);
+            {
+                Segment = length;
+                Path = to;
+            }
+
             _isComplete |= length < Segment;
             End += length;
             Count++;

@@ -27,7 +27,9 @@ internal sealed class HostCandidates
     /// <param name="warn">Receives a warning if the addresses cannot be listed.</param>
     public HostCandidates(RtcOptions options, UdpAddress local, Action<string> warn)
     {
-        (_local, _list, _warn) = (local, options.ListInterfaces, warn);
+        _local = local;
+        _list = options.ListInterfaces;
+        _warn = warn;
         _includeLoopback = options.IncludeLoopback || local.IsLoopback;
     }
 

@@ -28,7 +28,9 @@ internal sealed class IceServers : IDisposable
     /// <exception cref="FormatException">A URL cannot be used; the message names it.</exception>
     public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IIceServerHost host)
     {
-        (_local, _random, _host) = (local, random, host);
+        _local = local;
+        _random = random;
+        _host = host;
         _resolver = new(local, host);
         foreach (IceServer server in servers)
         {

@@ -28,7 +28,8 @@ internal sealed class RouteTable
 
         if (!_routes.TryGetValue(path, out connection))
             return false;
-        (_lastPath, _last) = (path, connection);
+        _lastPath = path;
+        _last = connection;
         return true;
     }
 

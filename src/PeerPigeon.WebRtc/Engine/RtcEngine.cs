@@ -47,7 +47,10 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <summary>Binds the socket; <see cref="Start"/> does the rest.</summary>
     public RtcEngine(RtcOptions options, TimeProvider time, RandomFill random, RtcCounters counters)
     {
-        (Options, Random, _time, _counters) = (options, random, time, counters);
+        Options = options;
+        Random = random;
+        _time = time;
+        _counters = counters;
         _group = options.Group ?? new(time);
         Warnings = new(options.Trouble, counters);
         _socket = options.WrapSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));

@@ -55,7 +55,8 @@ internal sealed class TimerQueue<T>
         int at = item.HeapPosition - 1;
         T last = _heap[^1];
         _heap.RemoveAt(_heap.Count - 1);
-        (item.HeapPosition, item.ScheduledDue) = (0, Deadline.None);
+        item.HeapPosition = 0;
+        item.ScheduledDue = Deadline.None;
         if (ReferenceEquals(last, item))
             return;
         Put(last, at);

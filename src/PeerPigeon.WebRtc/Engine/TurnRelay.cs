@@ -91,14 +91,23 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
             : now < _ownPortUntil ? new TurnUdpTransport(local.ToIP())
             : null;
         Client = new(UdpAddress.From(where[0]), _server.Username!, _server.Credential!, Address.IsTcp, random);
-        (Next, RetryAt, _allocatedAt, _isFailureHandled, _isTryingAddresses) = (null, Deadline.None, Deadline.None, false, false);
+        Next = null;
+        RetryAt = Deadline.None;
+        _allocatedAt = Deadline.None;
+        _isFailureHandled = false;
+        _isTryingAddresses = false;
         Client.Start(now);
 
         // TCP races the addresses itself. Over UDP the first one is also tried last, with the full timeout, because it may only be slow.
         if (where.Length > 1 && !Address.IsTcp)
             _untried = new([.. where[1..], where[0]]);
         if (_untried.TryDequeue(out IPEndPoint? next))
-            (Next, RetryAt, _isTryingAddresses) = (next, now + AddressTimeout, true);
+        {
+            Next = next;
+            RetryAt = now + AddressTimeout;
+            _isTryingAddresses = true;
+        }
+
         if (_transport is not { } link)
             return;
         TurnClient client = Client;
@@ -137,7 +146,10 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     {
         Client?.Verify(now);
         if (retryFailed && RetryAt != Deadline.None)
-            (RetryAt, _backoff) = (now, InitialBackoff);
+        {
+            _backoff = InitialBackoff;
+            RetryAt = now;
+        }
     }
 
     /// <summary>Releases the allocation permanently.</summary>
@@ -155,13 +167,16 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         {
             if (!Client!.HasResponded)
                 return false;
-            (Next, RetryAt, _isTryingAddresses) = (null, Deadline.None, false);
+            Next = null;
+            RetryAt = Deadline.None;
+            _isTryingAddresses = false;
             _untried.Clear();
         }
 
         if (Client?.State == TurnState.Allocated && _allocatedAt == Deadline.None)
         {
-            (_allocatedAt, Fault) = (now, null);
+            _allocatedAt = now;
+            Fault = null;
             _redirectedBy.Clear();
         }
 

@@ -40,7 +40,8 @@ internal sealed partial class IceAgent
     /// <summary>Leaves the pair in use as soon as another one works.</summary>
     public void Demote(long now, IcePair pair, PathFault fault)
     {
-        (pair.Fault, pair.Probes) = (fault, null);
+        pair.Fault = fault;
+        pair.Probes = null;
         Fault = pair.IsRelayed ? Fault ?? fault : fault;
         _selection.Distrust();
         _isDeadlineStale = true;
@@ -58,8 +59,14 @@ internal sealed partial class IceAgent
     {
         bool wasAvoided = IsAvoided(pair);
         if (!pair.IsRelayed || ReferenceEquals(Fault, pair.Fault))
-            (Fault, _selection.RequiresProof) = (null, false);
-        (pair.Fault, pair.Probes, pair.IsProven) = (null, null, true);
+        {
+            Fault = null;
+            _selection.RequiresProof = false;
+        }
+
+        pair.Fault = null;
+        pair.Probes = null;
+        pair.IsProven = true;
         // The other side may still refuse it.
         if (wasAvoided && pair != InUse)
             _checks.Retry(pair);

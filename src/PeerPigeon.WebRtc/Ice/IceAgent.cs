@@ -36,7 +36,8 @@ internal sealed partial class IceAgent
     /// <param name="random">For transaction ids, the tie-breaker and the jitter of consent.</param>
     public IceAgent(IceOptions options, IceCredentials local, bool isControlling, RandomFill random)
     {
-        (_options, _random) = (options, random);
+        _options = options;
+        _random = random;
         _role = new(isControlling, random);
         _locals = new(options, Counters);
         _remotes = new(options, _locals, Counters);

@@ -118,8 +118,16 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     }
 
     /// <summary>Returns to periodic checks, for an ICE restart.</summary>
-    public void EndKeepAlive() => (_checkAt, KeepAlive) = (KeepAlive is null ? _checkAt : 0, null);
+    public void EndKeepAlive()
+    {
+        _checkAt = KeepAlive is null ? _checkAt : 0;
+        KeepAlive = null;
+    }
 
     /// <summary>Resets the count of unanswered checks.</summary>
-    public void ResetUnanswered() => (Unanswered, _unansweredSince) = (0, Deadline.None);
+    public void ResetUnanswered()
+    {
+        Unanswered = 0;
+        _unansweredSince = Deadline.None;
+    }
 }

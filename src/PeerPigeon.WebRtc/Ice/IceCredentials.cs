@@ -16,7 +16,8 @@ internal sealed class IceCredentials
 
     private IceCredentials(string ufrag, string password)
     {
-        (Ufrag, Password) = (ufrag, password);
+        Ufrag = ufrag;
+        Password = password;
         _key = Encoding.ASCII.GetBytes(password);
         UfragBytes = Encoding.ASCII.GetBytes(ufrag);
     }

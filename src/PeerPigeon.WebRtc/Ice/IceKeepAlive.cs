@@ -30,8 +30,11 @@ internal sealed class IceKeepAlive
     /// <summary>A local check was answered.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="random">Decides the jitter.</param>
-    public void OnAnswered(long now, ushort random) =>
-        (Due, _latest) = (now + AfterAsking + (Jitter * random / ushort.MaxValue), now + (2 * (AfterAsking + Jitter)));
+    public void OnAnswered(long now, ushort random)
+    {
+        Due = now + AfterAsking + (Jitter * random / ushort.MaxValue);
+        _latest = now + (2 * (AfterAsking + Jitter));
+    }
 
     /// <summary>The other side checked the pair in use. A request can be replayed, so it postpones the local check by one turn at most.</summary>
     public void OnAsked(long now) => Due = Math.Min(now + AfterAnswering, _latest);

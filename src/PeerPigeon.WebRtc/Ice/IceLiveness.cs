@@ -46,7 +46,8 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     /// <summary>Enters the failed state, after a consent or checking timeout.</summary>
     public void Fail(string reason)
     {
-        (State, Failure) = (IceState.Failed, reason);
+        State = IceState.Failed;
+        Failure = reason;
         selection.Stop();
     }
 

@@ -117,7 +117,9 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         _early.Clear();
         _named.Clear();
         _names.Clear();
-        (_ufrag, _signaled, _reflexive) = (null, 0, 0);
+        _ufrag = null;
+        _signaled = 0;
+        _reflexive = 0;
     }
 
     private void Take(IceCandidate candidate)

@@ -96,7 +96,8 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     /// <summary>Answers to other credentials from now on, and to the old ones until <see cref="ForgetFormer"/>.</summary>
     public void Restart(IceCredentials credentials)
     {
-        (_former, Local) = (Local, credentials);
+        _former = Local;
+        Local = credentials;
         _early.Clear();
     }
 

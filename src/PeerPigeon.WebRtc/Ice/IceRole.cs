@@ -11,7 +11,8 @@ internal sealed class IceRole
     /// <param name="random">For the tie-breaker.</param>
     public IceRole(bool isControlling, RandomFill random)
     {
-        (IsControlling, _random) = (isControlling, random);
+        IsControlling = isControlling;
+        _random = random;
         DrawTieBreaker();
     }
 

@@ -33,8 +33,17 @@ internal sealed class IceSearchSchedule(IceOptions options)
     public bool OnSent() => _sent < BusyPackets && ++_sent == BusyPackets;
 
     /// <summary>A search begins because something changed, so the next one follows after the shortest pause.</summary>
-    public void Restart(long now) => (_searchedAt, _pause) = (now, Deadline.Micros(options.FirstUpgradePause));
+    public void Restart(long now)
+    {
+        _searchedAt = now;
+        _pause = Deadline.Micros(options.FirstUpgradePause);
+    }
 
     /// <summary>A scheduled search begins.</summary>
-    public void BackOff(long now) => (_searchedAt, _pause, _sent) = (now, Math.Min(2 * _pause, MaxPause), 0);
+    public void BackOff(long now)
+    {
+        _searchedAt = now;
+        _pause = Math.Min(2 * _pause, MaxPause);
+        _sent = 0;
+    }
 }

@@ -56,7 +56,8 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <summary>The pair in use does not carry data. Its nomination ends, and earlier probes of other pairs no longer count.</summary>
     public void Distrust()
     {
-        (RequiresProof, HasDemoted) = (IsRoaming, true);
+        RequiresProof = IsRoaming;
+        HasDemoted = true;
         checks.EndNomination();
         Selected?.IsNominated = false;
         foreach (var pair in pairs.All)
@@ -97,7 +98,8 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
             return false;
         if (Selected is { } old && old != pair)
             old.IsNominated = false;
-        (Selected, Previous) = (pair, null);
+        Selected = pair;
+        Previous = null;
         foreach (var other in pairs.All)
         {
             if (other.IsUndecided && !other.IsTriggered && !other.NominateOnSuccess)

@@ -118,7 +118,8 @@ internal static class DnsCodec
                 int target = next + 1 < bytes.Length ? Number(bytes, next) & ~(Pointer << 8) : next;
                 if (target >= next || jumps == MaxJumps)
                     return null;
-                (at, next) = (jumps++ == 0 ? next + 2 : at, target);
+                at = jumps++ == 0 ? next + 2 : at;
+                next = target;
                 continue;
             }
 
@@ -133,7 +134,8 @@ internal static class DnsCodec
             Encoding.Latin1.GetChars(bytes.Slice(next + 1, label), name[length..]);
             name.Slice(length, label).Replace('.', '\0');      // a dot within a label must not pass for a separator
             name[length + label] = '.';
-            (length, next) = (length + label + 1, next + label + 1);
+            length = length + label + 1;
+            next = next + label + 1;
         }
 
         return null;
@@ -195,7 +197,8 @@ internal static class DnsCodec
             }
 
             int length = _bytes.Count - start;
-            (_bytes[start - 2], _bytes[start - 1]) = ((byte)(length >> 8), (byte)length);
+            _bytes[start - 2] = (byte)(length >> 8);
+            _bytes[start - 1] = (byte)length;
         }
 
         private void Text(string text) => _bytes.AddRange([checked((byte)text.Length), .. Encoding.Latin1.GetBytes(text)]);

@@ -21,7 +21,12 @@ internal sealed class MdnsSocket : IDisposable
     private readonly int _index;
     private int _failedSends;
 
-    private MdnsSocket(Socket socket, IPAddress group, int index) => (_socket, _group, _index) = (socket, new(group, Port), index);
+    private MdnsSocket(Socket socket, IPAddress group, int index)
+    {
+        _socket = socket;
+        _group = new(group, Port);
+        _index = index;
+    }
 
     /// <summary>The address families in which an interface has an address, each with its interface index.</summary>
     public static IEnumerable<(AddressFamily Family, int Index)> FamiliesOf(LocalInterface nic)

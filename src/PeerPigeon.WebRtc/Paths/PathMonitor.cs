@@ -83,7 +83,8 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     /// <summary>The association is established, so probes can be sent from now on.</summary>
     public void Begin(long now, SctpAssociation association)
     {
-        (_association, _pair) = (association, null);
+        _association = association;
+        _pair = null;
         if (ice.Fault is null)
             return;
         _confirmedAt = now + ConfirmationTime;
@@ -156,7 +157,9 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     {
         // The packet relay runs over TCP: it has no MTU, and there is no path to leave it for.
         bool isReliable = pair.Path.IsPacketRelay;
-        (_pair, _test, _stuckSince) = (pair, null, WebRtc.Deadline.None);
+        _stuckSince = WebRtc.Deadline.None;
+        _test = null;
+        _pair = pair;
         _confirmedBytes = isReliable ? fullBytes : pair.Fault?.PacketBytes ?? 0;
         if (!isReliable)
             StartTest(now, pair, testsStall: false);
@@ -170,7 +173,11 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
         _sending.Observe(now, progress.Acked, progress.HasUnacked, RoundTrip);
         _receiving.Observe(now, progress.Received, progress.HasGaps, RoundTrip);
         if (_testsStall && !IsStalled)
-            (_test, _testsStall) = (null, false);
+        {
+            _test = null;
+            _testsStall = false;
+        }
+
         if (!_sending.IsStalled)
             _stuckSince = WebRtc.Deadline.None;
         if (now >= _confirmedAt)
@@ -190,7 +197,8 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
         long startsAt = now + Math.Clamp(2 * pair.RoundTrip, PathTest.Interval, 5 * PathTest.Interval);
         if (!ice.HasKeepAlive && !testsStall && ice.Fault is not null && pair.Fault is null)
             startsAt += FollowTime;
-        (_test, _testsStall) = (new(_prober.NextId(), pair, testsStall ? now : startsAt, misses), testsStall);
+        _test = new(_prober.NextId(), pair, testsStall ? now : startsAt, misses);
+        _testsStall = testsStall;
         if (_association is not null && !testsStall)
             _prober.Probe(pair.Path, _test.Id, fullBytes);
     }
@@ -239,7 +247,12 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     private void OnPassed(IcePair pair)
     {
         if (pair == _pair)
-            (_test, _confirmedBytes, _stuckSince) = (null, fullBytes, WebRtc.Deadline.None);
+        {
+            _stuckSince = WebRtc.Deadline.None;
+            _confirmedBytes = fullBytes;
+            _test = null;
+        }
+
         if (!pair.IsRelayed)
             _remoteFault = null;
         ice.Promote(pair);
@@ -247,7 +260,8 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
 
     private void OnFailed(long now, IcePair pair, int largestEcho)
     {
-        (_test, _confirmedBytes) = (null, largestEcho);
+        _test = null;
+        _confirmedBytes = largestEcho;
         if (pair.Fault is null && _association is not null)
             _prober.HoldDown(now, isOneWay: !ice.HasKeepAlive);
         if (largestEcho > 0 && _sending.IsStalled && _association!.Progress.OldestPacketBytes > largestEcho)

@@ -30,7 +30,13 @@ internal sealed class ProbeBackoff(uint id)
     {
         long max = chunks - _chunks >= BusyChunks ? MaxBusyPause : MaxIdlePause;
         if (now - _burstAt >= Math.Min(_pause, max))
-            (_burstAt, _pause, _probes, _chunks) = (now, Math.Clamp(2 * _pause, FirstPause, max), 0, chunks);
+        {
+            _burstAt = now;
+            _pause = Math.Clamp(2 * _pause, FirstPause, max);
+            _probes = 0;
+            _chunks = chunks;
+        }
+
         return now - _burstAt < BurstDuration && ++_probes <= BurstProbes;
     }
 }

@@ -25,7 +25,9 @@ internal sealed class StallTimer
     {
         if (isWaiting && cumulative == _cumulative && Due != Deadline.None)
             return;
-        (_cumulative, _timeout, IsStalled) = (cumulative, Math.Clamp(2 * roundTrip, FirstTimeout, MaxTimeout), false);
+        _cumulative = cumulative;
+        _timeout = Math.Clamp(2 * roundTrip, FirstTimeout, MaxTimeout);
+        IsStalled = false;
         Due = isWaiting ? now + _timeout : Deadline.None;
     }
 
@@ -35,7 +37,8 @@ internal sealed class StallTimer
         if (now < Due)
             return false;
         _timeout = Math.Min(2 * _timeout, MaxTimeout);
-        (Due, IsStalled) = (now + _timeout, true);
+        Due = now + _timeout;
+        IsStalled = true;
         return true;
     }
 }

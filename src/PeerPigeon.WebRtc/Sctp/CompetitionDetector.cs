@@ -43,7 +43,11 @@ internal sealed class CompetitionDetector(int packetBytes)
         // Only a probe or a pause shows all of the other flows' queue. Other rounds give a lower bound.
         _foreignQueue = Math.Max(IsCompeting && !isAfterPause ? _foreignQueue : 0, queue.Foreign);
         if (queue.IsNearlyEmpty)
-            (YieldedFrom, _cycles) = (0, 0);
+        {
+            YieldedFrom = 0;
+            _cycles = 0;
+        }
+
         if (!queue.IsAboveLimit || queue.WithoutSiblings <= QueueMonitor.Limit)
             _rounds = 0;
     }
@@ -67,7 +71,13 @@ internal sealed class CompetitionDetector(int packetBytes)
         ScheduleProbe(now);
     }
 
-    public void End() => (IsCompeting, YieldedFrom, _rounds, _cycles) = (false, 0, 0, 0);
+    public void End()
+    {
+        IsCompeting = false;
+        YieldedFrom = 0;
+        _rounds = 0;
+        _cycles = 0;
+    }
 
     /// <summary>Whether it is time to test if the other flow is still there. True once for each test.</summary>
     public bool TakeProbe(long now)

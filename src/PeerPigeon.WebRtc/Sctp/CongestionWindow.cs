@@ -68,7 +68,8 @@ internal sealed class CongestionWindow
 
     public CongestionWindow(SctpOptions options, LineLoad.Share load)
     {
-        (_options, _load) = (options, load);
+        _options = options;
+        _load = load;
         _floor = Math.Min(4 * options.MaxPacketBytes, options.CongestionCap);
         _initial = Math.Min(options.InitialWindowPackets * options.MaxPacketBytes, options.CongestionCap);
 
@@ -106,7 +107,11 @@ internal sealed class CongestionWindow
     /// <summary>
     /// Applies packet conservation until the round ends, so that retransmissions do not overflow a full queue again.
     /// </summary>
-    public void Conserve(int inFlight) => (_ceiling, _isConserving) = (Math.Max(_floor, Math.Min(_ceiling, inFlight)), true);
+    public void Conserve(int inFlight)
+    {
+        _ceiling = Math.Max(_floor, Math.Min(_ceiling, inFlight));
+        _isConserving = true;
+    }
 
     /// <summary>An acknowledgement came.</summary>
     /// <param name="now">Microseconds.</param>
@@ -150,7 +155,9 @@ internal sealed class CongestionWindow
         // A lone message that meets a sudden queue times out too. That says nothing about the window, so slow start goes on.
         if (!IsSlowStart || inFlight > _options.MaxPacketBytes)
             _threshold = Math.Max((IsProbing ? _threshold : _window) / 2, _floor);
-        (_window, _ceiling, _probeUntil) = (_floor, int.MaxValue, 0);
+        _window = _floor;
+        _ceiling = int.MaxValue;
+        _probeUntil = 0;
         _cubic.Restart(!IsSlowStart && (_competition.IsCompeting || _cubic.IsRecent) ? _threshold : 0);
         _losses.OnReduced();
     }
@@ -158,7 +165,9 @@ internal sealed class CongestionWindow
     /// <summary>Sending resumes with nothing in flight, after <paramref name="timeouts"/> timeouts: the window halves with each.</summary>
     public void OnResumed(long now, long timeouts)
     {
-        (_roundBegan, _roundBytes, _isFirstRound) = (now, 0, true);
+        _roundBegan = now;
+        _roundBytes = 0;
+        _isFirstRound = true;
         _queue.RestartRound();
 
         // The initial window alone would occupy a line of 256 kbit/s for 400 ms, on each link that starts.
@@ -224,7 +233,10 @@ internal sealed class CongestionWindow
             _growth = Math.Clamp(Increase(duration) / _window, 0, 0.5);
 
         _losses.EndRound();
-        (_roundBegan, _roundBytes, _used, _isConserving) = (now, 0, false, false);
+        _roundBegan = now;
+        _roundBytes = 0;
+        _used = false;
+        _isConserving = false;
         _isFirstRound &= !isMeasured;
     }
 
@@ -269,7 +281,8 @@ internal sealed class CongestionWindow
     private void Compete(long now)
     {
         _competition.Begin(now);
-        (_threshold, _slowStartQueue) = (Unlimited, _queue.Standing);
+        _threshold = Unlimited;
+        _slowStartQueue = _queue.Standing;
     }
 
     private void CheckSlowStart()
@@ -299,7 +312,9 @@ internal sealed class CongestionWindow
     {
         _threshold = Math.Max(_threshold, _window);
         _window = Math.Max(_drainFloor, share * _window);
-        (_probeUntil, _probeSawEmpty, _roundEnd) = (now + LeastDelay + _queue.Standing + time, false, nextPacket);
+        _probeUntil = now + LeastDelay + _queue.Standing + time;
+        _probeSawEmpty = false;
+        _roundEnd = nextPacket;
     }
 
     private void ContinueProbe(long now, long duration)

@@ -26,11 +26,19 @@ internal sealed class Cubic
     {
         // Fast convergence: a flow whose share is falling makes room for the newcomer.
         _max = Math.Max(after, before < _max ? before * (1 + Beta) / 2 : before);
-        (_reno, _plateauAt, _elapsed) = (after, Math.Cbrt((_max - after) / C), 0);
+        _reno = after;
+        _plateauAt = Math.Cbrt((_max - after) / C);
+        _elapsed = 0;
     }
 
     /// <summary>Starts a new curve at its plateau.</summary>
-    public void Restart(double window) => (_max, _reno, _plateauAt, _elapsed) = (window, window, 0, 0);
+    public void Restart(double window)
+    {
+        _max = window;
+        _reno = window;
+        _plateauAt = 0;
+        _elapsed = 0;
+    }
 
     /// <summary>Forgets the last congestion event.</summary>
     public void Reset() => Restart(0);

@@ -43,9 +43,15 @@ internal sealed class LineLoad
                 long confirmed = Math.Max(WithoutBurst(_current), Math.Min(_previous, _current));
                 _periodBest = Math.Max(_periodBest, confirmed);
                 Volatile.Write(ref _best, Math.Max(_best, confirmed));
-                (_previous, _intervalBegan, _current) = (_current * Interval / (now - _intervalBegan), now, 0);
+                _previous = _current * Interval / (now - _intervalBegan);
+                _intervalBegan = now;
+                _current = 0;
                 if (now >= _periodEnd)
-                    (_best, _periodBest, _periodEnd) = (_periodBest, 0, now + Period);
+                {
+                    _best = _periodBest;
+                    _periodBest = 0;
+                    _periodEnd = now + Period;
+                }
             }
 
             Volatile.Write(ref _current, _current + bytes);

@@ -51,10 +51,19 @@ internal sealed class LossClassifier(SctpOptions options)
 
     public void OnLost(int bytes, bool isDelayHigh) => Add(bytes, bytes, isDelayHigh);
 
-    public void EndRound() => (_all, _highDelay, _lowDelay) = (_all.Times(0.5), _highDelay.Times(0.5), _lowDelay.Times(HistoryWeight));
+    public void EndRound()
+    {
+        _all = _all.Times(0.5);
+        _highDelay = _highDelay.Times(0.5);
+        _lowDelay = _lowDelay.Times(HistoryWeight);
+    }
 
     /// <summary>The window was reduced: the losses so far must not reduce it again.</summary>
-    public void OnReduced() => (_all, _highDelay) = (default, default);
+    public void OnReduced()
+    {
+        _all = default;
+        _highDelay = default;
+    }
 
     private void Add(int sent, int lost, bool isDelayHigh)
     {

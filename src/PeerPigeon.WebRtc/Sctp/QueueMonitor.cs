@@ -113,7 +113,11 @@ internal sealed class QueueMonitor(int minWindow, LineLoad.Share load)
     }
 
     /// <summary>Notes what is ahead of the packet whose acknowledgement will end the round.</summary>
-    public void BeginRound(int inFlight) => (_ownBytesAhead, _otherDelay) = (inFlight, load.OtherDelay);
+    public void BeginRound(int inFlight)
+    {
+        _ownBytesAhead = inFlight;
+        _otherDelay = load.OtherDelay;
+    }
 
     /// <summary>Ends a round in which <paramref name="rate"/> bytes per microsecond were delivered.</summary>
     /// <returns>False if the round had no sample, because only retransmissions arrived.</returns>
@@ -126,15 +130,21 @@ internal sealed class QueueMonitor(int minWindow, LineLoad.Share load)
             return false;
         if (now >= _periodEnd)
         {
-            (BaseDelay, _bestRate) = (_periodLeast, _periodRate);
-            (_periodLeast, _periodRate, _periodEnd) = (long.MaxValue, 0, now + Period);
+            BaseDelay = _periodLeast;
+            _bestRate = _periodRate;
+            _periodEnd = now + Period;
+            _periodRate = 0;
+            _periodLeast = long.MaxValue;
         }
 
-        (Standing, _peak) = (_roundLeast - BaseDelay, _roundPeak);
+        Standing = _roundLeast - BaseDelay;
+        _peak = _roundPeak;
         WithoutSiblings = Standing - _otherDelay;
         Foreign = WithoutSiblings - Math.Max(0, (_ownBytesAhead / BestRate) - BaseDelay);
         Jitter += (Math.Clamp(_roundJump - MinWindowDelay, 0, Limit) - Jitter) / 16;
-        (_roundLeast, _roundPeak, _roundJump) = (long.MaxValue, 0, 0);
+        _roundLeast = long.MaxValue;
+        _roundPeak = 0;
+        _roundJump = 0;
         return true;
     }
 }

@@ -41,14 +41,22 @@ internal sealed class QueueTarget(QueueMonitor queue)
     public void EndRound()
     {
         if (_isDraining && IsExceeded)
-            (_raised, _isDraining) = (Math.Min(2 * Value, QueueMonitor.Limit), false);
+        {
+            _raised = Math.Min(2 * Value, QueueMonitor.Limit);
+            _isDraining = false;
+        }
 
         _isDraining &= IsNear;
     }
 
     public void OnBackoff() => _isDraining = true;
 
-    public void Reset() => (_raised, _probes, _isDraining) = (0, 0, false);
+    public void Reset()
+    {
+        _raised = 0;
+        _probes = 0;
+        _isDraining = false;
+    }
 
     /// <summary>Whether it is time to test if the target must stay raised. True once for each test.</summary>
     /// <remarks>

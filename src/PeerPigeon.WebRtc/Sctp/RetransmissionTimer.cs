@@ -59,7 +59,8 @@ internal sealed class RetransmissionTimer(
         }
 
         statistics.Timeouts++;
-        (_backoff, _unmeasuredSince) = (_backoff + 1, Math.Min(_unmeasuredSince, now));
+        _backoff = _backoff + 1;
+        _unmeasuredSince = Math.Min(_unmeasuredSince, now);
         if (++_timeouts > options.MaxRetransmissions)
         {
             context.End($"nothing was acknowledged after {options.MaxRetransmissions} retransmission timeouts");
@@ -98,7 +99,10 @@ internal sealed class RetransmissionTimer(
         if (!isAmbiguous)
             _unmeasuredSince = WebRtc.Deadline.None;
         if (now - SampleTime < _unmeasuredSince)
-            (_backoff, _hasProbed) = (0, false);
+        {
+            _backoff = 0;
+            _hasProbed = false;
+        }
     }
 
     /// <summary>A SACK showed a live peer with a zero window, which may last indefinitely.</summary>

@@ -10,7 +10,11 @@ internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics, L
     public CongestionWindow Congestion { get; private set; } = new(options, load);
 
     /// <summary>Forgets all measurements, which do not hold for another network path.</summary>
-    public void Reset() => (RoundTrip, Congestion) = (new(options), new(options, load));
+    public void Reset()
+    {
+        RoundTrip = new(options);
+        Congestion = new(options, load);
+    }
 
     /// <summary>Records a round-trip sample of <paramref name="rtt"/> microseconds.</summary>
     public void AddRttSample(long now, long rtt)

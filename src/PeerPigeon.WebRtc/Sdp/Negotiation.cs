@@ -122,7 +122,8 @@ internal sealed class Negotiation
         if (!TryGetRemoteParameters(session, client, out remote, out fault))
             return false;
         remote = remote with { IsRestart = _restarts };
-        (_isOffering, _restarts) = (false, false);
+        _isOffering = false;
+        _restarts = false;
         _remote = remote;
         return true;
     }

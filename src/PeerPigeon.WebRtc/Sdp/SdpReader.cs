@@ -56,7 +56,8 @@ internal sealed class SdpReader
         string[] parts = value.ToString().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length < 3)
             return "o= needs a user, a session id and a version";
-        (_id, _version) = (parts[1], parts[2]);
+        _id = parts[1];
+        _version = parts[2];
         return null;
     }
 

@@ -64,7 +64,9 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     public void Start(long now)
     {
         random(_id);
-        (_attempts, _retransmit, Deadline) = (0, FirstRetransmit, now);
+        _attempts = 0;
+        _retransmit = FirstRetransmit;
+        Deadline = now;
     }
 
     /// <summary>The address is about to be used: asks again, unless a request is under way or its outcome is recent.</summary>
@@ -93,7 +95,9 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         else
             return false;
         Start(now);
-        (Deadline, _freshUntil, _retryDelay) = (WebRtc.Deadline.None, now + FreshFor, FirstRetryDelay);
+        Deadline = WebRtc.Deadline.None;
+        _freshUntil = now + FreshFor;
+        _retryDelay = FirstRetryDelay;
         return true;
     }
 
@@ -107,7 +111,9 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         {
             Fail($"did not answer {MaxAttempts} requests; check its address and that the firewall allows UDP");
             Start(now);
-            (Deadline, _freshUntil, _retryDelay) = (now + _retryDelay, now + FirstRetryDelay, Math.Min(2 * _retryDelay, MaxRetryDelay));
+            Deadline = now + _retryDelay;
+            _freshUntil = now + FirstRetryDelay;
+            _retryDelay = Math.Min(2 * _retryDelay, MaxRetryDelay);
             return 0;
         }
 
@@ -120,5 +126,9 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         return writer.Length;
     }
 
-    private void Fail(string what) => (Failure, _shouldResolve) = ($"STUN server {Server} {what}", true);
+    private void Fail(string what)
+    {
+        Failure = $"STUN server {Server} {what}";
+        _shouldResolve = true;
+    }
 }

@@ -47,7 +47,8 @@ internal sealed class TurnClient
     /// <param name="random">For transaction ids.</param>
     public TurnClient(UdpAddress server, string username, string credential, bool isStream, RandomFill random)
     {
-        (Server, _isStream) = (server, isStream);
+        Server = server;
+        _isStream = isStream;
         _auth = new(username, credential);
         _requests = new(_auth, isStream, random);
         _peers = new(_requests, isStream, random);
@@ -97,7 +98,10 @@ internal sealed class TurnClient
     public void Verify(long now)
     {
         if (State == TurnState.Allocated && _verifyBy == WebRtc.Deadline.None)
-            (_refreshAt, _verifyBy) = (now, now + VerifyTimeout);
+        {
+            _verifyBy = now + VerifyTimeout;
+            _refreshAt = now;
+        }
     }
 
     /// <summary>Releases the allocation. <see cref="Poll"/> returns the request, and the response is awaited only briefly.</summary>
@@ -122,7 +126,8 @@ internal sealed class TurnClient
             remedy = TurnRemedy.AnotherAllocation;
         ClearState();
         State = TurnState.Failed;
-        (Failure, Remedy) = ($"TURN server {Server}: {reason}", remedy);
+        Failure = $"TURN server {Server}: {reason}";
+        Remedy = remedy;
     }
 
     /// <summary>Handles expired timers. Calling it early is harmless.</summary>

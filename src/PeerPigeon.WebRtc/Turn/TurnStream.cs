@@ -18,7 +18,8 @@ internal sealed class TurnStream
         if (_begin > 0)
         {
             _buffer.AsSpan(_begin, _end - _begin).CopyTo(_buffer);
-            (_begin, _end) = (0, _end - _begin);
+            _end = _end - _begin;
+            _begin = 0;
         }
 
         return _buffer.AsMemory(_end);

@@ -33,7 +33,10 @@ internal sealed class LegacyHubActor : UntypedActor, IWithTimers
 
     public LegacyHubActor(Uri hub, HubGate gate, ISignalingConnector connector, Random random)
     {
-        (_hub, _gate, _connector, _random) = (hub, gate, connector, random);
+        _hub = hub;
+        _gate = gate;
+        _connector = connector;
+        _random = random;
         Span<byte> id = stackalloc byte[PeerId.TextLength / 2];
         random.NextBytes(id);
         _self = PeerId.Parse(Convert.ToHexStringLower(id));

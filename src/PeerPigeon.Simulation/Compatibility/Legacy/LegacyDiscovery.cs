@@ -19,7 +19,10 @@ internal sealed class LegacyDiscovery
     /// <summary>Starts with no known peers.</summary>
     public LegacyDiscovery(PeerId self, LegacyLinks links, LegacyTimers timers, Random random)
     {
-        (_self, _links, _timers, _random) = (self, links, timers, random);
+        _self = self;
+        _links = links;
+        _timers = timers;
+        _random = random;
         links.Opened += OnOpened;
         links.GivenUp += peer => _known.Remove(peer);
         links.Isolated += OnIsolated;

@@ -16,7 +16,10 @@ internal sealed class LegacyGossip
     /// <summary>Starts with no seen frames.</summary>
     public LegacyGossip(Participant peer, LegacyLinks links, LegacyRecords dht, Random random)
     {
-        (_peer, _links, _dht, _random) = (peer, links, dht, random);
+        _peer = peer;
+        _links = links;
+        _dht = dht;
+        _random = random;
         links.Arrived += Receive;
     }
 

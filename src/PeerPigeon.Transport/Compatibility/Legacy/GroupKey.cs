@@ -14,7 +14,12 @@ public sealed class GroupKey : IDisposable
     private readonly ECDiffieHellman _pair;
     private readonly JObject _json;
 
-    private GroupKey(string groupId, ECDiffieHellman pair, JObject json) => (GroupId, _pair, _json) = (groupId, pair, json);
+    private GroupKey(string groupId, ECDiffieHellman pair, JObject json)
+    {
+        GroupId = groupId;
+        _pair = pair;
+        _json = json;
+    }
 
     /// <summary>The group's name.</summary>
     public string GroupId { get; }

@@ -30,7 +30,11 @@ internal static class LegacyEnvelope
         cipher.Encrypt(nonce, message.Utf8.Span, encrypted.AsSpan(..^TagBytes), encrypted.AsSpan(^TagBytes..));
         JObject envelope = new() { ["encrypted"] = true };
         if (group is not null)
-            (envelope["group"], envelope["groupId"]) = (true, group);
+        {
+            envelope["group"] = true;
+            envelope["groupId"] = group;
+        }
+
         envelope["data"] = new JObject
         {
             ["ciphertext"] = Base64Url.EncodeToString(encrypted),

@@ -30,7 +30,8 @@ internal sealed class ChangeCipherSpecGate
     {
         while (fragments.Length >= HeaderBytes)
         {
-            (int offset, int length) = (ReadUInt24(fragments[OffsetAt..]), ReadUInt24(fragments[FragmentLengthAt..]));
+            int offset = ReadUInt24(fragments[OffsetAt..]);
+            int length = ReadUInt24(fragments[FragmentLengthAt..]);
             if (length > fragments.Length - HeaderBytes)
                 return;
             if (fragments[0] == CertificateVerify && offset <= _receivedBytes)

@@ -30,7 +30,8 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
     public override void Start(long now, bool isClient)
     {
         ObjectDisposedException.ThrowIf(State == RecordState.Closed, this);
-        (_isStarted, _isClient) = (true, isClient);
+        _isStarted = true;
+        _isClient = isClient;
         // A server takes no thread before the first ClientHello arrives.
         if (isClient && !TryBeginHandshake(now))
             Deadline = now + SlotRetryMicros;
@@ -129,7 +130,9 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
         {
             _cipher = new(keys, _isClient, _handshake.NextSequence);
             CryptographicOperations.ZeroMemory(keys);
-            (State, Deadline, _lastFlight) = (RecordState.Established, WebRtc.Deadline.None, flight);
+            State = RecordState.Established;
+            Deadline = WebRtc.Deadline.None;
+            _lastFlight = flight;
             EndHandshake();
         }
         else if (_handshake.Error is { } error)

@@ -83,7 +83,12 @@ internal sealed class RecordCipher : IDisposable
 
         // Only an authentic record moves the window, or a forged sequence number would block the genuine ones.
         if (age < 0)
-            (_highestRead, _read, age) = (_highestRead - age, -age < ReplayWindow ? _read << (int)-age : 0, 0);
+        {
+            _highestRead = _highestRead - age;
+            _read = -age < ReplayWindow ? _read << (int)-age : 0;
+            age = 0;
+        }
+
         _read |= 1UL << (int)age;
         return length;
     }
