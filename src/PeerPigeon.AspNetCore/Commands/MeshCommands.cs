@@ -47,19 +47,17 @@ internal sealed class MeshCommands : IDisposable
     /// <summary>Null unless the process has little memory.</summary>
     public HeapGuard? Heap => (_mesh as PeerPigeonMesh)?.Heap;
 
-    /// <summary>The status with the problems. Status events leave those out, because a change of the problems causes no event.</summary>
-    public JObject Status()
+    /// <summary>The status with the problems.</summary>
+    public StatusBody Status() => StatusBody.Of(_mesh.GetStatus(), _mesh.GetProblems());
+
+    public PeerBody[] Peers(bool includeOnDemand) => [.. ListedLink.Of(_mesh, includeOnDemand).Select(row => PeerBody.Of(row.Peer, row.Member))];
+
+    public MembersBody Members(string? search)
     {
-        JObject status = MeshJson.Of(_mesh.GetStatus());
-        status["problems"] = MeshJson.Of(_mesh.GetProblems());
-        return status;
+        MeshMembers members = _mesh.GetMembers();
+        IEnumerable<MemberBody> found = ListedMember.Search(_mesh, search).Select(row => MemberBody.Of(row.Member, row.Path));
+        return new(members.NetworkName.Value, members.Estimate, [.. found], Managed: _mesh.FindRoster() is not null && !_mesh.IsUsingGlobalFallback);
     }
-
-    public JArray Peers(bool includeOnDemand) => new(ListedLink.Of(_mesh, includeOnDemand).Select(row => MeshJson.Of(row.Peer, row.Member)));
-
-    public JObject Members(string? search) =>
-        MeshJson.Of(_mesh.GetMembers(), ListedMember.Search(_mesh, search), isManaged: _mesh.FindRoster() is not null
-            && !_mesh.IsUsingGlobalFallback);
 
     /// <inheritdoc cref="CommandFields.WithNamesOf" />
     public CommandFields WithNames(CommandFields fields) => fields.WithNamesOf(_mesh);
@@ -122,34 +120,34 @@ internal sealed class MeshCommands : IDisposable
     }
 
     /// <summary>Writes a record.</summary>
-    public async Task<JObject> DhtPutAsync(string key, JToken value, DhtPutOptions options, CancellationToken stop) =>
-        MeshJson.Of(await _mesh.Dht.PutAsync(Named(key), value, options, stop));
+    public async Task<RecordKeptBody> DhtPutAsync(string key, JToken value, DhtPutOptions options, CancellationToken stop) =>
+        RecordKeptBody.Of(await _mesh.Dht.PutAsync(Named(key), value, options, stop));
 
     /// <summary>Reads a value from the DHT; null if there is none.</summary>
-    public async Task<JObject?> DhtGetAsync(string key, DhtGetOptions options, CancellationToken stop) =>
-        await _mesh.Dht.GetAsync(Named(key), options, stop) is { } found ? MeshJson.Of(found) : null;
+    public async Task<RecordBody?> DhtGetAsync(string key, DhtGetOptions options, CancellationToken stop) =>
+        await _mesh.Dht.GetAsync(Named(key), options, stop) is { } found ? RecordBody.Of(found) : null;
 
     /// <summary>Deletes a value from the DHT.</summary>
-    public async Task<JObject> DhtDeleteAsync(string key, CommandFields fields, CancellationToken stop) =>
-        MeshJson.Of(await _mesh.Dht.DeleteAsync(Named(key), DhtFields.DeleteOptions(fields, key, _mesh.PeerId), stop));
+    public async Task<RecordKeptBody> DhtDeleteAsync(string key, CommandFields fields, CancellationToken stop) =>
+        RecordKeptBody.Of(await _mesh.Dht.DeleteAsync(Named(key), DhtFields.DeleteOptions(fields, key, _mesh.PeerId), stop));
 
     /// <summary>Passes every change of a key to <paramref name="changed"/>, until the peer ends.</summary>
-    public async Task<JObject> DhtSubscribeAsync(string key, DhtGetOptions options, Action<JObject> changed, CancellationToken stop)
+    public async Task<JObject> DhtSubscribeAsync(string key, DhtGetOptions options, Action<DhtChange> changed, CancellationToken stop)
     {
-        await _mesh.Dht.SubscribeAsync(Named(key), change => changed(MeshJson.Of(change)), options, stop);
+        await _mesh.Dht.SubscribeAsync(Named(key), changed, options, stop);
         return new() { ["networkName"] = _mesh.NetworkName.Value };
     }
 
     /// <summary>The networks that the mesh's hub lists.</summary>
-    public async Task<JArray> NetworksAsync(CancellationToken stop) => new((await _mesh.ListNetworksAsync(stop)).Select(MeshJson.Of));
+    public async Task<NetworkBody[]> NetworksAsync(CancellationToken stop) => [.. (await _mesh.ListNetworksAsync(stop)).Select(NetworkBody.Of)];
 
-    public Task<JObject> ConnectAsync(Uri? hub, CancellationToken stop) => hub is not null && IsRoom
+    public Task<StatusBody> ConnectAsync(Uri? hub, CancellationToken stop) => hub is not null && IsRoom
         ? throw new MeshException(MeshErrors.Forbidden, "the application chooses the hub of a room; omit the field 'url'")
         : ChangeAsync(() => _mesh.ConnectAsync(hub, stop), stop);
 
-    public Task<JObject> DisconnectAsync(CancellationToken stop) => ChangeAsync(() => _mesh.DisconnectAsync(stop), stop);
+    public Task<StatusBody> DisconnectAsync(CancellationToken stop) => ChangeAsync(() => _mesh.DisconnectAsync(stop), stop);
 
-    public Task<JObject> SetNetworkAsync(string name, CancellationToken stop)
+    public Task<StatusBody> SetNetworkAsync(string name, CancellationToken stop)
     {
         if (name.Length == 0)
             throw new MeshException(MeshErrors.BadNetworkName, "the network name is empty; the shared network is called global");
@@ -157,7 +155,7 @@ internal sealed class MeshCommands : IDisposable
             () => _mesh.SettleAsync(() => _mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == name, _time, stop), stop);
     }
 
-    public Task<JObject> SetFallbackAsync(bool allow, CancellationToken stop) =>
+    public Task<StatusBody> SetFallbackAsync(bool allow, CancellationToken stop) =>
         ChangeAsync(() => _mesh.ChooseFallbackAsync(allow, _time, stop), stop);
 
     public void Dispose() => _changes.Dispose();
@@ -165,7 +163,7 @@ internal sealed class MeshCommands : IDisposable
     private static string Named(string key) =>
         key.Length > 0 ? key : throw new MeshException(MeshErrors.BadKey, "the key is empty; specify one, for example scores/today");
 
-    private async Task<JObject> ChangeAsync(Func<Task> change, CancellationToken stop)
+    private async Task<StatusBody> ChangeAsync(Func<Task> change, CancellationToken stop)
     {
         await _changes.WaitAsync(stop);
         try

@@ -9,11 +9,11 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 {
     private readonly WorkCounter _asking = new();
 
-    public async Task<JObject> PublishAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PublishedBody> PublishAsync(CommandFields fields, CancellationToken stop)
     {
         string topic = fields.Text("topic");
         await mesh.PublishAsync(topic, fields.Content("content").For(mesh), MessagingFields.SendOptions(fields), stop);
-        return new() { ["topic"] = topic };
+        return new(topic);
     }
 
     public IAsyncEnumerable<TopicMessage<JToken>> SubscribeAsync(string topic, ReceiveOptions options, CancellationToken stop) =>
@@ -22,27 +22,27 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     public IAsyncDisposable Handle(string topic, ReceiveOptions options, Func<TopicMessage<JToken>, CancellationToken, Task<JToken>> handler) =>
         mesh.Handle<JToken, JToken>(topic, (_, request, cancel) => handler(request, cancel), options);
 
-    public async Task<JObject> WaitUntilKnownAsync(CommandFields fields, CancellationToken stop)
+    public async Task<KnownBody> WaitUntilKnownAsync(CommandFields fields, CancellationToken stop)
     {
         await mesh.WaitUntilKnownAsync(MessagingFields.Selection(fields), stop);
-        return new() { ["known"] = true };
+        return new(Known: true);
     }
 
-    public Task<JObject> AskAsync(CommandFields fields, CancellationToken stop) => AskAsync(
+    public Task<ReplyBody> AskAsync(CommandFields fields, CancellationToken stop) => AskAsync(
         fields, isToAll: false,
-        async (to, topic, content, options) => MeshJson.Of(await mesh.AskOneAsync<JToken>(to, topic, content, options, stop)));
+        async (to, topic, content, options) => ReplyBody.Of(await mesh.AskOneAsync<JToken>(to, topic, content, options, stop)));
 
-    public Task<JObject> AskAllAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RepliesBody> AskAllAsync(CommandFields fields, CancellationToken stop) =>
         AskAsync(fields, isToAll: true, async (to, topic, content, options) =>
         {
             List<MemberReply<JToken>> replies = await mesh.AskAllAsync<JToken>(to, topic, content, options, stop).ToListAsync(stop);
-            return new() { ["replies"] = new JArray(replies.Select(MeshJson.Of)) };
+            return new RepliesBody([.. replies.Select(ReplyBody.Of)]);
         });
 
     /// <summary>Completes when no request of these commands is waiting for its reply.</summary>
     public Task WhenAnsweredAsync() => _asking.WhenIdle();
 
-    private async Task<JObject> AskAsync(CommandFields fields, bool isToAll, Func<To, string, JToken, CallOptions, Task<JObject>> ask)
+    private async Task<T> AskAsync<T>(CommandFields fields, bool isToAll, Func<To, string, JToken, CallOptions, Task<T>> ask)
     {
         _asking.Enter();
         try

@@ -16,15 +16,16 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
 
     private IMeshQueue Queue => remote ?? mesh.Queue;
 
-    public async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAsync(
+    public async Task<EnqueuedBody> EnqueueAsync(CommandFields fields, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAsync(
         QueueFields.Addressee(fields), fields.Text("topic"), fields.Content("content").For(mesh),
         QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
 
-    public async Task<JObject> EnqueueAllAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAllAsync(
+    public async Task<EnqueuedBody> EnqueueAllAsync(CommandFields fields, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAllAsync(
         QueueFields.Addressee(fields), fields.Text("topic"), fields.Content("content").For(mesh),
         QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
 
-    public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await Queue.GetUsageAsync(stop), new ReplicaNames(mesh));
+    public async Task<QueueUsageBody> UsageAsync(CancellationToken stop) =>
+        QueueUsageBody.Of(await Queue.GetUsageAsync(stop), new ReplicaNames(mesh));
 
     public async Task<JObject> WaitUntilSubscribedAsync(CancellationToken stop)
     {
@@ -32,33 +33,33 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return new() { ["subscribed"] = true };
     }
 
-    public async Task<JObject> UnsubscribeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<UnsubscribedBody> UnsubscribeAsync(CommandFields fields, CancellationToken stop)
     {
         string subscriber = fields.Text("subscriber");
         IReadOnlyList<string> topics = await Queue.DeleteSubscriberAsync(subscriber, fields.OptionalText("topic"), stop);
-        return new() { ["subscriber"] = subscriber, ["topics"] = new JArray(topics) };
+        return new(subscriber, [.. topics]);
     }
 
-    public async Task<JObject> ListAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueuePageBody> ListAsync(CommandFields fields, CancellationToken stop)
     {
         QueueQuery query = QueueFields.Query(fields);
         // The extra message shows whether another page follows.
         IReadOnlyList<QueuedMessage> found = await Queue.ListAsync(query with { Limit = query.Limit + 1 }, stop);
-        JArray messages = [];
+        List<QueuedBody> messages = [];
         long bytes = 0;
         bool withContent = fields.OptionalFlag("content");
         foreach (QueuedMessage message in found.Take(query.Limit).TakeWhile(_ => bytes < MaxContentBytes))
         {
-            JObject json = withContent ? await WithContentAsync(message, stop) : MeshJson.Of(message);
-            bytes += withContent ? JsonText.Of(json).Length : 0;
-            messages.Add(json);
+            QueuedBody body = withContent ? await WithContentAsync(message, stop) : QueuedBody.Of(message);
+            bytes += withContent ? JsonText.Of(body.ToJson()).Length : 0;
+            messages.Add(body);
         }
 
-        return new() { ["messages"] = messages, ["next"] = found.Count > messages.Count ? found[messages.Count - 1].MessageId : null };
+        return new([.. messages], Next: found.Count > messages.Count ? messages[^1].MessageId : null);
     }
 
     /// <summary>Describes one message, after waiting up to <c>wait</c> seconds for its outcome.</summary>
-    public async Task<JObject> GetAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueuedBody> GetAsync(CommandFields fields, CancellationToken stop)
     {
         string messageId = fields.Text("messageId");
         if (fields.OptionalNumber("wait", 1, QueueFields.MaxWaitSeconds) is { } seconds)
@@ -72,41 +73,41 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return await WithContentAsync(await Queue.GetAsync(messageId, stop), stop);
     }
 
-    public async Task<JObject> CancelAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueueStateBody> CancelAsync(CommandFields fields, CancellationToken stop)
     {
         string id = fields.Text("messageId");
         return Changed(id, await Queue.CancelAsync(id, stop));
     }
 
-    public async Task<JObject> RejectAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueueStateBody> RejectAsync(CommandFields fields, CancellationToken stop)
     {
         string id = fields.Text("messageId");
         await Queue.RejectAsync(id, stop);
         return Changed(id, QueueState.Rejected);
     }
 
-    public async Task<JObject> RetryAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RetriedBody> RetryAsync(CommandFields fields, CancellationToken stop)
     {
         (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: QueueFields.Failed);
         if (id is null)
-            return new() { ["retried"] = await Queue.RetryAllAsync(query, QueueFields.Lifetime(fields), stop) };
+            return new(Retried: await Queue.RetryAllAsync(query, QueueFields.Lifetime(fields), stop));
         await Queue.RetryAsync(id, stop);
-        return Changed(id, QueueState.Waiting);
+        return new(id, QueueState.Waiting.ToText());
     }
 
-    public async Task<JObject> PurgeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PurgedBody> PurgeAsync(CommandFields fields, CancellationToken stop)
     {
         (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: "dead");
         if (id is null)
-            return new() { ["purged"] = await Queue.PurgeFailedAsync(query, stop) };
+            return new(await Queue.PurgeFailedAsync(query, stop));
         await Queue.PurgeAsync(id, stop);
-        return new() { ["purged"] = 1 };
+        return new(Purged: 1);
     }
 
-    public async Task<JObject> DecryptAsync(CommandFields fields, CancellationToken stop)
+    public async Task<DecryptedBody> DecryptAsync(CommandFields fields, CancellationToken stop)
     {
         using EcdsaPeerKey key = ImportKey(fields.Text("key"));
-        return new() { ["decrypted"] = await Queue.DecryptAsync(key, stop) };
+        return new(await Queue.DecryptAsync(key, stop));
     }
 
     private static EcdsaPeerKey ImportKey(string text)
@@ -121,21 +122,18 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         }
     }
 
-    private static JObject Changed(string id, QueueState state) => new() { ["messageId"] = id, ["state"] = state.ToText() };
+    private static QueueStateBody Changed(string id, QueueState state) => new(id, state.ToText());
 
-    private async Task<JObject> WithContentAsync(QueuedMessage message, CancellationToken stop)
+    private async Task<QueuedBody> WithContentAsync(QueuedMessage message, CancellationToken stop)
     {
-        JObject result = MeshJson.Of(message);
+        var body = QueuedBody.Of(message);
         try
         {
-            if (message.HasContent)
-                MeshJson.Add(result, await Queue.GetContentAsync(message.MessageId, stop));
+            return message.HasContent ? body.With(await Queue.GetContentAsync(message.MessageId, stop)) : body;
         }
         catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.BadContent)
         {
-            result["hasContent"] = false;      // it has been handled meanwhile, or is damaged
+            return body with { HasContent = false };      // it has been handled meanwhile, or is damaged
         }
-
-        return result;
     }
 }

@@ -18,33 +18,25 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         _ => "waiting",
     };
 
-    public static JObject ToJson(MeshRoster.Statement statement) => new()
-    {
-        ["id"] = statement.Id,
-        ["time"] = statement.Time.ToUnixTimeMilliseconds(),
-        ["description"] = statement.Description,
-        ["void"] = statement.IsVoid,
-    };
-
-    public Task<JObject> WithdrawAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RevisionBody> WithdrawAsync(CommandFields fields, CancellationToken stop) =>
         DoneAsync(mesh.Roster.WithdrawAsync(fields.Text("invitation"), stop));
 
-    public Task<JObject> SetRolesAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RevisionBody> SetRolesAsync(CommandFields fields, CancellationToken stop) =>
         DoneAsync(mesh.Roster.SetRolesAsync(Member(fields), Roles(fields), fields.OptionalFlag("force"), stop));
 
-    public Task<JObject> RemoveAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RevisionBody> RemoveAsync(CommandFields fields, CancellationToken stop) =>
         DoneAsync(mesh.Roster.RemoveAsync(Member(fields), fields.OptionalFlag("force"), stop));
 
-    public Task<JObject> ReleaseAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RevisionBody> ReleaseAsync(CommandFields fields, CancellationToken stop) =>
         DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields), stop));
 
-    public Task<JObject> DiscardAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<RevisionBody> DiscardAsync(CommandFields fields, CancellationToken stop) =>
         DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields), stop));
 
-    public Task<JObject> SetHubsAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<ListChangedBody> SetHubsAsync(CommandFields fields, CancellationToken stop) =>
         ListChangedAsync(mesh.Roster.SetHubsAsync(Hubs(fields), fields.OptionalFlag("includeHubToken"), stop));
 
-    public Task<JObject> SetServersAsync(CommandFields fields, CancellationToken stop) =>
+    public Task<ListChangedBody> SetServersAsync(CommandFields fields, CancellationToken stop) =>
         ListChangedAsync(mesh.Roster.SetServersAsync(Servers(fields), stop));
 
     private static To Member(CommandFields fields) => To.Parse(fields.Text("member"));
@@ -59,75 +51,45 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
     private static string[] Servers(CommandFields fields) => fields.OptionalTexts("servers")
         ?? throw new MeshException(MeshErrors.BadCommand, "'servers' is missing; give a list of names, which may be empty");
 
-    private static async Task<JToken> ParseAsync(string? policy, CancellationToken stop)
+    private static async Task<AnyJson> ParseAsync(string? policy, CancellationToken stop)
     {
         using JsonTextReader reader = new(new StringReader(policy ?? "null")) { DateParseHandling = DateParseHandling.None };
-        return await JToken.LoadAsync(reader, stop);
+        return new(await JToken.LoadAsync(reader, stop));
     }
 
-    private static JObject ToJson(MeshRoster.LostRight loss) =>
-        new() { ["action"] = loss.Action, ["subject"] = loss.Subject, ["members"] = new JArray(loss.Members) };
-
-    private static JObject ToJson(MeshRoster.Member member) => new()
-    {
-        ["peerId"] = member.PeerId.ToString(),
-        ["name"] = member.Name,
-        ["roles"] = new JArray(member.Roles),
-        ["admittedBy"] = member.AdmittedBy,
-        ["admittedAt"] = member.AdmittedAt.ToUnixTimeMilliseconds(),
-        ["conflict"] = member.HasConflict,
-        ["cloned"] = member.IsCloned,
-        ["hasLatestRoster"] = member.HasLatestRoster,
-    };
-
-    private static JObject ToJson(MeshRoster.Invitation invitation) => new()
-    {
-        ["id"] = invitation.Id,
-        ["name"] = invitation.Name,
-        ["roles"] = new JArray(invitation.Roles),
-        ["issuedBy"] = invitation.IssuedBy,
-        ["expiresAt"] = invitation.ExpiresAt.ToUnixTimeMilliseconds(),
-    };
-
-    private async Task<JObject> DoneAsync(Task change)
+    private async Task<RevisionBody> DoneAsync(Task change)
     {
         await change;
-        return new() { ["revision"] = mesh.Roster.GetSnapshot().Revision };
+        return new(mesh.Roster.GetSnapshot().Revision);
     }
 
-    private async Task<JObject> ListChangedAsync(Task change)
+    private async Task<ListChangedBody> ListChangedAsync(Task change)
     {
         await change;
         IEnumerable<string> offline = mesh.GetMemberTable().Where(member => !member.IsOnline).Select(member => member.Name!);
-        return new()
-        {
-            ["revision"] = mesh.Roster.GetSnapshot().Revision,
-            ["offline"] = new JArray(offline.Order(StringComparer.Ordinal)),
-        };
+        return new(mesh.Roster.GetSnapshot().Revision, [.. offline.Order(StringComparer.Ordinal)]);
     }
 
-    public async Task<JObject> DescribeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RosterBody> DescribeAsync(CommandFields fields, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
         MeshRoster.Snapshot snapshot = fields.OptionalFlag("poll") ? await roster.PollAsync(stop) : roster.GetSnapshot();
-        return new()
-        {
-            ["admission"] = TextOf(roster.State),
-            ["reason"] = roster.Reason,
-            ["revision"] = snapshot.Revision,
-            ["members"] = new JArray(snapshot.Members.Select(ToJson)),
-            ["invitations"] = new JArray(snapshot.Invitations.Select(ToJson)),
-            ["policy"] = await ParseAsync(snapshot.Policy, stop),
-            ["hubs"] = new JArray(snapshot.Hubs.Select(hub => hub.AbsoluteUri)),
-            ["ownHubs"] = new JArray(roster.OwnHubs.Select(hub => hub.AbsoluteUri)),
-            ["servers"] = new JArray(snapshot.Servers),
-            ["problems"] = new JArray(snapshot.Problems),
-            ["voided"] = new JArray(snapshot.Voided.Select(ToJson)),
-            ["history"] = fields.OptionalFlag("history") ? new JArray(roster.GetHistory().Select(ToJson)) : null,
-        };
+        return new(
+            TextOf(roster.State),
+            roster.Reason,
+            snapshot.Revision,
+            [.. snapshot.Members.Select(RosterMemberBody.Of)],
+            [.. snapshot.Invitations.Select(InvitationBody.Of)],
+            await ParseAsync(snapshot.Policy, stop),
+            Hubs: [.. snapshot.Hubs.Select(hub => hub.AbsoluteUri)],
+            OwnHubs: [.. roster.OwnHubs.Select(hub => hub.AbsoluteUri)],
+            Servers: [.. snapshot.Servers],
+            Problems: [.. snapshot.Problems],
+            Voided: [.. snapshot.Voided.Select(StatementBody.Of)],
+            History: fields.OptionalFlag("history") ? [.. roster.GetHistory().Select(StatementBody.Of)] : null);
     }
 
-    public async Task<JObject> InviteAsync(CommandFields fields, CancellationToken stop)
+    public async Task<InvitedBody> InviteAsync(CommandFields fields, CancellationToken stop)
     {
         long? seconds = fields.OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
         MeshRoster.InviteOptions options = new()
@@ -135,24 +97,20 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
             Name = fields.Text("name"), Roles = fields.OptionalTexts("roles") ?? [], ExpiresIn = seconds is { } given ? TimeSpan.FromSeconds(given) : null,
             Replace = fields.OptionalFlag("replace"), Force = fields.OptionalFlag("force"), IncludeHubToken = fields.OptionalFlag("includeHubToken"),
         };
-        return new()
-        {
-            ["invitation"] = await mesh.Roster.InviteAsync(options, stop),
-            ["notice"] = options.Replace ? mesh.Roster.ReplacementNotice(options.Name) : null,
-        };
+        return new(await mesh.Roster.InviteAsync(options, stop), options.Replace ? mesh.Roster.ReplacementNotice(options.Name) : null);
     }
 
-    public async Task<JObject> RepairAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RepairedBody> RepairAsync(CommandFields fields, CancellationToken stop)
     {
         string[]? ids = fields.OptionalTexts("statements");
         if (ids is null != fields.OptionalFlag("all"))
             throw new MeshException(MeshErrors.BadCommand, "give either the list 'statements', or 'all': true");
         ImmutableArray<MeshRoster.Statement> chosen =
             await (fields.OptionalFlag("dismiss") ? mesh.Roster.DismissAsync(ids, stop) : mesh.Roster.RepairAsync(ids, stop));
-        return new() { ["revision"] = mesh.Roster.GetSnapshot().Revision, ["statements"] = new JArray(chosen.Select(ToJson)) };
+        return new(mesh.Roster.GetSnapshot().Revision, [.. chosen.Select(StatementBody.Of)]);
     }
 
-    public async Task<JObject> SetPolicyAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PolicyChangedBody> SetPolicyAsync(CommandFields fields, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
         Func<MeshRoster.PolicyChange> preview = (fields.Has("policy"), fields.OptionalFlag("clear"), fields.OptionalFlag("revert")) switch
@@ -167,16 +125,12 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         if (fields.Has("steps") && !fields.OptionalFlag("revert"))
             throw new MeshException(MeshErrors.BadCommand, "'steps' applies only with 'revert': true");
         MeshRoster.PolicyChange change = fields.OptionalFlag("dryRun") ? preview() : await roster.ApplyAsync(preview, stop);
-        return new()
-        {
-            ["revision"] = roster.GetSnapshot().Revision, ["policy"] = await ParseAsync(change.Policy, stop),
-            ["losses"] = new JArray(change.Losses.Select(ToJson)),
-        };
+        return new(roster.GetSnapshot().Revision, await ParseAsync(change.Policy, stop), [.. change.Losses.Select(LostRightBody.Of)]);
     }
 
-    public JObject Check(CommandFields fields)
+    public DecisionBody Check(CommandFields fields)
     {
         MeshRoster.Decision decision = mesh.Roster.Check(Member(fields), fields.Text("action"), fields.Text("subject"));
-        return new() { ["allowed"] = decision.IsAllowed, ["reason"] = decision.Reason };
+        return new(decision.IsAllowed, decision.Reason);
     }
 }

@@ -1,4 +1,3 @@
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -11,7 +10,7 @@ internal static class StoreMaintenance
     public const int MaxDays = 36_500;
 
     /// <summary><c>bucket</c>, <c>wait</c> (seconds).</summary>
-    public static async Task<JObject> UsageAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    public static async Task<StoreBody> UsageAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
     {
         IMeshStorage storage = DocumentFields.Bucket(home, fields);
         bool isScoped = fields.Has("bucket");
@@ -30,8 +29,8 @@ internal static class StoreMaintenance
         }
 
         return isScoped || usage.Buckets.IsEmpty
-            ? MeshJson.Of(usage, storage.NetworkName, storage.CatchUp, storage.PendingCount)
-            : MeshJson.Of(
+            ? StoreBody.Of(usage, storage.NetworkName, storage.CatchUp, storage.PendingCount)
+            : StoreBody.Of(
                 usage, storage.NetworkName, usage.Buckets.Any(IsPending) ? CatchUpState.Pending : storage.CatchUp,
                 usage.Buckets.Sum(bucket => bucket.PendingCount));
 
@@ -39,7 +38,7 @@ internal static class StoreMaintenance
     }
 
     /// <summary><c>bucket</c>, <c>dryRun</c>, <c>olderThan</c> (days), <c>owner</c> (a list of ids), <c>unreadable</c>, <c>dropped</c>.</summary>
-    public static async Task<JObject> PruneAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    public static async Task<PrunedBody> PruneAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
     {
         PruneOptions options = new()
         {
@@ -51,7 +50,8 @@ internal static class StoreMaintenance
         };
         if (fields.OptionalNumber("olderThan", 0, MaxDays) is { } days)
             options = options with { OlderThan = TimeSpan.FromDays(days) };
-        return MeshJson.Of(await DocumentFields.Bucket(home, fields).PruneAsync(options, stop), options.DryRun);
+        PruneResult result = await DocumentFields.Bucket(home, fields).PruneAsync(options, stop);
+        return new(options.DryRun, result.IsOperator, [.. result.Removed.Select(StoreShareBody.Of)]);
     }
 
     private static PeerId OwnerOf(string text) => PeerId.TryParse(text, out PeerId id) ? id : throw new MeshException(

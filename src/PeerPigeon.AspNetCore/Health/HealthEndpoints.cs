@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -11,9 +10,7 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
     public async Task LiveAsync(HttpContext http)
     {
         MeshVitality vitality = await health.LiveAsync();
-        JObject body = new() { ["status"] = vitality.IsAlive ? "live" : "wedged" };
-        if (access.IsTrusted(http))
-            body["detail"] = vitality.Detail;
+        LiveBody body = new(vitality.IsAlive ? "live" : "wedged", access.IsTrusted(http) ? vitality.Detail : null);
         await AnswerAsync(http, vitality.IsAlive, body);
     }
 
@@ -21,25 +18,23 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
     public Task ReadyAsync(HttpContext http)
     {
         MeshReadiness ready = health.Ready();
-        JObject body = new() { ["status"] = ready.IsReady ? "ready" : "waiting" };
-        if (access.IsTrusted(http))
-        {
-            body["detail"] = ready.Detail;
-            body["hub"] = ready.HasHub;
-            body["links"] = ready.Links;
-            body["storage"] = new JObject { ["status"] = ready.Storage.Status, ["detail"] = ready.Storage.Detail };
-            QueueHealth queues = health.Queues();
-            body["queue"] = new JObject(
-                new JProperty("status", queues.Warning is null ? "ok" : "warning"), new JProperty("detail", queues.Warning),
-                queues.Figures.Select(figure => new JProperty(figure.Name, figure.Value)));
-            if (health.IsManaged && health.RosterWarning() is var warning)
-                body["roster"] = new JObject { ["status"] = warning is null ? "ok" : "warning", ["detail"] = warning };
-            body["problems"] = MeshJson.Of(health.FindProblems());
-        }
-
-        return AnswerAsync(http, ready.IsReady, body);
+        ReadyBody body = new(ready.IsReady ? "ready" : "waiting");
+        return AnswerAsync(http, ready.IsReady, access.IsTrusted(http) ? WithDetails(body, ready) : body);
     }
 
-    private static Task AnswerAsync(HttpContext http, bool isHealthy, JObject body) =>
-        Problems.WriteJsonAsync(http, isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, body);
+    private static Task AnswerAsync(HttpContext http, bool isHealthy, IBody body) =>
+        Problems.WriteJsonAsync(http, isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, body.ToJson());
+
+    private static RosterHealthBody RosterOf(string? warning) => new(warning is null ? "ok" : "warning", warning);
+
+    private ReadyBody WithDetails(ReadyBody body, MeshReadiness ready) => body with
+    {
+        Detail = ready.Detail,
+        Hub = ready.HasHub,
+        Links = ready.Links,
+        Storage = new(ready.Storage.Status, ready.Storage.Detail),
+        Queue = health.Queues(),
+        Roster = health.IsManaged ? RosterOf(health.RosterWarning()) : null,
+        Problems = PeerProblemBody.Of(health.FindProblems()),
+    };
 }

@@ -92,7 +92,7 @@ internal sealed class MeshHealth
     }
 
     /// <summary>The depth of the durable queues.</summary>
-    public QueueHealth Queues() => QueueHealth.Of(_mesh);
+    public QueueHealthBody Queues() => QueueHealthBody.Of(_mesh);
 
     /// <inheritdoc cref="IPeerPigeonMesh.GetProblems" />
     public IReadOnlyList<MeshStatus.Problem> FindProblems() => _mesh.GetProblems();

@@ -71,11 +71,12 @@ public static class PeerPigeonHealthChecks
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
         {
             MeshReadiness ready = health.Ready();
-            QueueHealth queues = health.Queues();
+            QueueHealthBody queues = health.Queues();
             string? problems = health.FindProblems() is [_, ..] all ? string.Join(". ", all) : null;
             // Other implementations of the mesh may report their storage losses only in the status.
             string? trouble = problems ?? ready.Storage.Detail;
-            var data = queues.Figures.ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
+            var data = queues.ListFigures()
+                .ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
             if (problems is not null)
                 data["problems"] = problems;      // the description of a failed check is only its state
             string state = ready.LacksDiscovery ? $"{ready.Detail} (no hub to connect to; set SignalingUrl or LanDiscovery)" : ready.Detail;

@@ -18,7 +18,7 @@ internal sealed class MeshEventLines : IDisposable
     {
         _mesh = mesh;
         _time = time;
-        _status = new(time, () => MeshJson.Of(mesh.GetStatus()), status => Emit("status", ("status", status)));
+        _status = new(time, () => StatusBody.ForEvent(mesh.GetStatus()), status => Emit("status", ("status", status)));
         mesh.StatusChanged += OnStatus;
         mesh.MessageReceived += OnMessage;
         mesh.BinaryReceived += OnBinary;
@@ -102,7 +102,7 @@ internal sealed class MeshEventLines : IDisposable
         ];
         if (_mesh.SenderOf(message) is { } name)
             fields = [.. fields, ("fromName", name)];
-        Emit("message", message.Bridged is { } bridged ? [.. fields, ("bridged", MeshJson.Of(bridged))] : fields);
+        Emit("message", message.Bridged is { } bridged ? [.. fields, ("bridged", EventFields.Of(bridged))] : fields);
     }
 
     private void OnBinary(object? sender, MeshBinary binary) => Emit(
@@ -130,7 +130,7 @@ internal sealed class MeshEventLines : IDisposable
 
     private void OnMemberJoined(object? sender, MemberJoined joined) => Emit(
         "member-joined", ("peerId", joined.Member.PeerId.ToString()), ("networkName", joined.Member.NetworkName.Value),
-        ("verified", joined.Member.Verified), ("name", joined.Member.Name), ("tags", MeshJson.Of(joined.Member.Tags)),
+        ("verified", joined.Member.Verified), ("name", joined.Member.Name), ("tags", EventFields.Of(joined.Member.Tags)),
         ("nodeType", joined.Member.NodeType.ToText()));
 
     private void OnMemberLeft(object? sender, MemberLeft left) =>

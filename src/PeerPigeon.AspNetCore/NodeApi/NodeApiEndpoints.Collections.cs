@@ -67,9 +67,9 @@ internal sealed partial class NodeApiEndpoints
 
     private static string NameIn(HttpContext http, string path) => PathText.After(http, $"/api/{path}/", "name");
 
-    private static Task WriteChangedAsync(HttpContext http, bool isChanged) => OkAsync(http, new JObject { ["changed"] = isChanged });
+    private static Task WriteChangedAsync(HttpContext http, bool isChanged) => OkAsync(http, new CollectionChangedBody(isChanged));
 
-    private static JObject ValueOf(string name, JToken value) => new() { ["name"] = name, ["value"] = value };
+    private static CollectionBody ValueOf(string name, JToken value) => new(name, new AnyJson(value));
 
     // The routes common to maps, sets and counters: read, watch and clear.
     private ApiRoute[] RoutesOf<T>(string path, string what, Func<HttpContext, ISharedValue<T>> find, Func<T, JToken> toJson) =>
@@ -86,7 +86,9 @@ internal sealed partial class NodeApiEndpoints
             else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
                 await OkAsync(http, ValueOf(shared.Name, toJson(value)));
             else
-                await _streams.ServeAsync(http, shared.WatchAsync, changed => JsonText.Of(ValueOf(shared.Name, toJson(changed))), MaxQueuedChanges);
+                await _streams.ServeAsync(http, shared.WatchAsync, Format, MaxQueuedChanges);
+
+            string Format(T changed) => JsonText.Of(ValueOf(shared.Name, toJson(changed)).ToJson());
         })
         {
             IsStreaming = IsWatch,
@@ -116,12 +118,10 @@ internal sealed partial class NodeApiEndpoints
         what == "counter" ? [("entries", "boolean", "Also return its signed entries, for a backup.")] : [];
 
     // The entries are strings, so that tools which reformat JSON cannot invalidate their signatures.
-    private static async Task<JObject> ExportCounterAsync(StorageCalls storage, string name, CancellationToken stop)
+    private static async Task<CollectionBody> ExportCounterAsync(StorageCalls storage, string name, CancellationToken stop)
     {
         StorageProtocol.ExportedCounter counter = await storage.ExportCounterAsync(name, stop);
-        JObject json = ValueOf(name, counter.Value);
-        json["entries"] = new JArray(counter.Entries.Select(entry => entry.ToString()));
-        return json;
+        return ValueOf(name, counter.Value) with { Entries = BodyJson.Texts(counter.Entries) };
     }
 
     private async Task ImportCounterAsync(HttpContext http)
@@ -132,7 +132,7 @@ internal sealed partial class NodeApiEndpoints
         (long unreadable, long added) = await storage.ImportCounterAsync(
             NameIn(http, "counters"), (body.OptionalTexts("entries") ?? []).Select(EntryOf), body.Number("value", -MaxAmount, MaxAmount),
             http.RequestAborted);
-        await OkAsync(http, new JObject { ["unreadable"] = unreadable, ["added"] = added });
+        await OkAsync(http, new CounterImportedBody(unreadable, added));
 
         static RawJson EntryOf(string text) => RawJson.TryParse(Encoding.UTF8.GetBytes(text), ProtocolLimits.Default, out RawJson entry, out _)
             ? entry
@@ -140,12 +140,12 @@ internal sealed partial class NodeApiEndpoints
                 MeshErrors.BadContent, $"'entries' has '{Printable.Brief(text)}', which is not JSON; use an unchanged export, or omit 'entries'");
     }
 
-    private static async Task<JObject> FieldAsync(ISharedMap map, string field, CancellationToken stop)
+    private static async Task<CollectionBody> FieldAsync(ISharedMap map, string field, CancellationToken stop)
     {
-        JObject json = (await map.GetAsync(stop)).TryGetValue(field, out JToken? value) ? ValueOf(map.Name, value) : throw new MeshException(
-            MeshErrors.NotFound, $"map '{Printable.Brief(map.Name)}' has no field '{Printable.Brief(field)}'");
-        json["conflicts"] = new JArray(await map.GetConflictsAsync(field, stop));
-        return json;
+        if (!(await map.GetAsync(stop)).TryGetValue(field, out JToken? value))
+            throw new MeshException(MeshErrors.NotFound, $"map '{Printable.Brief(map.Name)}' has no field '{Printable.Brief(field)}'");
+        IEnumerable<JToken> conflicts = await map.GetConflictsAsync(field, stop);
+        return ValueOf(map.Name, value) with { Conflicts = [.. conflicts.Select(conflict => new AnyJson(conflict))] };
     }
 
     private async Task SetFieldAsync(HttpContext http)
@@ -156,7 +156,7 @@ internal sealed partial class NodeApiEndpoints
         if (DocumentFields.IsDefault(QueryOf(http)))
         {
             JToken current = await WithCopiesAsync(http, () => map.SetDefaultAsync(field, value, http.RequestAborted));
-            await OkAsync(http, new JObject { ["changed"] = JToken.DeepEquals(current, ApplicationJson.ToToken(value)), ["value"] = current });
+            await OkAsync(http, new CollectionChangedBody(JToken.DeepEquals(current, ApplicationJson.ToToken(value)), new AnyJson(current)));
             return;
         }
 

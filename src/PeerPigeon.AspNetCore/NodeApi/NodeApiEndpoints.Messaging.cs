@@ -34,7 +34,7 @@ internal sealed partial class NodeApiEndpoints
         return _streams.ServeAsync(
             http,
             stop => _commands.Messaging.SubscribeAsync(topic, options, stop),
-            message => _eventLines.Of("message", MeshJson.FieldsOf(message, options.Group)),
+            message => _eventLines.Of("message", EventFields.FieldsOf(message, options.Group)),
             capacity: 1);
     }
 }

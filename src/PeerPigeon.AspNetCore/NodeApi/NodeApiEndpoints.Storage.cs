@@ -98,7 +98,7 @@ internal sealed partial class NodeApiEndpoints
         if (fields.OptionalFlag("watch"))
             await WatchDocumentsAsync(http, storage, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
-            await OkAsync(http, MeshJson.Of(await storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), storage));
+            await OkAsync(http, DocumentsBody.Of(await storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), storage));
     }
 
     private async Task WatchDocumentsAsync(HttpContext http, IMeshStorage storage, string prefix, bool withCurrent)
@@ -107,7 +107,7 @@ internal sealed partial class NodeApiEndpoints
         await _streams.ServeAsync(
             http,
             stop => withCurrent ? storage.WatchAsync(prefix, stop) : storage.SubscribeAsync(prefix, stop),
-            change => JsonText.Of(MeshJson.Of(change)),
+            change => JsonText.Of(EventFields.Of(change)),
             _commands.Heap is null ? MaxQueuedChanges : 1);
     }
 
@@ -168,7 +168,7 @@ internal sealed partial class NodeApiEndpoints
     {
         DocumentOptions options = DocumentFields.Options(QueryOf(http)) with { IfVersion = version };
         bool isDeleted = await WithCopiesAsync(http, () => StorageOf(http).DeleteAsync(name, options, http.RequestAborted));
-        await OkAsync(http, new JObject { ["deleted"] = isDeleted });
+        await OkAsync(http, new DocumentDeletedBody(isDeleted));
     });
 
     private async Task ChangeReadersAsync(HttpContext http)
@@ -239,7 +239,7 @@ internal sealed partial class NodeApiEndpoints
     private static Task WriteDocumentAsync(HttpContext http, Document document)
     {
         VersionHeaders.Write(http.Response, document.Version);
-        return OkAsync(http, MeshJson.Of(document));
+        return OkAsync(http, DocumentBody.Of(document));
     }
 
     private static string NameOf(HttpContext http) => PathText.After(http, "/api/storage/", "name");

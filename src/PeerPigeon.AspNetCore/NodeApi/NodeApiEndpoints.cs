@@ -39,7 +39,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         _mesh = mesh;
         _commands = commands;
         _time = time;
-        _history = new(events, commands.Status, time);
+        _history = new(events, () => commands.Status().ToJson(), time);
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);
         _eventLines = events;
@@ -77,7 +77,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         _metrics?.Dispose();
     }
 
-    private static Task OkAsync(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);
+    private static Task OkAsync(HttpContext http, IBody body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body.ToJson());
 
     private CommandFields QueryOf(HttpContext http, bool skipsEmpty = false) => _commands.WithNames(QueryFields.Of(http.Request, skipsEmpty));
 
@@ -112,7 +112,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         if (fields.OptionalText("to") is null)
         {
             SentMessage sent = await _commands.SendAsync(fields, http.RequestAborted);
-            await Problems.WriteJsonAsync(http, StatusCodes.Status202Accepted, MeshJson.Of(sent));
+            await Problems.WriteJsonAsync(http, StatusCodes.Status202Accepted, SentBody.Of(sent).ToJson());
             return;
         }
 
@@ -121,6 +121,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         SentDirectMessage direct = await _commands.SendDirectAsync(
             fields.Peer("to"), fields.Content("content").For(_commands.Mesh), fields.OptionalFlag("requireEncryption"), http.RequestAborted,
             fields.OptionalFlag("allowLegacyEncryption"));
-        await Problems.WriteJsonAsync(http, direct.Acknowledged ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, MeshJson.Of(direct));
+        int status = direct.Acknowledged ? StatusCodes.Status200OK : StatusCodes.Status202Accepted;
+        await Problems.WriteJsonAsync(http, status, SentDirectBody.Of(direct).ToJson());
     }
 }

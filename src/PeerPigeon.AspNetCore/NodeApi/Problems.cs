@@ -19,15 +19,8 @@ internal static class Problems
         int number = status ?? StatusOf(code);
         if (number == StatusCodes.Status401Unauthorized)
             http.Response.Headers.WWWAuthenticate = "Bearer realm=\"peerpigeon\"";
-        JObject problem = new()
-        {
-            ["type"] = "about:blank",
-            ["title"] = ReasonPhrases.GetReasonPhrase(number),
-            ["status"] = number,
-            ["detail"] = detail,
-            ["code"] = code,
-        };
-        return WriteAsync(http, number, Encode(problem), "application/problem+json");
+        ProblemBody problem = new("about:blank", ReasonPhrases.GetReasonPhrase(number), number, detail, code);
+        return WriteAsync(http, number, Encode(problem.ToJson()), "application/problem+json");
     }
 
     internal static int StatusOf(string code) => code switch

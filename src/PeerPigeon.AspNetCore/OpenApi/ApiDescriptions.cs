@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.OpenApi;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.OpenApi;
 using PeerPigeon.Protocol;
@@ -10,27 +11,17 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Adds the details that ASP.NET Core's OpenAPI generator cannot infer: document info, request bodies and parameters.</summary>
 internal static class ApiDescriptions
 {
-    private const string TokenScheme = "peerToken";
+    private const string TokenScheme = "peerToken", AnyJsonSchema = "JsonNode";
 
     /// <summary>Generates the document <c>v1</c>.</summary>
     public static IServiceCollection AddNodeApiDescription(this IServiceCollection services) => services
         .ConfigureHttpJsonOptions(static json => json.SerializerOptions.NumberHandling = System.Text.Json.Serialization.JsonNumberHandling.Strict)
-        .AddOpenApi("v1", static options => options.AddDocumentTransformer(static (document, _, _) =>
+        .AddOpenApi("v1", static options =>
         {
-            document.Info = new()
-            {
-                Title = "PeerPigeon node API",
-                Version = Assembly.GetExecutingAssembly().GetName().Version!.ToString(3),
-                Description = "Controls one peer of a mesh. Errors are problem documents (RFC 9457) with a fixed `code`. "
-                    + $"A body holds at most {NodeApiEndpoints.MaxBodyBytes} bytes, or for a document or a restored counter {DocumentEntry.MaxDocumentBytes}. "
-                    + "An unknown field or query parameter gives 400. "
-                    + "If the peer has a token, send `Authorization: Bearer TOKEN`; otherwise only local callers are served. Cross-site requests are refused.",
-            };
-            document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" });
-            // The empty requirement makes the token optional.
-            document.Security ??= [new(), new() { [new(TokenScheme, document)] = [] }];
-            return Task.CompletedTask;
-        }));
+            options.CreateSchemaReferenceId = static type =>
+                type.Type == typeof(AnyJson) ? AnyJsonSchema : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
+            options.AddDocumentTransformer(static (document, _, _) => DescribeAsync(document));
+        });
 
     /// <summary>Completes the operation of a route.</summary>
     public static void Describe(IEndpointConventionBuilder endpoint, ApiRoute route) =>
@@ -47,6 +38,23 @@ internal static class ApiDescriptions
         if (operation.Responses?.GetValueOrDefault("200") is OpenApiResponse success)
             DescribeSuccess(success, route);
     });
+
+    private static Task DescribeAsync(OpenApiDocument document)
+    {
+        document.Info = new()
+        {
+            Title = "PeerPigeon node API",
+            Version = Assembly.GetExecutingAssembly().GetName().Version!.ToString(3),
+            Description = "Controls one peer of a mesh. Errors are problem documents (RFC 9457) with a fixed `code`. "
+                + $"A body holds at most {NodeApiEndpoints.MaxBodyBytes} bytes, or for a document or a restored counter {DocumentEntry.MaxDocumentBytes}. "
+                + "An unknown field or query parameter gives 400. "
+                + "If the peer has a token, send `Authorization: Bearer TOKEN`; otherwise only local callers are served. Cross-site requests are refused.",
+        };
+        document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" });
+        // The empty requirement makes the token optional.
+        document.Security ??= [new(), new() { [new(TokenScheme, document)] = [] }];
+        return Task.CompletedTask;
+    }
 
     private static OpenApiRequestBody BodyOf(ApiRoute route, OpenApiSchema schema)
     {

@@ -1,5 +1,3 @@
-using static System.Net.Mime.MediaTypeNames.Application;
-
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>The member table, and the diagnosis and repair of other members.</summary>
@@ -12,27 +10,24 @@ internal static class FleetOperations
 
     public static Operation[] All { get; } =
     [
-        new("fleet", "GET", "/api/fleet", "Get the member table, including the members that are offline",
-            static (mesh, _, _) => new(mesh.Fleet.Table()))
+        Operation.Of<FleetBody>("fleet", "GET", "/api/fleet", "Get the member table, including the members that are offline",
+            static (mesh, _, _) => new(mesh.Fleet.Table())) with
         {
             Description = "Servers and admins have the whole table. An ordinary member of a network that is not managed keeps none.",
-            Responses = [(200, typeof(FleetBody), Json)],
         },
-        new("forget", "POST", "/api/fleet/forget", "Forget absent members",
-            static async (mesh, fields, stop) => await mesh.Fleet.ForgetAsync(fields, stop))
+        Operation.Of<ForgottenBody>("forget", "POST", "/api/fleet/forget", "Forget absent members",
+            static async (mesh, fields, stop) => await mesh.Fleet.ForgetAsync(fields, stop)) with
         {
             Description = "They leave this peer's member table and its later durable messages to all, until they return. Waiting messages stay. "
                 + "A member that is present, or a managed network, gives 409.",
             Body = typeof(ForgetRequest),
-            Responses = [(200, typeof(ForgottenBody), Json)],
             Problems = [400, 409, 503, 507],
         },
-        new("ping", "POST", "/api/ping", "Measure the round trip to a member",
-            static async (mesh, fields, stop) => await mesh.Fleet.PingAsync(fields, stop))
+        Operation.Of<PongBody>("ping", "POST", "/api/ping", "Measure the round trip to a member",
+            static async (mesh, fields, stop) => await mesh.Fleet.PingAsync(fields, stop)) with
         {
             Description = "It needs no right, and runs no handler. If the member cannot be reached, the error names the step that fails.",
             Body = typeof(PingRequest),
-            Responses = [(200, typeof(PongBody), Json)],
             Problems = MemberProblems,
         },
         MemberQuery<MemberStatusBody>(
@@ -53,31 +48,28 @@ internal static class FleetOperations
         MemberChange<RetryRequest, RetriedBody>(
             "memberQueueRetry", "queue/retry", "Enqueue another member's failed messages again",
             static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).RetryAsync(fields, stop)),
-        new(Command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
-            static async (mesh, fields, stop) => await mesh.Fleet.ClearLossesAsync(fields, stop))
+        Operation.Of<LossesClearedBody>(command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
+            static async (mesh, fields, stop) => await mesh.Fleet.ClearLossesAsync(fields, stop)) with
         {
             Description = ChangesMember,
             Token = TokenNeed.Always,
-            Responses = [(200, typeof(LossesClearedBody), Json)],
             Problems = [.. MemberProblems, 507],
         },
     ];
 
-    private static Operation MemberQuery<TResponse>(string command, string path, string summary, OperationHandler run) =>
-        new(command, "GET", $"/api/members/{{member}}/{path}", summary, run)
+    private static Operation MemberQuery<TResponse>(string command, string path, string summary, OperationHandler<TResponse> run) =>
+        Operation.Of<TResponse>(command, "GET", $"/api/members/{{member}}/{path}", summary, run) with
         {
             Description = AsksMember,
-            Responses = [(200, typeof(TResponse), Json)],
             Problems = MemberProblems,
         };
 
-    private static Operation MemberChange<TRequest, TResponse>(string command, string path, string summary, OperationHandler run) =>
-        new(command, "POST", $"/api/members/{{member}}/{path}", summary, run)
+    private static Operation MemberChange<TRequest, TResponse>(string command, string path, string summary, OperationHandler<TResponse> run) =>
+        Operation.Of<TResponse>(command, "POST", $"/api/members/{{member}}/{path}", summary, run) with
         {
             Description = ChangesMember,
             Token = TokenNeed.Always,
             Body = typeof(TRequest),
-            Responses = [(200, typeof(TResponse), Json)],
             Problems = [.. MemberProblems, 507],
         };
 }

@@ -1,5 +1,3 @@
-using static System.Net.Mime.MediaTypeNames.Application;
-
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Topics and requests.</summary>
@@ -7,39 +5,35 @@ internal static class MessagingOperations
 {
     public static Operation[] All { get; } =
     [
-        new("publish", "POST", "/api/publish", "Publish a message on a topic",
-            static async (mesh, fields, stop) => await mesh.Messaging.PublishAsync(fields, stop))
+        Operation.Of<PublishedBody>("publish", "POST", "/api/publish", "Publish a message on a topic",
+            static async (mesh, fields, stop) => await mesh.Messaging.PublishAsync(fields, stop), status: 202) with
         {
             Description = "The current subscribers in the home network receive it.",
             Body = typeof(PublishRequest),
-            Responses = [(202, typeof(PublishedBody), Json)],
             Problems = [400, 409, 413, 503],
         },
-        new("waitUntilKnown", "POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions",
-            static async (mesh, fields, stop) => await mesh.Messaging.WaitUntilKnownAsync(fields, stop))
+        Operation.Of<KnownBody>("waitUntilKnown", "POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions",
+            static async (mesh, fields, stop) => await mesh.Messaging.WaitUntilKnownAsync(fields, stop)) with
         {
             Description = "Call it after opening a subscription, and before you start a publisher by other means than a request. "
                 + "It fails with peer_unreachable if a member does not confirm within 10 s.",
             Body = typeof(WaitUntilKnownRequest),
             IsBodyOptional = true,
-            Responses = [(200, typeof(KnownBody), Json)],
             Problems = [400, 404, 409, 503],
         },
-        new("ask", "POST", "/api/ask", "Send a request to one member and wait for its reply",
-            static async (mesh, fields, stop) => await mesh.Messaging.AskAsync(fields, stop))
+        Operation.Of<ReplyBody>("ask", "POST", "/api/ask", "Send a request to one member and wait for its reply",
+            static async (mesh, fields, stop) => await mesh.Messaging.AskAsync(fields, stop)) with
         {
             Description = "502 handler_failed: the handler threw. 504 outcome_unknown: no reply came, and the request may have run.",
             Body = typeof(AskRequest),
-            Responses = [(200, typeof(ReplyBody), Json)],
             Problems = [400, 404, 409, 413, 502, 503, 504],
         },
-        new("askAll", "POST", "/api/ask/all", "Send a request to all matching members",
-            static async (mesh, fields, stop) => await mesh.Messaging.AskAllAsync(fields, stop))
+        Operation.Of<RepliesBody>("askAll", "POST", "/api/ask/all", "Send a request to all matching members",
+            static async (mesh, fields, stop) => await mesh.Messaging.AskAllAsync(fields, stop)) with
         {
             Description = "Responds when every member that handles the topic has replied, or at the deadline. "
                 + "A matching member that may be running, but cannot be reached, has the error peer_unreachable.",
             Body = typeof(AskRequest),
-            Responses = [(200, typeof(RepliesBody), Json)],
             Problems = [400, 409, 413, 503],
         },
     ];

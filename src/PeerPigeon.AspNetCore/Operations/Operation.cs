@@ -1,8 +1,10 @@
+using System.Net.Mime;
+using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.AspNetCore;
 
-internal delegate ValueTask<JToken> OperationHandler(MeshCommands mesh, CommandFields fields, CancellationToken stop);
+internal delegate ValueTask<TResponse> OperationHandler<TResponse>(MeshCommands mesh, CommandFields fields, CancellationToken stop);
 
 /// <summary>When an operation needs the API's token also on loopback, where every program and user could otherwise act as an admin.</summary>
 internal enum TokenNeed
@@ -14,7 +16,7 @@ internal enum TokenNeed
 
 /// <summary>A call that takes fields and returns one JSON value, in the same way through HTTP and JSON Lines.</summary>
 /// <param name="Command">Its name in JSON Lines; null if it has none.</param>
-internal sealed record Operation(string? Command, string Method, string Path, string Summary, OperationHandler Run)
+internal sealed record Operation(string? Command, string Method, string Path, string Summary, OperationHandler<JToken> Run)
     : RouteDescription(Method, Path, Summary)
 {
     public TokenNeed Token { get; init; }
@@ -24,4 +26,12 @@ internal sealed record Operation(string? Command, string Method, string Path, st
 
     /// <summary>All its fields, which JSON Lines takes from one object.</summary>
     public string[] Fields => [.. PathFields, .. QueryNames, .. BodyFields!];
+
+    /// <summary>An operation whose documented response is the record that its handler returns.</summary>
+    public static Operation Of<TResponse>(
+        string? command, string method, string path, string summary, OperationHandler<TResponse> run, int status = StatusCodes.Status200OK) =>
+        new(command, method, path, summary, async (mesh, fields, stop) => BodyJson.Of(await run(mesh, fields, stop)))
+        {
+            Responses = [(status, typeof(TResponse), MediaTypeNames.Application.Json)],
+        };
 }

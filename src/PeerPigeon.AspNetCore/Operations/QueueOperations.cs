@@ -1,5 +1,3 @@
-using static System.Net.Mime.MediaTypeNames.Application;
-
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Durable messages.</summary>
@@ -23,93 +21,82 @@ internal static class QueueOperations
 
     public static Operation[] All { get; } =
     [
-        new("enqueue", "POST", "/api/enqueue", "Send a durable message",
-            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAsync(fields, stop))
+        Operation.Of<EnqueuedBody>("enqueue", "POST", "/api/enqueue", "Send a durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAsync(fields, stop), status: 202) with
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
                 + " Workers and subscribers do not.",
             Body = typeof(EnqueueRequest),
-            Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        new("enqueueAll", "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
-            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAllAsync(fields, stop))
+        Operation.Of<EnqueuedBody>("enqueueAll", "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
+            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAllAsync(fields, stop), status: 202) with
         {
             Description = "It goes to every other member, or to all with `tag` or `role`, including those that are absent. One id stands for all.",
             Body = typeof(EnqueueRequest),
-            Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        new("queueUsage", "GET", "/api/queue", "Count the durable messages of each addressee and subscriber",
-            static async (mesh, _, stop) => await mesh.Queue.UsageAsync(stop))
+        Operation.Of<QueueUsageBody>("queueUsage", "GET", "/api/queue", "Count the durable messages of each addressee and subscriber",
+            static async (mesh, _, stop) => await mesh.Queue.UsageAsync(stop)) with
         {
-            Responses = [(200, typeof(QueueUsageBody), Json)],
             Problems = [409],
         },
-        new("queue", "GET", "/api/queue/messages", "List the durable messages that this peer has enqueued",
-            static async (mesh, fields, stop) => await mesh.Queue.ListAsync(fields, stop))
+        Operation.Of<QueuePageBody>("queue", "GET", "/api/queue/messages", "List the durable messages that this peer has enqueued",
+            static async (mesh, fields, stop) => await mesh.Queue.ListAsync(fields, stop)) with
         {
             Description = "Waiting messages, failed messages and recently finished messages, oldest first.",
             Query = MessageFilters,
-            Responses = [(200, typeof(QueuePageBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("queueGet", "GET", "/api/queue/messages/{messageId}", "Get the state and the content of a durable message",
-            static async (mesh, fields, stop) => await mesh.Queue.GetAsync(fields, stop))
+        Operation.Of<QueuedBody>("queueGet", "GET", "/api/queue/messages/{messageId}", "Get the state and the content of a durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.GetAsync(fields, stop)) with
         {
             Description = "A message that has failed also gives 200. Check its `state`.",
             Query = [("wait", "integer", $"Seconds to wait while the state is waiting, 1 to {QueueFields.MaxWaitSeconds}.")],
-            Responses = [(200, typeof(QueuedBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("queueCancel", "POST", "/api/queue/cancel", "Cancel a waiting durable message",
-            static async (mesh, fields, stop) => await mesh.Queue.CancelAsync(fields, stop))
+        Operation.Of<QueueStateBody>("queueCancel", "POST", "/api/queue/cancel", "Cancel a waiting durable message",
+            static async (mesh, fields, stop) => await mesh.Queue.CancelAsync(fields, stop)) with
         {
             Description = "A message that has already finished keeps its state. A cancelled one becomes handled if the cancellation came too late.",
             Body = typeof(QueuedRequest),
-            Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("queueReject", "POST", "/api/queue/reject", "Reject an incoming message that keeps failing",
-            static async (mesh, fields, stop) => await mesh.Queue.RejectAsync(fields, stop))
+        Operation.Of<QueueStateBody>("queueReject", "POST", "/api/queue/reject", "Reject an incoming message that keeps failing",
+            static async (mesh, fields, stop) => await mesh.Queue.RejectAsync(fields, stop)) with
         {
             Description = "`GET /api/queue/messages?from=*` lists such messages. The content is kept, so that it can be retried or purged.",
             Body = typeof(QueuedRequest),
-            Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
-        new("queueRetry", "POST", "/api/queue/retry", "Enqueue failed messages again",
-            static async (mesh, fields, stop) => await mesh.Queue.RetryAsync(fields, stop))
+        Operation.Of<RetriedBody>("queueRetry", "POST", "/api/queue/retry", "Enqueue failed messages again",
+            static async (mesh, fields, stop) => await mesh.Queue.RetryAsync(fields, stop)) with
         {
             Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",
             Body = typeof(RetryRequest),
-            Responses = [(200, typeof(RetriedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("queuePurge", "POST", "/api/queue/purge", "Delete failed messages",
-            static async (mesh, fields, stop) => await mesh.Queue.PurgeAsync(fields, stop))
+        Operation.Of<PurgedBody>("queuePurge", "POST", "/api/queue/purge", "Delete failed messages",
+            static async (mesh, fields, stop) => await mesh.Queue.PurgeAsync(fields, stop)) with
         {
             Description = "409 conflict: the message with this id has not failed.",
             Body = typeof(PurgeRequest),
-            Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("queueUnsubscribe", "POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics",
-            static async (mesh, fields, stop) => await mesh.Queue.UnsubscribeAsync(fields, stop))
+        Operation.Of<UnsubscribedBody>("queueUnsubscribe", "POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics",
+            static async (mesh, fields, stop) => await mesh.Queue.UnsubscribeAsync(fields, stop)) with
         {
             Description = "It applies to the whole network, and every publisher discards the waiting and failed events. 409 conflict: a running "
                 + "replica still handles the topic. In a managed network, this request needs the API's token, also on loopback.",
             Token = TokenNeed.InManagedNetwork,
             Body = typeof(UnsubscribeRequest),
-            Responses = [(200, typeof(UnsubscribedBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
-        new(Command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
-            static async (mesh, fields, stop) => await mesh.Queue.DecryptAsync(fields, stop))
+        Operation.Of<DecryptedBody>(command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
+            static async (mesh, fields, stop) => await mesh.Queue.DecryptAsync(fields, stop)) with
         {
             Description = "409 conflict: this member has not replaced the owner of the key.",
             Body = typeof(DecryptRequest),
-            Responses = [(200, typeof(DecryptedBody), Json)],
             Problems = [400, 409, 507],
         },
     ];

@@ -1,6 +1,3 @@
-using Newtonsoft.Json.Linq;
-using static System.Net.Mime.MediaTypeNames.Application;
-
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Managed networks.</summary>
@@ -10,19 +7,18 @@ internal static class RosterOperations
 
     public static Operation[] All { get; } =
     [
-        new("roster", "GET", "/api/roster", "Get the members, invitations and policy of the managed network",
-            static async (mesh, fields, stop) => await mesh.Roster.DescribeAsync(fields, stop))
+        Operation.Of<RosterBody>("roster", "GET", "/api/roster", "Get the members, invitations and policy of the managed network",
+            static async (mesh, fields, stop) => await mesh.Roster.DescribeAsync(fields, stop)) with
         {
             Query =
             [
                 ("poll", "boolean", "At an admin, ask the members whether they have the latest roster. That takes up to 20 s."),
                 ("history", "boolean", "Also list all statements."),
             ],
-            Responses = [(200, typeof(RosterBody), Json)],
             Problems = [400, 409],
         },
-        new("policyCheck", "GET", "/api/roster/check", "Explain what the policy decides",
-            static (mesh, fields, _) => new(mesh.Roster.Check(fields)))
+        Operation.Of<DecisionBody>("policyCheck", "GET", "/api/roster/check", "Explain what the policy decides",
+            static (mesh, fields, _) => new(mesh.Roster.Check(fields))) with
         {
             Query =
             [
@@ -31,7 +27,6 @@ internal static class RosterOperations
                 ("subject", "string", "The topic, bucket or feature."),
             ],
             RequiredQuery = "member",
-            Responses = [(200, typeof(DecisionBody), Json)],
             Problems = [400, 404, 409],
         },
         Administration<InviteRequest, InvitedBody>(
@@ -57,13 +52,13 @@ internal static class RosterOperations
     ];
 
     private static Operation Administration<TRequest, TResponse>(
-        string command, string summary, Func<RosterCommands, Func<CommandFields, CancellationToken, Task<JObject>>> find) =>
-        new(command, "POST", $"/api/roster/{command}", summary, async (mesh, fields, stop) => await find(mesh.Roster)(fields, stop))
+        string command, string summary, Func<RosterCommands, Func<CommandFields, CancellationToken, Task<TResponse>>> find) =>
+        Operation.Of<TResponse>(
+            command, "POST", $"/api/roster/{command}", summary, async (mesh, fields, stop) => await find(mesh.Roster)(fields, stop)) with
         {
             Description = NeedsToken,
             Token = TokenNeed.Always,
             Body = typeof(TRequest),
-            Responses = [(200, typeof(TResponse), Json)],
             Problems = [400, 404, 409, 503, 507],
         };
 }

@@ -1,6 +1,3 @@
-using Newtonsoft.Json.Linq;
-using static System.Net.Mime.MediaTypeNames.Application;
-
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Maintenance of the document store.</summary>
@@ -8,37 +5,33 @@ internal static class StoreOperations
 {
     public static Operation[] All { get; } =
     [
-        new("storeUsage", "GET", "/api/store", "Get the usage and catch-up state of the document store",
-            static async (mesh, fields, stop) => await StoreMaintenance.UsageAsync(mesh.Storage, fields, stop))
+        Operation.Of<StoreBody>("storeUsage", "GET", "/api/store", "Get the usage and catch-up state of the document store",
+            static async (mesh, fields, stop) => await StoreMaintenance.UsageAsync(mesh.Storage, fields, stop)) with
         {
             Query =
             [
                 ("wait", "integer", $"Seconds to wait while `catchUp` is pending, 1 to {DocumentFields.MaxTimeoutSeconds}."),
                 ("bucket", "string", "Report `catchUp`, `pending` and `shares` for this bucket, and list it even if the peer does not keep it."),
             ],
-            Responses = [(200, typeof(StoreBody), Json)],
             Problems = [400, 409, 507],
         },
-        new(Command: null, "PUT", "/api/store/blocked/{owner}", "Block an owner and drop its documents from this peer",
-            static async (mesh, fields, stop) => new JObject { ["dropped"] = await mesh.Storage.BlockOwnerAsync(fields.Peer("owner"), stop) })
+        Operation.Of<OwnerBlockedBody>(command: null, "PUT", "/api/store/blocked/{owner}", "Block an owner and drop its documents from this peer",
+            static async (mesh, fields, stop) => new(await mesh.Storage.BlockOwnerAsync(fields.Peer("owner"), stop))) with
         {
-            Responses = [(200, typeof(OwnerBlockedBody), Json)],
             Problems = [400, 409, 507],
         },
-        new(Command: null, "DELETE", "/api/store/blocked/{owner}", "Unblock an owner",
-            UnblockAsync)
+        Operation.Of<OwnerBlockedBody>(command: null, "DELETE", "/api/store/blocked/{owner}", "Unblock an owner",
+            UnblockAsync) with
         {
-            Responses = [(200, typeof(OwnerBlockedBody), Json)],
             Problems = [400, 409, 507],
         },
-        new(Command: null, "POST", "/api/store/reencrypt", "Re-encrypt writable documents with the newest network key",
-            static async (mesh, _, stop) => MeshJson.Of(await mesh.Storage.ReencryptAsync(stop)))
+        Operation.Of<ReencryptedBody>(command: null, "POST", "/api/store/reencrypt", "Re-encrypt writable documents with the newest network key",
+            static async (mesh, _, stop) => ReencryptedBody.Of(await mesh.Storage.ReencryptAsync(stop))) with
         {
-            Responses = [(200, typeof(ReencryptedBody), Json)],
             Problems = [409, 507],
         },
-        new("storePrune", "POST", "/api/store/prune", "Remove what departed members have left behind",
-            static async (mesh, fields, stop) => await StoreMaintenance.PruneAsync(mesh.Storage, fields, stop))
+        Operation.Of<PrunedBody>("storePrune", "POST", "/api/store/prune", "Remove what departed members have left behind",
+            static async (mesh, fields, stop) => await StoreMaintenance.PruneAsync(mesh.Storage, fields, stop)) with
         {
             Description = "Other members remove owned documents only if they list this peer in storage.operators. Counters keep their values.",
             Query =
@@ -50,21 +43,19 @@ internal static class StoreOperations
                 ("unreadable", "boolean", "Instead delete the entries that need a network key which this peer lacks, on all members."),
                 ("dropped", "boolean", "Instead erase the buckets that this peer no longer keeps, even if no other member has a copy."),
             ],
-            Responses = [(200, typeof(PrunedBody), Json)],
             Problems = [400, 403, 409, 503, 507],
         },
-        new(Command: null, "DELETE", "/api/store/losses", "Clear the reported storage losses",
-            static async (mesh, _, stop) => new JObject { ["cleared"] = new JArray(await mesh.Mesh.ClearStorageLossesAsync(stop)) })
+        Operation.Of<LossesClearedBody>(command: null, "DELETE", "/api/store/losses", "Clear the reported storage losses",
+            static async (mesh, _, stop) => new([.. await mesh.Mesh.ClearStorageLossesAsync(stop)])) with
         {
             Description = "Nothing is recovered or deleted. Health checks stop reporting the losses.",
-            Responses = [(200, typeof(LossesClearedBody), Json)],
             Problems = [409, 507],
         },
     ];
 
-    private static async ValueTask<JToken> UnblockAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop)
+    private static async ValueTask<OwnerBlockedBody> UnblockAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop)
     {
         await mesh.Storage.UnblockOwnerAsync(fields.Peer("owner"), stop);
-        return new JObject { ["dropped"] = 0 };
+        return new(Dropped: 0);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class BridgeJsonView(LineWriter output, TimeProvider time) : IBr
         }))),
         ("hub", HubAddress.WithoutToken(hub).OriginalString));
 
-    public void Status(IPeerPigeonMesh mesh, MeshStatus status) => Write("status", mesh.PeerId, ("status", MeshJson.Of(status)));
+    public void Status(IPeerPigeonMesh mesh, MeshStatus status) => Write("status", mesh.PeerId, ("status", StatusBody.ForEvent(status)));
 
     public void HubLost(IPeerPigeonMesh mesh, string why) => Write("error", mesh.PeerId, ("code", MeshErrors.HubUnreachable), ("message", why));
 

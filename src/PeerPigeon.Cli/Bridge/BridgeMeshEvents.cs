@@ -15,7 +15,7 @@ internal sealed class BridgeMeshEvents : IDisposable
     {
         _mesh = mesh;
         _view = view;
-        _status = new(time, () => MeshJson.Of(mesh.GetStatus()), _ => view.Status(mesh, mesh.GetStatus()));
+        _status = new(time, () => StatusBody.ForEvent(mesh.GetStatus()), _ => view.Status(mesh, mesh.GetStatus()));
         _outages = new(mesh, message => view.HubLost(mesh, message));
         mesh.StatusChanged += OnStatus;
         mesh.PeerConnected += OnLinked;

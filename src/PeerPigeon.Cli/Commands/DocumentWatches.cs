@@ -33,7 +33,7 @@ internal sealed class DocumentWatches(MeshCommands mesh, MeshEventLines events, 
         {
             await foreach (DocumentChange change in changes)
             {
-                JObject json = MeshJson.Of(change);
+                JObject json = EventFields.Of(change);
                 if (bucket is not null)
                     json["bucket"] = bucket;
                 events.Emit("document-changed", [.. json.Properties().Select(field => (field.Name, (JToken?)field.Value))]);

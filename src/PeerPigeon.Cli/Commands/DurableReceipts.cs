@@ -70,7 +70,7 @@ internal sealed class DurableReceipts : IDisposable
             if (failure is null)
                 _events.Emit("receipt", ("messageId", id), ("ok", true));
             else
-                _events.Emit("receipt", ("messageId", id), ("ok", false), ("error", MeshJson.Error(failure.Code, failure.Message)));
+                _events.Emit("receipt", ("messageId", id), ("ok", false), ("error", EventFields.Error(failure.Code, failure.Message)));
         }
     }
 }

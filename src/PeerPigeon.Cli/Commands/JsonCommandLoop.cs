@@ -178,5 +178,5 @@ internal sealed class JsonCommandLoop : IDisposable
     }
 
     private void Refuse(string id, string code, string message) =>
-        _events.Emit("reply", ("id", new JRaw(id)), ("ok", false), ("error", MeshJson.Error(code, message)));
+        _events.Emit("reply", ("id", new JRaw(id)), ("ok", false), ("error", EventFields.Error(code, message)));
 }

@@ -15,7 +15,7 @@ internal static class LineCommands
     public static IReadOnlyList<LineCommand> All { get; } =
     [
         .. Messages(), .. Operations.All.Where(operation => operation.Command is not null).Select(Of), .. Topics(), .. Records(), .. Documents(),
-        new("network", ["name"], static async call => await call.Mesh.SetNetworkAsync(call.Fields.Text("name"), call.Stop)),
+        new("network", ["name"], static async call => (await call.Mesh.SetNetworkAsync(call.Fields.Text("name"), call.Stop)).ToJson()),
         new("waitUntilSubscribed", [], static async call => await call.Mesh.Queue.WaitUntilSubscribedAsync(call.Stop)),
     ];
 
@@ -33,10 +33,12 @@ internal static class LineCommands
 
     private static LineCommand[] Messages() =>
     [
-        new("send", ["content", "requireEncryption", "group"], static async call => MeshJson.Of(await call.Mesh.SendAsync(call.Fields, call.Stop))),
-        new("dm", ["to", "content", "requireEncryption", "allowLegacyEncryption"], static async call => MeshJson.Of(await call.Mesh.SendDirectAsync(
-            call.Fields.Peer("to"), call.Fields.Content("content"), call.Fields.OptionalFlag("requireEncryption"), call.Stop,
-            call.Fields.OptionalFlag("allowLegacyEncryption")))),
+        new("send", ["content", "requireEncryption", "group"], static async call =>
+            SentBody.Of(await call.Mesh.SendAsync(call.Fields, call.Stop)).ToJson()),
+        new("dm", ["to", "content", "requireEncryption", "allowLegacyEncryption"], static async call =>
+            SentDirectBody.Of(await call.Mesh.SendDirectAsync(
+                call.Fields.Peer("to"), call.Fields.Content("content"), call.Fields.OptionalFlag("requireEncryption"), call.Stop,
+                call.Fields.OptionalFlag("allowLegacyEncryption"))).ToJson()),
         new("binary", ["to", "base64"], static async call =>
             await call.Mesh.SendBinaryAsync(call.Fields.Peer("to"), call.Fields.Bytes("base64"), call.Stop)),
         new("stream", ["to", "path", "confirm"], static async call => await call.Mesh.SendFileAsync(
@@ -54,34 +56,38 @@ internal static class LineCommands
     private static LineCommand[] Records() =>
     [
         new("dhtPut", ["key", "value", "space", "owned", "readers", "ttl", "homeOnly", "inGlobal"], static async call =>
-            await call.Mesh.DhtPutAsync(call.Fields.Text("key"), call.Fields.Content("value"), DhtFields.PutOptions(call.Fields), call.Stop)),
+            BodyJson.Of(await call.Mesh.DhtPutAsync(
+                call.Fields.Text("key"), call.Fields.Content("value"), DhtFields.PutOptions(call.Fields), call.Stop))),
         new("dhtGet", RecordSelectors, static async call =>
-            await call.Mesh.DhtGetAsync(call.Fields.Text("key"), DhtFields.GetOptions(call.Fields), call.Stop) ?? (JToken)JValue.CreateNull()),
+            BodyJson.Of(await call.Mesh.DhtGetAsync(call.Fields.Text("key"), DhtFields.GetOptions(call.Fields), call.Stop))),
         new("dhtDelete", [.. RecordSelectors, "space", "owned"], static async call =>
-            await call.Mesh.DhtDeleteAsync(call.Fields.Text("key"), call.Fields, call.Stop)),
+            BodyJson.Of(await call.Mesh.DhtDeleteAsync(call.Fields.Text("key"), call.Fields, call.Stop))),
         new("dhtSubscribe", RecordSelectors, static async call => await call.Mesh.DhtSubscribeAsync(
             call.Fields.Text("key"), DhtFields.GetOptions(call.Fields),
-            change => call.Events.Emit("dht-changed", ("key", change["key"]), ("found", change["found"])), call.Stop)),
+            change => call.Events.Emit(
+                "dht-changed", ("key", change.Key), ("found", change.Value is { } found ? RecordBody.Of(found).ToJson() : null)),
+            call.Stop)),
     ];
 
     private static LineCommand[] Documents() =>
     [
         new("storePut", ["name", "value", "bucket", "space", "ifVersion", "ttl", "default", "asOf"], static async call =>
-            MeshJson.Of(await DocumentFields.StoreAsync(
+            DocumentBody.Of(await DocumentFields.StoreAsync(
                 call.Storage, call.Fields.Text("name"), call.Fields.Content("value"), DocumentFields.StoreOptions(call.Fields), call.Fields,
-                call.Stop))),
+                call.Stop)).ToJson()),
         new("storeGet", DocumentSelectors, static async call =>
             await call.Lease.ReadAsync(call.Storage, call.Fields.Text("name"), DocumentFields.Options(call.Fields), call.Stop) is { } found
-                ? MeshJson.Of(found)
+                ? DocumentBody.Of(found).ToJson()
                 : JValue.CreateNull()),
         new("storeList", ["bucket", "prefix", "owner", "space", "after", "limit"], static async call =>
-            MeshJson.Of(await call.Storage.ListAsync(DocumentFields.Query(call.Fields), call.Stop), call.Storage)),
+            DocumentsBody.Of(await call.Storage.ListAsync(DocumentFields.Query(call.Fields), call.Stop), call.Storage).ToJson()),
         new("storeDelete", [.. DocumentSelectors, "ifVersion"], static async call =>
-            new JObject { ["deleted"] = await call.Storage.DeleteAsync(call.Fields.Text("name"), DocumentFields.Options(call.Fields), call.Stop) }),
+            new DocumentDeletedBody(await call.Storage.DeleteAsync(call.Fields.Text("name"), DocumentFields.Options(call.Fields), call.Stop))
+                .ToJson()),
         new("storeWatch", ["bucket", "prefix"], static async call => await call.Documents.WatchAsync(call.Storage, call.Fields, call.Stop)),
         new("storeGrant", ["name", "bucket", "reader"], static async call =>
-            MeshJson.Of(await call.Storage.GrantAsync(call.Fields.Text("name"), call.Fields.Peer("reader"), call.Stop))),
+            DocumentBody.Of(await call.Storage.GrantAsync(call.Fields.Text("name"), call.Fields.Peer("reader"), call.Stop)).ToJson()),
         new("storeRevoke", ["name", "bucket", "reader"], static async call =>
-            MeshJson.Of(await call.Storage.RevokeAsync(call.Fields.Text("name"), call.Fields.Peer("reader"), call.Stop))),
+            DocumentBody.Of(await call.Storage.RevokeAsync(call.Fields.Text("name"), call.Fields.Peer("reader"), call.Stop)).ToJson()),
     ];
 }

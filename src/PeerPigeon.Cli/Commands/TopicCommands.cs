@@ -98,7 +98,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         await using IAsyncEnumerator<TopicMessage<JToken>> messages = subscription;
         while (await messages.MoveNextAsync())
         {
-            events.Emit("message", MeshJson.FieldsOf(messages.Current, group));
+            events.Emit("message", EventFields.FieldsOf(messages.Current, group));
             // Asking for the next message acknowledges a durable one, so its event must have left the process.
             if (messages.Current.MessageId is not null && output is not null)
                 await output.FlushAsync(stopping);
@@ -129,9 +129,9 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
             events.Emit(
                 "request", ("requestId", id), ("topic", request.Topic), ("from", request.From.ToString()), ("fromName", request.FromName),
                 ("fromRoles", new JArray(request.FromRoles)),
-                ("content", request.Value), ("headers", MeshJson.Of(request.Headers)), ("networkName", request.NetworkName.Value),
+                ("content", request.Value), ("headers", EventFields.Of(request.Headers)), ("networkName", request.NetworkName.Value),
                 ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId),
-                ("attempt", MeshJson.AttemptOf(request)), ("subscriber", request.Subscriber));
+                ("attempt", EventFields.AttemptOf(request)), ("subscriber", request.Subscriber));
             return _isAbandoned ? throw Abandoned() : await answer.Task.WaitAsync(cancel);
         }
         finally

@@ -168,15 +168,16 @@ internal sealed class TextCommands
         switch (what)
         {
             case "put" when text.Length > 0:
-                JObject put = await _commands.DhtPutAsync(key, TypedValue.ReadInteractive(text), DhtPutOptions.Default, stop);
-                _show($"{Printable.Of(key)} stored in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
-                    + (put["shortfall"] is { } why ? $": {Printable.Of((string)why!)}" : ""));
+                RecordKeptBody put = await _commands.DhtPutAsync(key, TypedValue.ReadInteractive(text), DhtPutOptions.Default, stop);
+                _show($"{Printable.Of(key)} stored in {Printable.Of(put.NetworkName)} by {Counted.Of(put.Owners, "other member")}"
+                    + (put.Shortfall is { } why ? $": {Printable.Of(why)}" : ""));
                 break;
             case "get" when key.Length > 0:
-                JObject? found = await _commands.DhtGetAsync(key, DhtGetOptions.Default, stop);
+                RecordBody? found = await _commands.DhtGetAsync(key, DhtGetOptions.Default, stop);
                 _show(found is null
                     ? $"no record {Printable.Of(key)}"
-                    : $"{Printable.Of(key)} = {Printable.Of(JsonText.Of(found["value"]!))}  (by {((string)found["publisher"]!)[..8]} in {Printable.Of((string)found["networkName"]!)})");
+                    : $"{Printable.Of(key)} = {Printable.Of(JsonText.Of(found.Value!.Token))}  "
+                        + $"(by {found.Publisher[..8]} in {Printable.Of(found.NetworkName)})");
                 break;
             case "delete" when key.Length > 0:
                 await _commands.DhtDeleteAsync(key, CommandFields.Of(new JObject()), stop);
@@ -202,11 +203,11 @@ internal sealed class TextCommands
 
     private async Task ShowNetworksAsync(CancellationToken stop)
     {
-        JArray networks = await _commands.NetworksAsync(stop);
-        if (networks.Count == 0)
+        NetworkBody[] networks = await _commands.NetworksAsync(stop);
+        if (networks.Length == 0)
             _show(NetworksCommand.NoneListed);
-        foreach (JToken network in networks)
-            _show($"{Printable.Of((string)network["name"]!),-12}  peers: {network["peers"]}, active: {network["active"]}, in fallback: {network["fallback"]}");
+        foreach (NetworkBody network in networks)
+            _show($"{Printable.Of(network.Name),-12}  peers: {network.Peers}, active: {network.Active}, in fallback: {network.Fallback}");
         _show(NetworksCommand.UnlistedNote);
     }
 

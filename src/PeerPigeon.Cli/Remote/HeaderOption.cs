@@ -27,6 +27,6 @@ internal static class HeaderOption
                 throw Usage.Error(verb, $"--header '{CliOptions.Shown(name)}' is given twice; give each name one value");
         }
 
-        return headers.Count == 0 ? null : MeshJson.Of(NodeVerb.Validate(verb, () => MessagingFields.WithHeaders(headers)).Headers);
+        return headers.Count == 0 ? null : EventFields.Of(NodeVerb.Validate(verb, () => MessagingFields.WithHeaders(headers)).Headers);
     }
 }

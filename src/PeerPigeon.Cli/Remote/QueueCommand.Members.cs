@@ -93,7 +93,7 @@ internal static partial class QueueCommand
             catch (CliException failure) when (failure.ErrorCode is { } code)      // without a code, the node itself has failed
             {
                 string message = failure.Message.Replace($"pigeon {verb}: ", "", StringComparison.Ordinal);
-                return new(message, "member-failed", [new() { ["error"] = MeshJson.Error(code, message) }]) { IsFailure = true };
+                return new(message, "member-failed", [new() { ["error"] = EventFields.Error(code, message) }]) { IsFailure = true };
             }
             finally
             {

@@ -94,7 +94,7 @@ internal static class MemberCommands
         });
         verb.SetAction((parsed, _) => parsed.GetValue(State) is { } state
             ? Task.FromResult(InitCommand.Guard(
-                "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(RosterCommands.ToJson)], parsed, env)))
+                "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(ToJson)], parsed, env)))
             : NodeVerb.RunAsync("roster", parsed, env, async node => WriteHistory(
                 [.. NodeJson.Objects((await node.GetAsync("api/roster?history=true", ("history", JTokenType.Array)))["history"])], parsed, env)));
         return verb;
@@ -163,4 +163,6 @@ internal static class MemberCommands
 
     private static void WriteHistory(JObject[] statements, ParseResult parsed, CliEnvironment env) =>
         WriteStatements(statements, "the roster has not arrived yet", parsed, env);
+
+    private static JObject ToJson(MeshRoster.Statement statement) => StatementBody.Of(statement).ToJson();
 }

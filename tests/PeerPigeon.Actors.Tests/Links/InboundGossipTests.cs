@@ -37,7 +37,7 @@ public sealed class InboundGossipTests
         for (var i = 0; i < 5; i++)
             _gossip.TakePacket(new InboundFrame(new byte[100], isBinary: true, owner: null));
 
-        Assert.Equal(5, _bench.Router.Messages.OfType<NetworkRouterProtocol.LinkDatagramReceived>().Count());
+        Assert.Equal(5, _bench.Router.Messages.OfType<NetworkRouterProtocol.LinkPacketReceived>().Count());
     }
 
     private IEnumerable<string> Routed => _bench.Router.Messages.Cast<NetworkRouterProtocol.RouteFrame>().Select(route => route.Frame.IdText);

@@ -20,7 +20,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     {
         _api.Mesh.Linked.Add(new(Other, NetworkName.Global, "connected", "outgoing", "direct", 5, "js", 1, 2));
 
-        JObject status = MeshJson.Of(_api.Mesh.GetStatus());
+        JObject status = StatusBody.ForEvent(_api.Mesh.GetStatus());
         status["problems"] = new JArray();
 
         Assert.Equal(JsonText.Of(status), JsonText.Of((await _api.SendAsync("GET", "/api/status", 200)).Body));

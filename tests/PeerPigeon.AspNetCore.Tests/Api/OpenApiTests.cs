@@ -131,50 +131,6 @@ public sealed class OpenApiTests : IAsyncLifetime
     public void Details_that_the_generator_omits_are_added(string path, string names) =>
         Assert.Equal(names, string.Join(' ', _document.SelectTokens(path).SelectMany(NamesOf)));
 
-    // The documented schemas match the actual responses.
-    [Fact]
-    public void Schemas_have_the_same_fields_as_the_responses()
-    {
-        PeerId other = PeerId.Parse(new string('b', 40));
-        NetworkName global = NetworkName.Global;
-        QueueUsage usage = new([new("*", null)], [new("edge", other)], [], 1) { Subscribers = [new("billing", ["paid"]) { Replicas = [other] }] };
-        JObject queues = MeshJson.Of(usage, new ReplicaNames(_api.Mesh));
-        Same<SubscriberBody>((JObject)queues["subscribers"]![0]!);
-        Same<ReplicaBody>((JObject)queues["subscribers"]![0]!["replicas"]![0]!);
-        Same<QueueUsageBody>(queues);
-        Same<AddresseeBody>((JObject)queues["outgoing"]![0]!);
-        Same<QueueDepthBody>((JObject)queues["incoming"]![0]!);
-        JObject queued = MeshJson.Of(new QueuedMessage("1", "*", "jobs", QueueState.Dead));
-        foreach (byte[] jsonOrNot in (byte[][])[[(byte)'1'], [0xff]])
-            MeshJson.Add(queued, new QueuedContent(jsonOrNot, PayloadSerializer.NewtonsoftJson));
-        Same<QueuedBody>(queued);
-        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch) { Addressees = [other], MayLackAddressees = true }));
-        using MeshCommands commands = new(_api.Mesh, TimeProvider.System);
-        Same<StatusBody>(commands.Status());
-        Same<FleetBody>(commands.Fleet.Table());
-        Same<FleetMemberBody>(MeshJson.Of(new MeshMembers.Entry(other)));
-        Same<PongBody>(MeshJson.Of(new MeshMembers.Pong(other, "shop", "direct", TimeSpan.Zero)));
-        Same<MemberStatusBody>(MeshJson.Of(new MeshRoster.MemberStatus(other, "shop")));
-        Same<PeerProblemBody>(MeshJson.Of(new MeshStatus.Problem("disk", "it is full", "free space")));
-        Same<FallbackBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["fallback"]!);
-        Same<HubBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["hub"]!);
-        Same<PeerBody>(MeshJson.Of(new MeshPeer(other, global, "connected", "outgoing", "direct", 5, "js", 1, 2), member: null));
-        Same<MembersBody>(MeshJson.Of(new MeshMembers(global, [], 1), []));
-        Same<MemberBody>(MeshJson.Of(new MeshMember(other, global, [], "ours/1", IsSuspected: false, Verified: true), "direct"));
-        Same<NetworkBody>(MeshJson.Of(new NetworkListing(global, 1, 2, 3)));
-        Same<SentBody>(MeshJson.Of(new SentDirectMessage("m", global, Acknowledged: false)));
-        Same<SentDirectBody>(MeshJson.Of(new SentDirectMessage("m", global, Acknowledged: true)));
-        Same<RecordKeptBody>(MeshJson.Of(new DhtPutResult("k", global, 0) { Shortfall = "no other member" }));
-        Same<DocumentBody>(MeshJson.Of(
-            new Document("d", new JValue(1), DocumentSpace.Private, other, 1, "v", global, Verified: true)
-            {
-                Readers = [other], History = [new(other, 1)], Metadata = new JObject(), Expires = 1, IsProvisional = true,
-                Conflicts = [new("n", 2, DocumentSpace.Shared, other, 1, "v", global, Verified: true)],
-            }));
-        Same<DocumentInfoBody>(MeshJson.Of(new DocumentInfo("d", DocumentSpace.Shared, other, 1, "v", 1, IsReadable: true)));
-        Same<RecordBody>(MeshJson.Of(new DhtValue("k", new JValue(1), other, 1, global, Verified: true, 2)));
-    }
-
     private static IEnumerable<string> NamesOf(JToken fields) => fields.Children<JProperty>().Select(field => field.Name);
 
     private static IEnumerable<string> ParametersOf(JToken scope) => scope.SelectTokens("..parameters[*].name").Select(name => (string)name!);
@@ -186,8 +142,4 @@ public sealed class OpenApiTests : IAsyncLifetime
                 File.ReadAllText(file), @"(?<=\.(?:Optional\w+|Text|Flag|Number|Value|Peer)\("")\w+", RegexOptions.None, TimeSpan.FromMinutes(1)))
             .Select(match => match.Value)
             .Distinct();
-
-    private static void Same<T>(JObject written) => Assert.Equal(
-        written.Properties().Select(property => property.Name).Order(),
-        typeof(T).GetProperties().Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name)).Order());
 }

@@ -75,7 +75,7 @@ public sealed class MeshEventLineTests : IDisposable
     [Fact]
     public void Status_event_has_every_documented_field()
     {
-        JObject status = MeshJson.Of(_mesh.GetStatus());
+        JObject status = StatusBody.ForEvent(_mesh.GetStatus());
 
         Assert.Equal(
             ["peerId", "connected", "signalingUrl", "networkName", "originalNetworkName", "isInFallbackMode", "allowGlobalFallback", "connectedCount", "totalPeerCount",

@@ -19,7 +19,8 @@ public sealed class UnloadedQueueTests : IDisposable
     [InlineData(false, "queue     unknown, because documents.db is not loaded")]
     public async Task Status_of_a_member_shows_a_number_only_if_it_is_known(bool isLoaded, string row)
     {
-        JObject status = MeshJson.Of(new MeshRoster.MemberStatus(PeerId.Parse(new('a', 40)), "shop") { IsQueueLoaded = isLoaded });
+        JObject status = MemberStatusBody.Of(new MeshRoster.MemberStatus(PeerId.Parse(new('a', 40)), "shop") { IsQueueLoaded = isLoaded })
+            .ToJson();
         await using ApiHost node = await ApiHost.StartAsync(static _ => { }, host => host.MapGet("/api/{**route}", () => status.ToString()));
         using Screen output = new();
 

@@ -1,9 +1,10 @@
 using System.ComponentModel;
-using System.Text.Json.Nodes;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-// The bodies of topics and requests, for the OpenAPI document.
+// The bodies of topics and requests.
 
 internal static class MessagingDescriptions
 {
@@ -13,11 +14,11 @@ internal static class MessagingDescriptions
 [Description("A message for the subscribers of a topic.")]
 internal sealed record PublishRequest(
     [property: Description("Tokens separated by dots, such as telemetry.edge-1.")] string Topic,
-    [property: Description("Any JSON value.")] JsonNode? Content,
+    [property: Description("Any JSON value.")] AnyJson? Content,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
 [Description("A message that was accepted for publishing.")]
-internal sealed record PublishedBody([property: Description("Its topic.")] string Topic);
+internal sealed record PublishedBody([property: Description("Its topic.")] string Topic) : IBody;
 
 [Description("The members that must know. Without `to` and `tag`, all of them.")]
 internal sealed record WaitUntilKnownRequest(
@@ -26,12 +27,12 @@ internal sealed record WaitUntilKnownRequest(
     [property: Description("Selects the members with this role, in a managed network.")] string? Role = null);
 
 [Description("The selected members know this peer's subscriptions and handlers.")]
-internal sealed record KnownBody([property: Description("Always true.")] bool Known);
+internal sealed record KnownBody([property: Description("Always true.")] bool Known) : IBody;
 
 [Description("A request. Without `to` and `tag`, every member that handles the topic matches.")]
 internal sealed record AskRequest(
     [property: Description("The topic of the handler.")] string Topic,
-    [property: Description("Any JSON value.")] JsonNode? Content,
+    [property: Description("Any JSON value.")] AnyJson? Content,
     [property: Description("The name or id of one member.")] string? To = null,
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Selects the members with this role, in a managed network.")] string? Role = null,
@@ -43,19 +44,25 @@ internal sealed record AskRequest(
 [Description("The outcome of a request at one member.")]
 internal sealed record ReplyBody(
     [property: Description("The member's id.")] string From,
-    [property: Description("The name that it claims.")] string? FromName)
+    [property: Description("The name that it claims.")] string? FromName) : IBody
 {
     [Description("Its reply, any JSON value; absent after an error.")]
-    public JsonNode? Content { get; init; }
+    public AnyJson? Content { get; init; }
 
     [Description("For /api/ask/all: why this member gave no reply; otherwise absent.")]
     public ReplyErrorBody? Error { get; init; }
+
+    public static ReplyBody Of(MemberReply<JToken> reply) => new(reply.From.ToString(), reply.FromName)
+    {
+        Content = reply.Error is null ? new(reply.Value) : null,
+        Error = reply.Error is { } error ? new(error.Code, error.Message) : null,
+    };
 }
 
 [Description("Why a member gave no reply.")]
 internal sealed record ReplyErrorBody(
     [property: Description("The error code, as in a problem document.")] string Code,
-    [property: Description("What went wrong.")] string Message);
+    [property: Description("What went wrong.")] string Message) : IBody;
 
 [Description("The outcomes of a request to all matching members.")]
-internal sealed record RepliesBody([property: Description("In order of arrival; empty if no member handles the topic.")] ReplyBody[] Replies);
+internal sealed record RepliesBody([property: Description("In order of arrival; empty if no member handles the topic.")] ReplyBody[] Replies) : IBody;

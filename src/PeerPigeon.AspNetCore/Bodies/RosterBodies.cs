@@ -1,9 +1,9 @@
 using System.ComponentModel;
-using System.Text.Json.Nodes;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-// The bodies of managed networks, for the OpenAPI document.
+// The bodies of managed networks.
 internal static class RosterDescriptions
 {
     public const string Force = "Whether to revoke an admin without comparing rosters first. That voids whatever it has signed that this peer lacks.";
@@ -16,13 +16,13 @@ internal sealed record RosterBody(
     [property: Description("The number of statements.")] int Revision,
     [property: Description("All members, online or not, including this peer.")] RosterMemberBody[] Members,
     [property: Description("The invitations that can still be used.")] InvitationBody[] Invitations,
-    [property: Description("The policy; null if there is none.")] JsonNode? Policy,
+    [property: Description("The policy; null if there is none.")] AnyJson? Policy,
     [property: Description("The hubs that an admin has signed, without tokens; empty if each member uses its own.")] string[] Hubs,
     [property: Description("The hubs that this peer uses, in order: the signed ones, its own, and its reserve.")] string[] OwnHubs,
     [property: Description("The names of the only members that count as servers; empty if every member may be one.")] string[] Servers,
     [property: Description("At an admin, what needs its attention, each with the remedy.")] string[] Problems,
     [property: Description("The void admissions, role changes, removals and policies that await a repair.")] StatementBody[] Voided,
-    [property: Description("The statements in their order of arrival; null without `history`.")] StatementBody[]? History);
+    [property: Description("The statements in their order of arrival; null without `history`.")] StatementBody[]? History) : IBody;
 
 [Description("A member of the roster.")]
 internal sealed record RosterMemberBody(
@@ -33,7 +33,12 @@ internal sealed record RosterMemberBody(
     [property: Description("When, by that admin's clock.")] long AdmittedAt,
     [property: Description("Whether it is cloned, or shares its name or invitation with another member.")] bool Conflict,
     [property: Description("Whether this peer has seen two processes take turns with its key in the last hours.")] bool Cloned,
-    [property: Description("Whether it has confirmed the latest roster; null unless an admin has polled.")] bool? HasLatestRoster);
+    [property: Description("Whether it has confirmed the latest roster; null unless an admin has polled.")] bool? HasLatestRoster) : IBody
+{
+    public static RosterMemberBody Of(MeshRoster.Member member) => new(
+        member.PeerId.ToString(), member.Name, [.. member.Roles], member.AdmittedBy, member.AdmittedAt.ToUnixTimeMilliseconds(), member.HasConflict,
+        member.IsCloned, member.HasLatestRoster);
+}
 
 [Description("An open invitation, without its secret.")]
 internal sealed record InvitationBody(
@@ -41,19 +46,27 @@ internal sealed record InvitationBody(
     [property: Description("The name that it gives.")] string Name,
     [property: Description("The roles that it gives.")] string[] Roles,
     [property: Description("The admin that has to accept it.")] string IssuedBy,
-    [property: Description("When it expires, by that admin's clock.")] long ExpiresAt);
+    [property: Description("When it expires, by that admin's clock.")] long ExpiresAt) : IBody
+{
+    public static InvitationBody Of(MeshRoster.Invitation invitation) => new(
+        invitation.Id, invitation.Name, [.. invitation.Roles], invitation.IssuedBy, invitation.ExpiresAt.ToUnixTimeMilliseconds());
+}
 
 [Description("One entry of the roster's history.")]
 internal sealed record StatementBody(
     [property: Description("Its id.")] string Id,
     [property: Description("When it was signed, by its author's clock.")] long Time,
     [property: Description("Who did what.")] string Description,
-    [property: Description("Whether the removal or demotion of an admin has voided it.")] bool Void);
+    [property: Description("Whether the removal or demotion of an admin has voided it.")] bool Void) : IBody
+{
+    public static StatementBody Of(MeshRoster.Statement statement) => new(
+        statement.Id, statement.Time.ToUnixTimeMilliseconds(), statement.Description, statement.IsVoid);
+}
 
 [Description("What the policy decides.")]
 internal sealed record DecisionBody(
     [property: Description("Whether it is allowed.")] bool Allowed,
-    [property: Description("The rule that allows it, or the one that is missing.")] string Reason);
+    [property: Description("The rule that allows it, or the one that is missing.")] string Reason) : IBody;
 
 [Description("An invitation to issue. It withdraws earlier ones for the name.")]
 internal sealed record InviteRequest(
@@ -67,7 +80,7 @@ internal sealed record InviteRequest(
 [Description("An invitation that was issued.")]
 internal sealed record InvitedBody(
     [property: Description("One line of text. Keep it secret.")] string Invitation,
-    [property: Description("For a replacement, its consequences; otherwise null.")] string? Notice);
+    [property: Description("For a replacement, its consequences; otherwise null.")] string? Notice) : IBody;
 
 [Description("Selects open invitations.")]
 internal sealed record WithdrawRequest([property: Description("An invitation's id, or the name that it gives.")] string Invitation);
@@ -95,11 +108,11 @@ internal sealed record RepairRequest(
 [Description("The result of a repair.")]
 internal sealed record RepairedBody(
     [property: Description("The number of statements.")] int Revision,
-    [property: Description("The void statements that were chosen.")] StatementBody[] Statements);
+    [property: Description("The void statements that were chosen.")] StatementBody[] Statements) : IBody;
 
 [Description("A new policy. Give exactly one of the first three fields.")]
 internal sealed record PolicyRequest(
-    [property: Description("An object with `roles`.")] JsonNode? Policy = null,
+    [property: Description("An object with `roles`.")] AnyJson? Policy = null,
     [property: Description("Ends the policy, so that every member may do everything except administer.")] bool Clear = false,
     [property: Description("Returns to the previous policy.")] bool Revert = false,
     [property: Description("With `revert`: how many different policies to go back.")] int Steps = 1,
@@ -108,17 +121,20 @@ internal sealed record PolicyRequest(
 [Description("The effect of a new policy.")]
 internal sealed record PolicyChangedBody(
     [property: Description("The number of statements.")] int Revision,
-    [property: Description("The new policy; null for none.")] JsonNode? Policy,
-    [property: Description("The rules of the policy before it that members no longer have in full.")] LostRightBody[] Losses);
+    [property: Description("The new policy; null for none.")] AnyJson? Policy,
+    [property: Description("The rules of the policy before it that members no longer have in full.")] LostRightBody[] Losses) : IBody;
 
 [Description("A rule that members lose in whole or in part.")]
 internal sealed record LostRightBody(
     [property: Description("publish, subscribe, call, serve, read, write or use.")] string Action,
     [property: Description("The topics, buckets or feature.")] string Subject,
-    [property: Description("Their names.")] string[] Members);
+    [property: Description("Their names.")] string[] Members) : IBody
+{
+    public static LostRightBody Of(MeshRoster.LostRight loss) => new(loss.Action, loss.Subject, [.. loss.Members]);
+}
 
 [Description("The result of a change of the roster.")]
-internal sealed record RevisionBody([property: Description("The number of statements.")] int Revision);
+internal sealed record RevisionBody([property: Description("The number of statements.")] int Revision) : IBody;
 
 [Description("The hubs of all members.")]
 internal sealed record HubsRequest(
@@ -131,4 +147,4 @@ internal sealed record ServersRequest([property: Description("Up to 16 names. Wi
 [Description("The result of a change of the hubs or the servers.")]
 internal sealed record ListChangedBody(
     [property: Description("The number of statements.")] int Revision,
-    [property: Description("The members that are offline. They follow when they return.")] string[] Offline);
+    [property: Description("The members that are offline. They follow when they return.")] string[] Offline) : IBody;

@@ -3,21 +3,28 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-// Tags, headers, topic messages and replies.
-internal static partial class MeshJson
+/// <summary>The parts of events that are not the body of a response.</summary>
+internal static class EventFields
 {
-    public static JObject Of(IReadOnlyDictionary<string, string> tags) =>
-        new(tags.OrderBy(tag => tag.Key, StringComparer.Ordinal).Select(tag => new JProperty(tag.Key, tag.Value)));
-
-    public static JObject Of(MemberReply<JToken> reply)
+    public static JObject Of(MeshBridged bridged) => new()
     {
-        JObject json = new() { ["from"] = reply.From.ToString(), ["fromName"] = reply.FromName };
-        if (reply.Error is { } error)
-            json["error"] = Error(error.Code, error.Message);
-        else
-            json["content"] = reply.Value;
-        return json;
-    }
+        ["origin"] = bridged.Origin.ToString(),
+        ["networkName"] = bridged.NetworkName.Value,
+        ["messageId"] = bridged.MessageId,
+        ["verified"] = bridged.Verified,
+        ["bridges"] = new JArray(bridged.Bridges.Select(bridge => bridge.ToString())),
+    };
+
+    public static JObject Of(IReadOnlyDictionary<string, string> tags) => (JObject)BodyJson.Of(BodyJson.Sorted(tags));
+
+    public static JObject Of(DocumentChange change) => new()
+    {
+        ["name"] = change.Name,
+        ["document"] = change.Document is null ? null : DocumentBody.Of(change.Document).ToJson(),
+        ["isDeleted"] = change.IsDeleted,
+    };
+
+    public static JObject Error(string code, string message) => new ReplyErrorBody(code, message).ToJson();
 
     /// <summary>The number of a durable message's delivery attempt; null for other messages.</summary>
     public static int? AttemptOf(TopicMessage<JToken> message) => message.MessageId is null ? null : message.Attempt;

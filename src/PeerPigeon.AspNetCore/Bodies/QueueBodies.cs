@@ -1,9 +1,12 @@
 using System.ComponentModel;
-using System.Text.Json.Nodes;
+using PeerPigeon.Actors;
+using PeerPigeon.Actors.Durable;
+using PeerPigeon.Actors.Telemetry;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// The bodies of durable messages, for the OpenAPI document.
+// The bodies of durable messages.
 
 internal static class QueueDescriptions
 {
@@ -13,7 +16,7 @@ internal static class QueueDescriptions
 [Description("A durable message. Without an addressee, it is work for any member that handles the topic.")]
 internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
-    [property: Description("Any JSON value.")] JsonNode? Content,
+    [property: Description("Any JSON value.")] AnyJson? Content,
     [property: Description("How long it may wait, from 1 second to 365 days. Required without `noExpiry`.")] int? ExpiresInSeconds = null,
     [property: Description("Whether it may wait without limit.")] bool NoExpiry = false,
     [property: Description("The name or id of a member that this peer has seen.")] string? To = null,
@@ -44,7 +47,15 @@ internal sealed record EnqueuedBody(
     [property: Description("When it expires, ms since the Unix epoch; null if it does not.")] long? ExpiresAt,
     [property: Description("Whether this is an earlier message with the same `dedupKey`, so nothing was enqueued.")] bool Duplicate,
     [property: Description("Only from /api/enqueue/all: the ids of its addressees.")] string[]? Addressees = null,
-    [property: Description("True if the selection may have further members that the sender does not know.")] bool? MayLackAddressees = null);
+    [property: Description("True if the selection may have further members that the sender does not know.")] bool? MayLackAddressees = null) : IBody
+{
+    public static EnqueuedBody Of(EnqueuedMessage sent) =>
+        new(sent.MessageId, sent.To.SameBytes(default(PeerId)) ? null : sent.To.ToString(), QueuedBody.ExpiryOf(sent.ExpiresAt), sent.IsDuplicate)
+        {
+            Addressees = sent.Addressees.Count > 0 ? BodyJson.Texts(sent.Addressees) : null,
+            MayLackAddressees = sent.MayLackAddressees ? true : null,
+        };
+}
 
 [Description("A durable message of this peer. Its times are ms since the Unix epoch.")]
 internal sealed record QueuedBody(
@@ -68,15 +79,38 @@ internal sealed record QueuedBody(
     [property: Description("Whether its content is kept, so that it can be read and, if it has failed, retried.")] bool HasContent,
     [property: Description("If it was sent to several addressees, the id of the whole message.")] string? ParentId,
     [property: Description("For such a whole message, the number of addressees in each state.")] Dictionary<string, int>? Parts,
-    [property: Description("Its value. Only for a single message or with `content`, and while it is kept.")] JsonNode? Content = null,
-    [property: Description("In place of `content`, if the value is not JSON.")] string? ContentBase64 = null,
     [property: Description("Its headers, along with its value.")] Dictionary<string, string>? Headers = null,
-    [property: Description("Its deduplication key, along with its value.")] string? DedupKey = null);
+    [property: Description("Its deduplication key, along with its value."), PresentWith(nameof(QueuedBody.Headers))] string? DedupKey = null,
+    [property: Description("Its value. Only for a single message or with `content`, and while it is kept.")] AnyJson? Content = null,
+    [property: Description("In place of `content`, if the value is not JSON.")] string? ContentBase64 = null) : IBody
+{
+    public static QueuedBody Of(QueuedMessage message) => new(
+        message.MessageId, message.To?.ToString(), message.Addressee, message.From?.ToString(), message.Sender, message.Topic, message.State.ToText(),
+        message.Attempts, message.Reason, message.Worker?.ToString(), message.Bytes, message.Copies, message.EnqueuedAt.ToUnixTimeMilliseconds(),
+        message.NotBefore?.ToUnixTimeMilliseconds(), ExpiryOf(message.ExpiresAt), message.FinishedAt?.ToUnixTimeMilliseconds(), message.HasContent,
+        message.ParentId, message.Parts?.ToDictionary(part => part.Key.ToText(), part => part.Value, StringComparer.Ordinal));
+
+    public static long? ExpiryOf(DateTimeOffset time) => time == DateTimeOffset.MaxValue ? null : time.ToUnixTimeMilliseconds();
+
+    /// <summary>Adds the content. A value that is not JSON is given as bytes.</summary>
+    public QueuedBody With(QueuedContent content)
+    {
+        QueuedBody described = this with { Headers = new(content.Headers), DedupKey = content.DeduplicationKey };
+        try
+        {
+            return described with { Content = new(content.ToRawToken()) };
+        }
+        catch (MeshException)
+        {
+            return described with { ContentBase64 = Convert.ToBase64String(content.Payload.Span) };
+        }
+    }
+}
 
 [Description("A page of durable messages.")]
 internal sealed record QueuePageBody(
     [property: Description("Oldest first.")] QueuedBody[] Messages,
-    [property: Description("Pass it as `after` to get the next page; null on the last page.")] string? Next);
+    [property: Description("Pass it as `after` to get the next page; null on the last page.")] string? Next) : IBody;
 
 [Description("The durable messages that this peer stores. Each list starts with the largest user.")]
 internal sealed record QueueUsageBody(
@@ -87,7 +121,13 @@ internal sealed record QueueUsageBody(
     [property: Description("The outgoing messages that are not due yet.")] int Scheduled,
     [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked,
     [property: Description("The senders whose messages need an operator at this peer.")] HeldBody[] Held,
-    [property: Description("The durable subscribers of the network, by name.")] SubscriberBody[] Subscribers);
+    [property: Description("The durable subscribers of the network, by name.")] SubscriberBody[] Subscribers) : IBody
+{
+    public static QueueUsageBody Of(QueueUsage usage, ReplicaNames names) => new(
+        [.. usage.Outgoing.Select(AddresseeBody.Of)], [.. usage.Incoming.Select(QueueDepthBody.Of)], [.. usage.Custody.Select(QueueDepthBody.Of)],
+        usage.MaxBytes, usage.Outgoing.Sum(depth => depth.Scheduled), [.. usage.Blocked.Select(BlockedTopicBody.Of)],
+        [.. usage.Held.Select(HeldBody.Of)], [.. usage.Subscribers.Select(subscriber => SubscriberBody.Of(subscriber, names))]);
+}
 
 [Description("A durable subscriber, and the events that this peer keeps for it. Each publisher has its own backlog.")]
 internal sealed record SubscriberBody(
@@ -97,12 +137,17 @@ internal sealed record SubscriberBody(
     [property: Description("The number of events that wait for it.")] int Waiting,
     [property: Description("The part of the quota that they keep in use.")] long Bytes,
     [property: Description("How long the oldest has waited; null if none is due.")] long? OldestAgeMs,
-    [property: Description("The events that have failed for it, and can be retried.")] int Failed);
+    [property: Description("The events that have failed for it, and can be retried.")] int Failed) : IBody
+{
+    public static SubscriberBody Of(SubscriberStatus subscriber, ReplicaNames names) => new(
+        subscriber.Name, [.. subscriber.Topics], [.. subscriber.Replicas.Select(id => new ReplicaBody(id.ToString(), names.Find(id)))],
+        subscriber.Waiting, subscriber.Bytes, (long?)subscriber.OldestAge?.TotalMilliseconds, subscriber.Failed);
+}
 
 [Description("A member that runs a subscriber.")]
 internal sealed record ReplicaBody(
     [property: Description("Its id.")] string PeerId,
-    [property: Description("Its name; null if it has none, or if that is unknown.")] string? Name);
+    [property: Description("Its name; null if it has none, or if that is unknown.")] string? Name) : IBody;
 
 [Description("Selects a subscriber, or one of its topics.")]
 internal sealed record UnsubscribeRequest(
@@ -112,14 +157,17 @@ internal sealed record UnsubscribeRequest(
 [Description("The result of deleting a subscriber.")]
 internal sealed record UnsubscribedBody(
     [property: Description("Its name.")] string Subscriber,
-    [property: Description("The topics that were deleted.")] string[] Topics);
+    [property: Description("The topics that were deleted.")] string[] Topics) : IBody;
 
 [Description("The messages of one sender that need an operator.")]
 internal sealed record HeldBody(
     [property: Description("Its name, or its id if that is unknown.")] string Member,
     [property: Description("Its id.")] string PeerId,
     [property: Description("Those that are held because it is no longer a member.")] int Waiting,
-    [property: Description("Those that have failed here, and that it has not confirmed to have.")] int Failed);
+    [property: Description("Those that have failed here, and that it has not confirmed to have.")] int Failed) : IBody
+{
+    public static HeldBody Of(QueueDepth depth) => new(depth.Member, depth.Id!.Value.ToString(), depth.Waiting, depth.Failed);
+}
 
 [Description("A topic whose durable messages are not getting through.")]
 internal sealed record BlockedTopicBody(
@@ -127,7 +175,11 @@ internal sealed record BlockedTopicBody(
     [property: Description("no_receiver, failing, postponed or long_running.")] string Reason,
     [property: Description("How many of its messages this peer knows of. More may wait at their senders.")] int Waiting,
     [property: Description("How long the oldest has been at this peer.")] long OldestAgeMs,
-    [property: Description("For a failing topic, why an attempt has failed.")] string? LastError);
+    [property: Description("For a failing topic, why an attempt has failed.")] string? LastError) : IBody
+{
+    public static BlockedTopicBody Of(BlockedTopic topic) => new(
+        topic.Topic, QueueMeters.NameOf(topic.Reason), topic.Waiting, (long)topic.OldestAge.TotalMilliseconds, topic.LastError);
+}
 
 [Description("The waiting messages of one member.")]
 internal sealed record QueueDepthBody(
@@ -135,7 +187,11 @@ internal sealed record QueueDepthBody(
     [property: Description("Its id.")] string? PeerId,
     [property: Description("The number of messages.")] int Waiting,
     [property: Description("Their size, as quotas count it.")] long Bytes,
-    [property: Description("How long the oldest has waited.")] long? OldestAgeMs);
+    [property: Description("How long the oldest has waited.")] long? OldestAgeMs) : IBody
+{
+    public static QueueDepthBody Of(QueueDepth depth) => new(
+        depth.Member, depth.Id?.ToString(), depth.Waiting, depth.Bytes, (long?)depth.OldestAge?.TotalMilliseconds);
+}
 
 [Description("The messages to one addressee. Outcomes are counted since this peer started, beginning with the messages that it listed then.")]
 internal sealed record AddresseeBody(
@@ -152,7 +208,12 @@ internal sealed record AddresseeBody(
     [property: Description("Cancelled messages.")] long Cancelled,
     [property: Description("The dead, rejected and expired messages that are kept now.")] int Failed,
     [property: Description("Rejected and expired messages whose content was erased to make room.")] long Evicted,
-    [property: Description("The waiting messages that are not due yet.")] int Scheduled);
+    [property: Description("The waiting messages that are not due yet.")] int Scheduled) : IBody
+{
+    public static AddresseeBody Of(QueueDepth depth) => new(
+        depth.Member, depth.Id?.ToString(), depth.Waiting, depth.Bytes, (long?)depth.OldestAge?.TotalMilliseconds, depth.Dead, depth.Handled,
+        depth.Rejected, depth.Expired, depth.Cancelled, depth.Failed, depth.Evicted, depth.Scheduled);
+}
 
 [Description("Selects one durable message.")]
 internal sealed record QueuedRequest([property: Description("Its id.")] string MessageId);
@@ -160,7 +221,7 @@ internal sealed record QueuedRequest([property: Description("Its id.")] string M
 [Description("The state of a durable message after a change.")]
 internal sealed record QueueStateBody(
     [property: Description("Its id.")] string MessageId,
-    [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State);
+    [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State) : IBody;
 
 [Description("Selects failed messages. Give exactly one of the first nine fields.")]
 internal sealed record PurgeRequest(
@@ -177,13 +238,13 @@ internal sealed record PurgeRequest(
     [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null);
 
 [Description("The result of a purge.")]
-internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged);
+internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged) : IBody;
 
 [Description("The key of a replaced machine.")]
 internal sealed record DecryptRequest([property: Description("The field `key` of its peer.json. It is not stored.")] string Key);
 
 [Description("The result of a decryption.")]
-internal sealed record DecryptedBody([property: Description("How many messages were decrypted.")] int Decrypted);
+internal sealed record DecryptedBody([property: Description("How many messages were decrypted.")] int Decrypted) : IBody;
 
 [Description("Selects failed messages. Give exactly one of the first nine fields. The others apply only without `messageId`.")]
 internal sealed record RetryRequest(
@@ -205,7 +266,7 @@ internal sealed record RetryRequest(
 internal sealed record RetriedBody(
     [property: Description("With `messageId`: that id.")] string? MessageId = null,
     [property: Description("With `messageId`: waiting.")] string? State = null,
-    [property: Description("With a selection: how many messages were retried.")] int? Retried = null);
+    [property: Description("With a selection: how many messages were retried.")] int? Retried = null) : IBody;
 
 [Description("The state of the durable messages that this peer stores.")]
 internal sealed record QueueHealthBody(
@@ -217,4 +278,29 @@ internal sealed record QueueHealthBody(
     [property: Description("Dead, rejected and expired messages that are kept.")] long Failed,
     [property: Description("Messages that wait for this peer's handlers.")] long Incoming,
     [property: Description("Messages that this peer keeps for other members.")] long Custody,
-    [property: Description("Topics whose messages are not getting through at this peer.")] long BlockedTopics);
+    [property: Description("Topics whose messages are not getting through at this peer.")] long BlockedTopics) : IBody
+{
+    /// <summary>Reads the latest snapshot, so a busy actor does not delay a health check.</summary>
+    public static QueueHealthBody Of(IPeerPigeonMesh mesh)
+    {
+        QueueSnapshot? snapshot = MeshProbe.QueueOf(mesh)?.Snapshot;
+        QueueUsage? loaded = snapshot?.Usage?.Invoke();
+        QueueUsage usage = loaded ?? new([], [], [], 0);
+        bool isUnknown = snapshot is not null && loaded is null;
+        string? warning = isUnknown ? "the durable messages are not loaded, so their numbers are unknown" : snapshot?.Warning;
+        return new(
+            warning is null ? "ok" : "warning",
+            warning,
+            Waiting: usage.Outgoing.Sum(depth => depth.Waiting),
+            OldestAgeMs: (long?)usage.Outgoing.Max(depth => depth.OldestAge)?.TotalMilliseconds,
+            Dead: usage.Outgoing.Sum(depth => depth.Dead),
+            Failed: usage.Outgoing.Sum(depth => depth.Failed),
+            Incoming: usage.Incoming.Sum(depth => depth.Waiting),
+            Custody: usage.Custody.Sum(depth => depth.Waiting),
+            BlockedTopics: usage.Blocked.Count);
+    }
+
+    /// <summary>The totals, by the names of their fields.</summary>
+    public IEnumerable<(string Name, long? Value)> ListFigures() =>
+        this.ToJson().Properties().Where(field => field.Name is not ("status" or "detail")).Select(field => (field.Name, (long?)field.Value));
+}
