@@ -1,9 +1,6 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
