@@ -339,7 +339,11 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
             double fill = file.Fill;
             _refusesKeys = fill >= FullForKeys;
             if (fill >= NearlyFull)
-                return new($"'{_path}' has nearly reached its limit", "delete documents, use fewer deduplication keys, or raise dht.store.file-bytes");
+            {
+                return new(
+                    $"'{_path}' has nearly reached its limit", "delete documents, use fewer deduplication keys, or raise dht.store.file-bytes");
+            }
+
 
             bool isDiskLow = DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LowSpaceBytes;
             return isDiskLow ? new($"the disk of '{_path}' has less than 64 MiB free", "free some space") : null;

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;

@@ -48,7 +48,8 @@ internal static class FleetOperations
         MemberChange<RetryRequest, RetriedBody>(
             "memberQueueRetry", "queue/retry", "Enqueue another member's failed messages again",
             static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).RetryAsync(fields, stop)),
-        Operation.Of<LossesClearedBody>(command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
+        Operation.Of<LossesClearedBody>(
+            command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
             static async (mesh, fields, stop) => await mesh.Fleet.ClearLossesAsync(fields, stop)) with
         {
             Description = ChangesMember,

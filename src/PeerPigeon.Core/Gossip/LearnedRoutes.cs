@@ -114,8 +114,9 @@ internal sealed class LearnedRoutes
     /// <returns>Whether the route was updated.</returns>
     public bool Confirm(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, MonotonicTime now, int links = 1, bool mayDetour = false)
     {
-        if (_verified.Find(origin) is { } known
-            && (known.SignedAt > signedAt || (mayDetour && now - known.At <= _hintAge && known.IsShorterThan(links))))
+        RouteTable.Route? known = _verified.Find(origin);
+        bool isDetour = mayDetour && known is not null && now - known.At <= _hintAge && known.IsShorterThan(links);
+        if (known?.SignedAt > signedAt || isDetour)
             return false;
         RouteTable.Route route = _verified.Touch(origin, now);
         route.SignedAt = signedAt;

@@ -83,9 +83,8 @@ internal static class LinkShedding
         PeerId? neediest = null;
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
-            if (peer != victim
-                && link.IsOurs && link.RemoteLinks < 2
-                && (neediest is null || link.RemoteLinks < state.Links[neediest.Value].RemoteLinks))
+            bool isNeedy = peer != victim && link.IsOurs && link.RemoteLinks < 2;
+            if (isNeedy && (neediest is null || link.RemoteLinks < state.Links[neediest.Value].RemoteLinks))
                 neediest = peer;
         }
 

@@ -51,8 +51,8 @@ internal static class Topology
     public static MonotonicTime NextDeadline(TopologyState state, TopologyRules rules, MonotonicTime now)
     {
         MonotonicTime nextMoment = now + TimeSpan.FromTicks(1);
-        if (!state.Attempts.IsEmpty || !state.Handovers.IsEmpty || IdleLinkPolicy.For(rules).IsOn
-            || LegacyContact.IsSought(state, rules) || LinkShedding.IsDelayed(state, rules, now))
+        bool isChanging = !state.Attempts.IsEmpty || !state.Handovers.IsEmpty;
+        if (isChanging || IdleLinkPolicy.For(rules).IsOn || LegacyContact.IsSought(state, rules) || LinkShedding.IsDelayed(state, rules, now))
         {
             return nextMoment;
         }

@@ -1,7 +1,6 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Durable;
-using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Mesh;
-using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

@@ -193,8 +193,9 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void AwaitRound(Member member)
     {
-        if (member.AwaitsTopUp || IsServed(member) || _rules.TopUp == 0
-            || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
+        bool mayTopUp = _rules.TopUp != 0 && member.ToppedUp < _rules.TopUpLimit;
+        bool hasEnough = IsServed(member) || member.SignaledWith >= _rules.Enough;
+        if (member.AwaitsTopUp || hasEnough || !mayTopUp)
             return;
         member.AwaitsTopUp = true;
         _rounds.Enqueue((member, Now + _rules.TopUpInterval));

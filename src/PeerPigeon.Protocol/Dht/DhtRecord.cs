@@ -145,7 +145,8 @@ internal sealed partial class DhtRecord
             return new(RejectReason.BadNumber, $"version must be 1 to {JsonNumber.MaxSafeInteger}");
         if (Expires <= Timestamp || Expires > Timestamp + LifetimeMs || (IsTombstone && Expires != Timestamp + LifetimeMs))
             return new(RejectReason.BadNumber, $"expires must be 1 to {LifetimeMs} ms after timestamp, and exactly {LifetimeMs} ms for a tombstone");
-        if (Created < 0 || Created > Timestamp || (Created != Timestamp && (!Key.IsFrozen || IsTombstone)))
+        bool mayBeOlder = Key.IsFrozen && !IsTombstone;
+        if (Created < 0 || Created > Timestamp || (Created != Timestamp && !mayBeOlder))
             return new(RejectReason.BadNumber, "created must be the timestamp; only a frozen key's value may be older");
         if (IsOwned && Key.IsFrozen != (Space == RecordSpace.Frozen))
             return new(RejectReason.BadValue, "an owned key must have space frozen if and only if it begins with '!'");

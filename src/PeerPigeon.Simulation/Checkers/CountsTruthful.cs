@@ -38,8 +38,9 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
         Dictionary<(SimulatedHub, NetworkName), NetworkListing> counted = [];
         foreach (SimulatedPeer peer in World.Peers)
         {
-            if (!peer.Hub.IsOurs || !peer.Hub.IsUp || now < peer.Hub.UncertainUntil || peer.AnnouncedSince is null || peer.Home == NetworkName.Global
-                || now - _changed.GetValueOrDefault((peer.Hub, peer.Home)) < ReportDelay)
+            bool isHubReliable = peer.Hub.IsOurs && peer.Hub.IsUp && !(now < peer.Hub.UncertainUntil);
+            bool isCounted = peer.AnnouncedSince is not null && peer.Home != NetworkName.Global;
+            if (!isHubReliable || !isCounted || now - _changed.GetValueOrDefault((peer.Hub, peer.Home)) < ReportDelay)
             {
                 continue;
             }

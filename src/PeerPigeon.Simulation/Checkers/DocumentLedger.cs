@@ -38,8 +38,8 @@ internal sealed class DocumentLedger : WorldObserver
     public bool MayBeGone(DocumentEntry version)
     {
         IReadOnlyList<DocumentEntry> others = VersionsOf(version.Key.Stored);
-        if (_deletedKeys.Contains(version.Key.Stored)
-            && (HasEnded(version) || others.Any(other => other.IsDeleted && (version.Key.IsFrozen || other.First == version.First))))
+        bool Deletes(DocumentEntry other) => other.IsDeleted && (version.Key.IsFrozen || other.First == version.First);
+        if (_deletedKeys.Contains(version.Key.Stored) && (HasEnded(version) || others.Any(Deletes)))
             return true;
         return version.Causality is { Dot: var dot }
             && others.Any(other => other.Causality?.Seen.Any(seen => seen.Replica == dot.Replica && seen.Number >= dot.Number) == true);

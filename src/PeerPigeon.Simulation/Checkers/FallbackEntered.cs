@@ -171,7 +171,8 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     private bool IsAlone(SimulatedPeer peer, out bool othersRun)
     {
         othersRun = false;
-        if (!peer.IsUp || peer.AnnouncedSince is null || !peer.AllowsFallback || peer.Home == NetworkName.Global || peer.HasLink(peer.Home))
+        bool mayFallBack = peer.AllowsFallback && peer.Home != NetworkName.Global;
+        if (!peer.IsUp || peer.AnnouncedSince is null || !mayFallBack || peer.HasLink(peer.Home))
             return false;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
@@ -190,7 +191,8 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     {
         foreach (Participant other in World.MembersOf(peer.Home))
         {
-            if (other != peer && other.Hub == peer.Hub && (other.AnnouncedSince is not null || (orLostNow && other.SessionEndedAt == Now)))
+            bool isAnnounced = other.AnnouncedSince is not null || (orLostNow && other.SessionEndedAt == Now);
+            if (other != peer && other.Hub == peer.Hub && isAnnounced)
                 return true;
         }
 

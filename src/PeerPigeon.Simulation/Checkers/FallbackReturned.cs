@@ -113,9 +113,8 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             return true;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
-            if (other != peer
-                && other.Hub == peer.Hub
-                && (other.AnnouncedSince is not null || other is SimulatedPeer { StaleSession: { } ghost } && Now <= ghost.Until))
+            bool hasStaleSession = other is SimulatedPeer { StaleSession: { } stale } && Now <= stale.Until;
+            if (other != peer && other.Hub == peer.Hub && (other.AnnouncedSince is not null || hasStaleSession))
                 return true;
         }
 
@@ -128,7 +127,8 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             return false;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
-            if (other == peer || !other.IsUp || other.Hub != peer.Hub || other.AnnouncedSince is null || !World.CanLink(peer, other))
+            bool isAtSameHub = other.IsUp && other.Hub == peer.Hub && other.AnnouncedSince is not null;
+            if (other == peer || !isAtSameHub || !World.CanLink(peer, other))
                 continue;
             // A legacy hub reports nothing about home to a peer that is away, so the peer only sees members that fall back too.
             if (peer.Hub.IsOurs || other is SimulatedPeer { AllowsFallback: true })

@@ -50,7 +50,8 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
             {
                 DhtValue? value = await reader.Mesh.Dht.GetAsync(key, Get);
                 found = _written[key].FindLastIndex(write => write.Value == (string?)value?.Value);
-                if (reader.IsUp && reader.Incarnation == incarnation && (value is not null || isHealed || CanKnow(reader, key, found.Value)))
+                bool isSameRun = reader.IsUp && reader.Incarnation == incarnation;
+                if (isSameRun && (value is not null || isHealed || CanKnow(reader, key, found.Value)))
                     Note(reader, key, found.Value, isHealed);
             }
             catch (MeshException)

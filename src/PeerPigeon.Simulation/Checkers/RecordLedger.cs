@@ -113,7 +113,9 @@ internal sealed class RecordLedger(SimulatedWorld world)
             }
 
             // Ignore the read if the record changed meanwhile, because either value is valid, or if the reader left.
-            if (unsettled || record.IsUnsettled || since != record.Since || !reader.IsUp || reader.Incarnation != incarnation)
+            bool hasChanged = unsettled || record.IsUnsettled || since != record.Since;
+            bool hasLeft = !reader.IsUp || reader.Incarnation != incarnation;
+            if (hasChanged || hasLeft)
                 return;
             var value = (string?)found?.Value;
             bool right = !failed && value == expected;

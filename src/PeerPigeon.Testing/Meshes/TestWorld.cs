@@ -6,7 +6,6 @@ using Akka.Streams;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Hosting;
-using PeerPigeon.Actors.Rooms;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;

@@ -218,7 +218,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     private void DialIfNeeded()
     {
-        if (_isDisposed || _isBackingOff || _dialing is not null || _hub is null || !IsNeeded || _active is { IsSuspect: false })
+        bool isBusy = _isBackingOff || _dialing is not null;
+        if (_isDisposed || isBusy || _hub is null || !IsNeeded || _active is { IsSuspect: false })
             return;
         _dialing = new();
         _ = DialAsync(_hub, _dialing);

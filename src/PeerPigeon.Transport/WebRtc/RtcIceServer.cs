@@ -49,8 +49,9 @@ public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp
             rest = rest[(at + 1)..];
         }
 
-        if (!TrySplit(rest, isTls ? DefaultTlsPort : DefaultPort, out string host, out int port)
-            || transport is not ("udp" or "tcp") || (isTls && transport == "udp") || (!isTurn && (user is not null || transport == "tcp")))
+        bool hasValidTransport = transport == "tcp" ? isTurn : transport == "udp" && !isTls;
+        bool hasValidUser = isTurn || user is null;
+        if (!TrySplit(rest, isTls ? DefaultTlsPort : DefaultPort, out string host, out int port) || !hasValidTransport || !hasValidUser)
             return false;
         if (isTurn && (string.IsNullOrEmpty(user) || string.IsNullOrEmpty(password)))
         {

@@ -161,9 +161,8 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
         address = default;
 
         // IPAddress also parses "1" and "0x7f.1", but a candidate's address has four parts or colons.
-        if (text.Length is < 2 or > 64 || (text.Count('.') != 3 && !text.Contains(':')) || text.ContainsAny("[]%/")
-            || !IPAddress.TryParse(text, out var ip)
-            || (ip.AddressFamily == AddressFamily.InterNetwork && text.ContainsAny("xX")))
+        bool isWellFormed = text.Length is >= 2 and <= 64 && (text.Count('.') == 3 || text.Contains(':')) && !text.ContainsAny("[]%/");
+        if (!isWellFormed || !IPAddress.TryParse(text, out var ip) || (ip.AddressFamily == AddressFamily.InterNetwork && text.ContainsAny("xX")))
             return false;
         address = UdpAddress.From(ip, port);
         return true;

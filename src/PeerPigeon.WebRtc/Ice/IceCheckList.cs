@@ -127,8 +127,8 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         IcePair? next = null;
         foreach (var pair in pairs.All)
         {
-            if (IsRetransmitting(pair)
-                && pair.NextSendAt <= now && pair.Attempts < options.MaxAttempts && (next is null || pair.NextSendAt < next.NextSendAt))
+            bool isDue = IsRetransmitting(pair) && pair.NextSendAt <= now && pair.Attempts < options.MaxAttempts;
+            if (isDue && (next is null || pair.NextSendAt < next.NextSendAt))
                 next = pair;
         }
 

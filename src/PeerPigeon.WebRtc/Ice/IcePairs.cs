@@ -83,8 +83,8 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         IcePair? best = null;
         foreach (var pair in _pairs.Values)
         {
-            if (pair.State == state && (best is null || pair.Priority > best.Priority)
-                && (state != IcePairState.Frozen || !IsFoundationActive(pair.Foundation)))
+            bool isBetter = pair.State == state && (best is null || pair.Priority > best.Priority);
+            if (isBetter && (state != IcePairState.Frozen || !IsFoundationActive(pair.Foundation)))
                 best = pair;
         }
 

@@ -25,8 +25,8 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     /// <returns>False if it is unusable or the limit is reached.</returns>
     public bool Add(IceCandidate candidate)
     {
-        if (candidate.Protocol != "udp" || candidate.Component != 1 || _signaled >= options.MaxRemoteCandidates
-            || (candidate.HostName is null && !IsTriable(candidate.Address)))
+        bool isSupported = candidate.Protocol == "udp" && candidate.Component == 1;
+        if (!isSupported || _signaled >= options.MaxRemoteCandidates || (candidate.HostName is null && !IsTriable(candidate.Address)))
         {
             counters.IgnoredCandidates++;
             return false;

@@ -9,7 +9,7 @@ internal enum FailureKind
     TimeLimit,
 }
 
-/// <summary>The encoding of a <see cref="FailureKind"/>. Packets and rows of all releases carry it as a sentence, which operators also read.</summary>
+/// <summary>The encoding of a <see cref="FailureKind"/>. Packets and rows of all releases carry it as a sentence.</summary>
 internal static class FailureReasons
 {
     public const string Postponed = "the receiver asked for a later retry";

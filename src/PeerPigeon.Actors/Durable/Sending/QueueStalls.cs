@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Common;
-using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Durable;

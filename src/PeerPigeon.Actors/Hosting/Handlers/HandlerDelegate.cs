@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Messaging;
-using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.Actors.Hosting;
 

@@ -8,7 +8,6 @@ using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Mesh;
 using PeerPigeon.Actors.Messaging;
-using PeerPigeon.Actors.Rooms;
 using PeerPigeon.Actors.Telemetry;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

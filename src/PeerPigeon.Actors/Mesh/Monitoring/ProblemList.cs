@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using PeerPigeon.Actors.Common;
-using PeerPigeon.Actors.Documents;
 using PeerPigeon.Actors.Managed;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
