@@ -185,14 +185,15 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
     {
         try
         {
-            _fault = Use(file =>
+            _ = Use(file =>
             {
                 _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);
                 write(file);
                 if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || rows > CommitsPerSpaceCheck)
                     _shortage = FindShortage(file);
-                return (Diagnosis?)null;
+                return true;
             });
+            _fault = null;
             return null;
         }
         catch (RecordStorageException error)
