@@ -197,7 +197,7 @@ internal sealed record MessageRequest(
     [property: Description("Fail with 409 not_encrypted instead of sending in clear text.")] bool RequireEncryption = false,
     [property: Description("Use the unauthenticated encryption of a 1.1.3 neighbour. It satisfies `requireEncryption`.")]
     bool AllowLegacyEncryption = false,
-    [property: Description("Encrypt a broadcast for this 1.1.3 group. The peer must already have its key.")] string? Group = null);
+    [property: Description("Encrypt a broadcast for this 1.1.3 group. The peer must already have its key.")] string? Group = null) : IBody;
 
 [Description("A message that was accepted for sending.")]
 internal sealed record SentBody(
@@ -310,13 +310,13 @@ internal sealed record DocumentsBody(
 internal sealed record DocumentDeletedBody([property: Description("Whether there was a document.")] bool Deleted) : IBody;
 
 [Description("The new home network.")]
-internal sealed record NetworkRequest([property: Description("1 to 64 characters, no ':' and no control characters.")] string NetworkName);
+internal sealed record NetworkRequest([property: Description("1 to 64 characters, no ':' and no control characters.")] string NetworkName) : IBody;
 
 [Description("Whether the peer may fall back to the global network.")]
-internal sealed record FallbackRequest([property: Description("Whether fallback is allowed.")] bool Allow);
+internal sealed record FallbackRequest([property: Description("Whether fallback is allowed.")] bool Allow) : IBody;
 
 [Description("The hub to connect to.")]
-internal sealed record ConnectRequest([property: Description("A ws, wss, http or https URL. Default: the previous hub.")] string? Url = null);
+internal sealed record ConnectRequest([property: Description("A ws, wss, http or https URL. Default: the previous hub.")] string? Url = null) : IBody;
 
 [Description("The result of the liveness check.")]
 internal sealed record LiveBody(

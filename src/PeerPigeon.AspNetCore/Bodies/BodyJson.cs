@@ -3,11 +3,12 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The record of a response. It is the schema in the OpenAPI document, and what HTTP and JSON Lines write.</summary>
-/// <remarks>Its fields are written in their order. An optional one, which has a default or is no parameter, is omitted while it is null.</remarks>
+/// <summary>The record of a request or a response. It is the schema in the OpenAPI document, and what HTTP, JSON Lines and the tool use.</summary>
+/// <remarks>Its fields are written in their order. An optional one, which has a default or is no parameter, is omitted while null or false.</remarks>
 internal interface IBody;
 
 /// <summary>Makes an optional field null instead of absent, while another one is present.</summary>
@@ -17,7 +18,16 @@ internal sealed class PresentWithAttribute(string other) : Attribute
     public string Other => other;
 }
 
-/// <summary>Converts an <see cref="IBody"/> to JSON. A serializer would copy the application's values, and lose digits of their numbers.</summary>
+/// <summary>The range of a number in a request.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class LimitsAttribute(long min, long max) : Attribute
+{
+    public long Min => min;
+
+    public long Max => max;
+}
+
+/// <summary>Converts between JSON and an <see cref="IBody"/>. A serializer would copy the application's values, and round their numbers.</summary>
 internal static class BodyJson
 {
     private static readonly ConcurrentDictionary<Type, Field[]> Fields = [];
@@ -28,12 +38,17 @@ internal static class BodyJson
         foreach (Field field in Fields.GetOrAdd(body.GetType(), FieldsOf))
         {
             object? value = field.Property.GetValue(body);
-            if (value is not null || !field.IsOptional || field.Companion?.GetValue(body) is not null)
+            bool isUnset = value is null || (value is false && field.Property.PropertyType == typeof(bool));
+            if (!isUnset || !field.IsOptional || field.Companion?.GetValue(body) is not null)
                 json.Add(field.Name, Of(value));
         }
 
         return json;
     }
+
+    /// <exception cref="MeshException">A field is missing or invalid.</exception>
+    public static T Read<T>(this CommandFields fields)
+        where T : IBody => (T)Activator.CreateInstance(typeof(T), [.. Fields.GetOrAdd(typeof(T), FieldsOf).Select(field => field.Read(fields))])!;
 
     /// <param name="value">A body, a list of them, or the value of a field.</param>
     public static JToken Of(object? value) => value switch
@@ -70,5 +85,22 @@ internal static class BodyJson
 
         public PropertyInfo? Companion { get; } =
             Property.GetCustomAttribute<PresentWithAttribute>() is { } with ? Property.DeclaringType!.GetProperty(with.Other) : null;
+
+        private LimitsAttribute? Limits { get; } = Property.GetCustomAttribute<LimitsAttribute>();
+
+        private Type Type { get; } = Nullable.GetUnderlyingType(Property.PropertyType) ?? Property.PropertyType;
+
+        /// <returns>Null for the default.</returns>
+        public object? Read(CommandFields fields) => IsOptional && !fields.Has(Name) ? null : Type switch
+        {
+            _ when Type == typeof(string) => fields.Text(Name),
+            _ when Type == typeof(bool) => fields.Flag(Name),
+            _ when Type == typeof(int) => (int)fields.Number(Name, Limits!.Min, Limits.Max),
+            _ when Type == typeof(long) => fields.Number(Name, Limits!.Min, Limits.Max),
+            _ when Type == typeof(string[]) => fields.Texts(Name),
+            _ when Type == typeof(Dictionary<string, string>) => fields.OptionalTextMap(Name),
+            _ when Type == typeof(AnyJson) => new AnyJson(fields.Content(Name)),
+            _ => throw new NotSupportedException($"a request cannot have a field of the type {Type}"),
+        };
     }
 }

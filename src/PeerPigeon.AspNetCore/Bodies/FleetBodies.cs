@@ -43,13 +43,13 @@ internal sealed record FleetMemberBody(
 [Description("Selects the members to forget, with one of the two fields.")]
 internal sealed record ForgetRequest(
     [property: Description("A name or id.")] string? Member = null,
-    [property: Description("All absent members with this tag, as KEY=VALUE.")] string? Tag = null);
+    [property: Description("All absent members with this tag, as KEY=VALUE.")] string? Tag = null) : IBody;
 
 [Description("The members that were forgotten.")]
 internal sealed record ForgottenBody([property: Description("Their ids; none if no remembered member matches.")] string[] Forgotten) : IBody;
 
 [Description("Selects the member to ping.")]
-internal sealed record PingRequest([property: Description("A name or id.")] string Member);
+internal sealed record PingRequest([property: Description("A name or id.")] string Member) : IBody;
 
 [Description("A member's answer to a ping.")]
 internal sealed record PongBody(

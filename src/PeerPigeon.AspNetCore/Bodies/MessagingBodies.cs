@@ -15,7 +15,7 @@ internal static class MessagingDescriptions
 internal sealed record PublishRequest(
     [property: Description("Tokens separated by dots, such as telemetry.edge-1.")] string Topic,
     [property: Description("Any JSON value.")] AnyJson? Content,
-    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null) : IBody;
 
 [Description("A message that was accepted for publishing.")]
 internal sealed record PublishedBody([property: Description("Its topic.")] string Topic) : IBody;
@@ -24,7 +24,8 @@ internal sealed record PublishedBody([property: Description("Its topic.")] strin
 internal sealed record WaitUntilKnownRequest(
     [property: Description("The name or id of one member.")] string? To = null,
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
-    [property: Description("Selects the members with this role, in a managed network.")] string? Role = null);
+    [property: Description("Selects the members with this role, in a managed network.")] string? Role = null)
+    : IBody, ISelection;
 
 [Description("The selected members know this peer's subscriptions and handlers.")]
 internal sealed record KnownBody([property: Description("Always true.")] bool Known) : IBody;
@@ -36,10 +37,12 @@ internal sealed record AskRequest(
     [property: Description("The name or id of one member.")] string? To = null,
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Selects the members with this role, in a managed network.")] string? Role = null,
-    [property: Description("How long to wait for a reply, 1 to 86400.")] int TimeoutSeconds = 10,
+    [property: Description("How long to wait for a reply, 1 to 86400.")]
+    [property: DefaultValue(10), Limits(1, 86_400)] int? TimeoutSeconds = null,
     [property: Description("For /api/ask: whether another member may be tried although the request may have run.")] bool Idempotent = false,
     [property: Description("For /api/ask/all: adds the error unknown_peer for each matching member that is offline.")] bool IncludeAbsent = false,
-    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null)
+    : IBody, ISelection;
 
 [Description("The outcome of a request at one member.")]
 internal sealed record ReplyBody(

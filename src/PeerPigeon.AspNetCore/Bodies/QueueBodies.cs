@@ -17,7 +17,8 @@ internal static class QueueDescriptions
 internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
     [property: Description("Any JSON value.")] AnyJson? Content,
-    [property: Description("How long it may wait, from 1 second to 365 days. Required without `noExpiry`.")] int? ExpiresInSeconds = null,
+    [property: Description("How long it may wait, from 1 second to 365 days. Required without `noExpiry`.")]
+    [property: Limits(1, QueueFields.MaxExpirySeconds)] int? ExpiresInSeconds = null,
     [property: Description("Whether it may wait without limit.")] bool NoExpiry = false,
     [property: Description("The name or id of a member that this peer has seen.")] string? To = null,
     [property: Description("Makes it work for one of the members with this tag, as KEY=VALUE.")] string? Tag = null,
@@ -26,19 +27,20 @@ internal sealed record EnqueueRequest(
     [property: Description("A repeated call with this key, addressee and topic returns the earlier message, or revives it if rejected or expired.")]
     string? DedupKey = null,
     [property: Description("How often it may fail before it becomes a dead letter. By default it is retried until it expires.")]
-    int? MaxAttempts = null,
+    [property: Limits(1, int.MaxValue)] int? MaxAttempts = null,
     [property: Description("Whether it holds back all later messages to its addressee while it fails, not only those of its topic.")]
     bool StrictOrder = false,
     [property: Description("The time limit of each attempt, up to one day. Without it, work stays with a worker that answers.")]
-    int? WorkTimeoutMs = null,
+    [property: Limits(1, QueueFields.MaxWorkTimeoutMs)] int? WorkTimeoutMs = null,
     [property: Description("Whether `workTimeoutMs` cancels the handler. The default is true.")]
     bool? CancelOnWorkTimeout = null,
     [property: Description("When it becomes due, in ms since the Unix epoch, and before its expiry. Not with `strictOrder` or `orderingKey`.")]
-    long? NotBefore = null,
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? NotBefore = null,
     [property: Description("Work with the same key runs in order, one at a time. Only for work and events, and not with `strictOrder`.")]
     string? OrderingKey = null,
     [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
-    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null)
+    : IBody, ISelection;
 
 [Description("A durable message that was stored.")]
 internal sealed record EnqueuedBody(
@@ -152,7 +154,7 @@ internal sealed record ReplicaBody(
 [Description("Selects a subscriber, or one of its topics.")]
 internal sealed record UnsubscribeRequest(
     [property: Description("Its name.")] string Subscriber,
-    [property: Description("One of its topics or patterns, as it is registered. By default, all are deleted.")] string? Topic = null);
+    [property: Description("One of its topics or patterns, as it is registered. By default, all are deleted.")] string? Topic = null) : IBody;
 
 [Description("The result of deleting a subscriber.")]
 internal sealed record UnsubscribedBody(
@@ -216,7 +218,7 @@ internal sealed record AddresseeBody(
 }
 
 [Description("Selects one durable message.")]
-internal sealed record QueuedRequest([property: Description("Its id.")] string MessageId);
+internal sealed record QueuedRequest([property: Description("Its id.")] string MessageId) : IBody;
 
 [Description("The state of a durable message after a change.")]
 internal sealed record QueueStateBody(
@@ -234,14 +236,16 @@ internal sealed record PurgeRequest(
     [property: Description("The events for any subscriber or for none.")] bool Subscribers = false,
     [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
-    [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")] string State = "dead",
-    [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null);
+    [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")]
+    [property: DefaultValue(QueueFields.Dead)] string? State = null,
+    [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null)
+    : IBody, IFailedSelection;
 
 [Description("The result of a purge.")]
 internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged) : IBody;
 
 [Description("The key of a replaced machine.")]
-internal sealed record DecryptRequest([property: Description("The field `key` of its peer.json. It is not stored.")] string Key);
+internal sealed record DecryptRequest([property: Description("The field `key` of its peer.json. It is not stored.")] string Key) : IBody;
 
 [Description("The result of a decryption.")]
 internal sealed record DecryptedBody([property: Description("How many messages were decrypted.")] int Decrypted) : IBody;
@@ -257,10 +261,13 @@ internal sealed record RetryRequest(
     [property: Description("The events for any subscriber or for none.")] bool Subscribers = false,
     [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
-    [property: Description("dead, rejected, expired, or failed for all three.")] string State = "failed",
+    [property: Description("dead, rejected, expired, or failed for all three.")]
+    [property: DefaultValue(QueueFields.Failed)] string? State = null,
     [property: Description("A topic or pattern.")] string? Topic = null,
-    [property: Description("Their new lifetime. By default, each gets its former one.")] int? ExpiresInSeconds = null,
-    [property: Description("Whether they may now wait without limit.")] bool NoExpiry = false);
+    [property: Description("Their new lifetime. By default, each gets its former one.")]
+    [property: Limits(1, QueueFields.MaxExpirySeconds)] int? ExpiresInSeconds = null,
+    [property: Description("Whether they may now wait without limit.")] bool NoExpiry = false)
+    : IBody, IFailedSelection;
 
 [Description("The result of a retry.")]
 internal sealed record RetriedBody(

@@ -72,10 +72,12 @@ internal sealed record DecisionBody(
 internal sealed record InviteRequest(
     [property: Description("The newcomer's name: one token of a topic.")] string Name,
     [property: Description("Its roles.")] string[]? Roles = null,
-    [property: Description("How long it can be used, up to 365 days.")] int ExpiresInSeconds = 86_400,
+    [property: Description("How long it can be used, up to 365 days.")]
+    [property: DefaultValue(86_400), Limits(1, RosterCommands.MaxExpirySeconds)] int? ExpiresInSeconds = null,
     [property: Description("Whether to remove the member that has the name. Without roles, the newcomer gets that member's.")] bool Replace = false,
     [property: Description(RosterDescriptions.Force)] bool Force = false,
-    [property: Description("Whether to include this admin's hub token, which stays valid after the invitation.")] bool IncludeHubToken = false);
+    [property: Description("Whether to include this admin's hub token, which stays valid after the invitation.")] bool IncludeHubToken = false)
+    : IBody;
 
 [Description("An invitation that was issued.")]
 internal sealed record InvitedBody(
@@ -83,27 +85,27 @@ internal sealed record InvitedBody(
     [property: Description("For a replacement, its consequences; otherwise null.")] string? Notice) : IBody;
 
 [Description("Selects open invitations.")]
-internal sealed record WithdrawRequest([property: Description("An invitation's id, or the name that it gives.")] string Invitation);
+internal sealed record WithdrawRequest([property: Description("An invitation's id, or the name that it gives.")] string Invitation) : IBody;
 
 [Description("A member's new roles.")]
 internal sealed record RolesRequest(
     [property: Description("A name or id.")] string Member,
     [property: Description("All of its roles; may be empty.")] string[] Roles,
-    [property: Description(RosterDescriptions.Force)] bool Force = false);
+    [property: Description(RosterDescriptions.Force)] bool Force = false) : IBody;
 
 [Description("Selects a member.")]
 internal sealed record RemoveRequest(
     [property: Description("A name or id.")] string Member,
-    [property: Description(RosterDescriptions.Force)] bool Force = false);
+    [property: Description(RosterDescriptions.Force)] bool Force = false) : IBody;
 
 [Description("Selects a removed member.")]
-internal sealed record FormerMemberRequest([property: Description("Its former name, or its id.")] string Member);
+internal sealed record FormerMemberRequest([property: Description("Its former name, or its id.")] string Member) : IBody;
 
 [Description("Selects void statements. Give one of the first two fields.")]
 internal sealed record RepairRequest(
     [property: Description("Ids from the roster's `voided`.")] string[]? Statements = null,
     [property: Description("All of them. After a theft, that includes the thief's.")] bool All = false,
-    [property: Description("Whether to leave them void, and only end their report.")] bool Dismiss = false);
+    [property: Description("Whether to leave them void, and only end their report.")] bool Dismiss = false) : IBody;
 
 [Description("The result of a repair.")]
 internal sealed record RepairedBody(
@@ -115,8 +117,9 @@ internal sealed record PolicyRequest(
     [property: Description("An object with `roles`.")] AnyJson? Policy = null,
     [property: Description("Ends the policy, so that every member may do everything except administer.")] bool Clear = false,
     [property: Description("Returns to the previous policy.")] bool Revert = false,
-    [property: Description("With `revert`: how many different policies to go back.")] int Steps = 1,
-    [property: Description("Whether to change nothing, and only show the result.")] bool DryRun = false);
+    [property: Description("With `revert`: how many different policies to go back.")]
+    [property: DefaultValue(1), Limits(1, int.MaxValue)] int? Steps = null,
+    [property: Description("Whether to change nothing, and only show the result.")] bool DryRun = false) : IBody;
 
 [Description("The effect of a new policy.")]
 internal sealed record PolicyChangedBody(
@@ -139,10 +142,10 @@ internal sealed record RevisionBody([property: Description("The number of statem
 [Description("The hubs of all members.")]
 internal sealed record HubsRequest(
     [property: Description("Up to 16 URLs, the preferred one first. With none, each member returns to its own hubs.")] string[] Hubs,
-    [property: Description("Whether the URLs may contain an access_token, which every member can then read.")] bool IncludeHubToken = false);
+    [property: Description("Whether the URLs may contain an access_token, which every member can then read.")] bool IncludeHubToken = false) : IBody;
 
 [Description("The only members that count as servers.")]
-internal sealed record ServersRequest([property: Description("Up to 16 names. With none, every member may be a server.")] string[] Servers);
+internal sealed record ServersRequest([property: Description("Up to 16 names. With none, every member may be a server.")] string[] Servers) : IBody;
 
 [Description("The result of a change of the hubs or the servers.")]
 internal sealed record ListChangedBody(

@@ -18,7 +18,7 @@ internal sealed record CollectionBody(
 internal sealed record CounterImportBody(
     [property: Description("The value to set after the entries are merged.")] long Value,
     [property: Description("Its signed entries. Those of another network, bucket or counter are ignored.")] string[]? Entries = null,
-    [property: Description("The name that it was read under. The path decides where it is restored.")] string? Name = null);
+    [property: Description("The name that it was read under. The path decides where it is restored.")] string? Name = null) : IBody;
 
 [Description("The result of restoring a counter.")]
 internal sealed record CounterImportedBody(

@@ -106,6 +106,9 @@ internal sealed class CommandFields
             : throw Wrong(name, value, $"a whole number from {min} to {max}");
     }
 
+    /// <summary>A required list of strings.</summary>
+    public string[] Texts(string name) => OptionalTexts(name) ?? throw Missing(name, "a list of strings, which may be empty");
+
     /// <summary>An array of strings, or one comma-separated string; null when the field is absent or null.</summary>
     public string[]? OptionalTexts(string name)
     {
@@ -148,14 +151,6 @@ internal sealed class CommandFields
     /// <summary>A peer id, or null when the field is absent or null.</summary>
     public PeerId? OptionalPeer(string name) => OptionalText(name) is null ? null : Peer(name);
 
-    /// <summary>A hub URL, or null when the field is absent or null.</summary>
-    public Uri? OptionalHub(string name)
-    {
-        if (OptionalText(name) is not { } text)
-            return null;
-        return HubUrl.TryParse(text, out Uri? hub, out string? error) ? hub : throw Bad(error);
-    }
-
     /// <summary>Required bytes, in base64.</summary>
     public byte[] Bytes(string name)
     {
@@ -171,7 +166,7 @@ internal sealed class CommandFields
 
     private static MeshException Bad(string message) => new(MeshErrors.BadCommand, message);
 
-    private static MeshException Missing(string name, string wanted) => Bad($"'{name}' is missing; it must be {wanted}");
+    public static MeshException Missing(string name, string wanted) => Bad($"'{name}' is missing; it must be {wanted}");
 
     private static MeshException Wrong(string name, JToken value, string wanted) =>
         Bad($"'{name}' is {Printable.Brief(JsonText.Of(value))}; it must be {wanted}");

@@ -7,7 +7,8 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
 {
     public FleetBody Table() => new(Managed: mesh.FindRoster() is not null, [.. mesh.GetMemberTable().Select(FleetMemberBody.Of)]);
 
-    public async Task<PongBody> PingAsync(CommandFields fields, CancellationToken stop) => PongBody.Of(await mesh.PingAsync(Member(fields), stop));
+    public async Task<PongBody> PingAsync(PingRequest request, CancellationToken stop) =>
+        PongBody.Of(await mesh.PingAsync(To.Parse(request.Member), stop));
 
     public async Task<MemberStatusBody> StatusAsync(CommandFields fields, CancellationToken stop) =>
         MemberStatusBody.Of(await mesh.Roster.GetStatusAsync(Member(fields), stop));
@@ -15,11 +16,11 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
     public async Task<LossesClearedBody> ClearLossesAsync(CommandFields fields, CancellationToken stop) =>
         new([.. await mesh.Roster.ClearStorageLossesAsync(Member(fields), stop)]);
 
-    public async Task<ForgottenBody> ForgetAsync(CommandFields fields, CancellationToken stop)
+    public async Task<ForgottenBody> ForgetAsync(ForgetRequest request, CancellationToken stop)
     {
-        if (fields.Has("member") == fields.Has("tag"))
+        if ((request.Member is null) == (request.Tag is null))
             throw new MeshException(MeshErrors.BadCommand, "give either 'member' or 'tag'");
-        To members = fields.OptionalText("tag") is { } tag ? MessagingFields.Tagged(tag) : To.Parse(fields.Text("member"));
+        To members = request.Tag is { } tag ? MessagingFields.Tagged(tag) : To.Parse(request.Member!);
         return new(BodyJson.Texts(await mesh.ForgetMembersAsync(members, stop)));
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -34,4 +35,8 @@ internal static class HubUrl
             + (text.Contains("//", StringComparison.Ordinal) ? "" : $"; try ws://{shown}");
         return false;
     }
+
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static Uri Parse(string text) =>
+        TryParse(text, out Uri? hub, out string? error) ? hub : throw new MeshException(MeshErrors.BadCommand, error);
 }

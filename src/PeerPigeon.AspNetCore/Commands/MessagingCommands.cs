@@ -9,11 +9,10 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 {
     private readonly WorkCounter _asking = new();
 
-    public async Task<PublishedBody> PublishAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PublishedBody> PublishAsync(PublishRequest request, CancellationToken stop)
     {
-        string topic = fields.Text("topic");
-        await mesh.PublishAsync(topic, fields.Content("content").For(mesh), MessagingFields.SendOptions(fields), stop);
-        return new(topic);
+        await mesh.PublishAsync(request.Topic, request.Content!.Token.For(mesh), MessagingFields.SendOptions(request.Headers), stop);
+        return new(request.Topic);
     }
 
     public IAsyncEnumerable<TopicMessage<JToken>> SubscribeAsync(string topic, ReceiveOptions options, CancellationToken stop) =>
@@ -22,18 +21,18 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     public IAsyncDisposable Handle(string topic, ReceiveOptions options, Func<TopicMessage<JToken>, CancellationToken, Task<JToken>> handler) =>
         mesh.Handle<JToken, JToken>(topic, (_, request, cancel) => handler(request, cancel), options);
 
-    public async Task<KnownBody> WaitUntilKnownAsync(CommandFields fields, CancellationToken stop)
+    public async Task<KnownBody> WaitUntilKnownAsync(WaitUntilKnownRequest request, CancellationToken stop)
     {
-        await mesh.WaitUntilKnownAsync(MessagingFields.Selection(fields), stop);
+        await mesh.WaitUntilKnownAsync(MessagingFields.Selection(request), stop);
         return new(Known: true);
     }
 
-    public Task<ReplyBody> AskAsync(CommandFields fields, CancellationToken stop) => AskAsync(
-        fields, isToAll: false,
+    public Task<ReplyBody> AskAsync(AskRequest request, CancellationToken stop) => AskAsync(
+        request, isToAll: false,
         async (to, topic, content, options) => ReplyBody.Of(await mesh.AskOneAsync<JToken>(to, topic, content, options, stop)));
 
-    public Task<RepliesBody> AskAllAsync(CommandFields fields, CancellationToken stop) =>
-        AskAsync(fields, isToAll: true, async (to, topic, content, options) =>
+    public Task<RepliesBody> AskAllAsync(AskRequest request, CancellationToken stop) =>
+        AskAsync(request, isToAll: true, async (to, topic, content, options) =>
         {
             List<MemberReply<JToken>> replies = await mesh.AskAllAsync<JToken>(to, topic, content, options, stop).ToListAsync(stop);
             return new RepliesBody([.. replies.Select(ReplyBody.Of)]);
@@ -42,13 +41,13 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     /// <summary>Completes when no request of these commands is waiting for its reply.</summary>
     public Task WhenAnsweredAsync() => _asking.WhenIdle();
 
-    private async Task<T> AskAsync<T>(CommandFields fields, bool isToAll, Func<To, string, JToken, CallOptions, Task<T>> ask)
+    private async Task<T> AskAsync<T>(AskRequest request, bool isToAll, Func<To, string, JToken, CallOptions, Task<T>> ask)
     {
         _asking.Enter();
         try
         {
-            To to = MessagingFields.Selection(fields);
-            return await ask(to, fields.Text("topic"), fields.Content("content").For(mesh), MessagingFields.AskOptions(fields, isToAll));
+            To to = MessagingFields.Selection(request);
+            return await ask(to, request.Topic, request.Content!.Token.For(mesh), MessagingFields.AskOptions(request, isToAll));
         }
         catch (OperationCanceledException)
         {

@@ -6,29 +6,27 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Parses the optional fields of the topic and request commands into options.</summary>
 internal static class MessagingFields
 {
-    private const int MaxTimeoutSeconds = 86_400, MaxUnansweredPerTopic = 256;
+    private const int MaxUnansweredPerTopic = 256;
 
     // The host may have chosen a default serializer that cannot handle a JToken.
     private static readonly CallOptions Calling = new() { Serializer = RawTokens.Serializer };
 
     public static ReceiveOptions Serving { get; } = new() { Serializer = RawTokens.Serializer, MaxConcurrency = MaxUnansweredPerTopic };
 
-    /// <summary><c>headers</c>.</summary>
-    public static CallOptions SendOptions(CommandFields fields) => fields.OptionalTextMap("headers") is { } headers ? WithHeaders(headers) : Calling;
+    /// <summary>The options of a call with these headers, if any.</summary>
+    public static CallOptions SendOptions(Dictionary<string, string>? headers) => headers is null ? Calling : WithHeaders(headers);
 
-    /// <summary><c>headers</c>, <c>timeoutSeconds</c>, and <c>idempotent</c> for one member or <c>includeAbsent</c> for all.</summary>
-    public static CallOptions AskOptions(CommandFields fields, bool isToAll)
+    public static CallOptions AskOptions(AskRequest request, bool isToAll)
     {
-        if (isToAll && fields.OptionalFlag("idempotent"))
+        if (isToAll && request.Idempotent)
             throw new MeshException(MeshErrors.BadCommand, "'idempotent' applies only to a request to one member; omit it");
-        if (!isToAll && fields.OptionalFlag("includeAbsent"))
+        if (!isToAll && request.IncludeAbsent)
             throw new MeshException(MeshErrors.BadCommand, "'includeAbsent' applies only to a request to all members; omit it");
-        long? seconds = fields.OptionalNumber("timeoutSeconds", 1, MaxTimeoutSeconds);
-        return SendOptions(fields) with
+        return SendOptions(request.Headers) with
         {
-            Timeout = seconds is null ? Calling.Timeout : TimeSpan.FromSeconds(seconds.Value),
-            Idempotent = fields.OptionalFlag("idempotent"),
-            IncludeAbsent = fields.OptionalFlag("includeAbsent"),
+            Timeout = request.TimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Calling.Timeout,
+            Idempotent = request.Idempotent,
+            IncludeAbsent = request.IncludeAbsent,
         };
     }
 
@@ -53,16 +51,22 @@ internal static class MessagingFields
     public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>
         Checked(MeshErrors.BadCommand, () => Calling with { Headers = headers });
 
-    /// <summary><c>to</c>, <c>tag</c> or <c>role</c>.</summary>
-    public static To Selection(CommandFields fields)
+    /// <summary>Without a field, any member is meant.</summary>
+    public static To Selection(ISelection request) => NamesIn(request) switch
     {
-        if (Array.FindAll<string>(["to", "tag", "role"], fields.Has) is [var one, var other, ..])
-            throw new MeshException(MeshErrors.BadCommand, $"'{one}' and '{other}' are both given; use only one");
-        return fields.OptionalText("to") is { } to ? To.Parse(to)
-            : fields.OptionalText("tag") is { } tag ? Tagged(tag)
-            : fields.OptionalText("role") is { } role ? To.Role(role)
-            : To.Any;
-    }
+        [var one, var other, ..] => throw new MeshException(MeshErrors.BadCommand, $"'{one}' and '{other}' are both given; use only one"),
+        _ when request.To is { } to => To.Parse(to),
+        _ when request.Tag is { } tag => Tagged(tag),
+        _ when request.Role is { } role => To.Role(role),
+        _ => To.Any,
+    };
+
+    /// <summary>The fields of a selection that are given.</summary>
+    public static string[] NamesIn(ISelection request) => Given(("to", request.To), ("tag", request.Tag), ("role", request.Role));
+
+    /// <summary>The names of those fields that are neither null nor false.</summary>
+    public static string[] Given(params (string Name, object? Value)[] fields) =>
+        [.. fields.Where(field => field.Value is not (null or false)).Select(field => field.Name)];
 
     /// <summary>Selects the members with a tag, given as <c>KEY=VALUE</c>.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>

@@ -16,13 +16,13 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
 
     private IMeshQueue Queue => remote ?? mesh.Queue;
 
-    public async Task<EnqueuedBody> EnqueueAsync(CommandFields fields, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAsync(
-        QueueFields.Addressee(fields), fields.Text("topic"), fields.Content("content").For(mesh),
-        QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
+    public async Task<EnqueuedBody> EnqueueAsync(EnqueueRequest request, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAsync(
+        QueueFields.Addressee(request), request.Topic, request.Content!.Token.For(mesh),
+        QueueFields.RequiredLifetime(request), QueueFields.EnqueueOptions(request), stop));
 
-    public async Task<EnqueuedBody> EnqueueAllAsync(CommandFields fields, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAllAsync(
-        QueueFields.Addressee(fields), fields.Text("topic"), fields.Content("content").For(mesh),
-        QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
+    public async Task<EnqueuedBody> EnqueueAllAsync(EnqueueRequest request, CancellationToken stop) => EnqueuedBody.Of(await mesh.EnqueueAllAsync(
+        QueueFields.Addressee(request), request.Topic, request.Content!.Token.For(mesh),
+        QueueFields.RequiredLifetime(request), QueueFields.EnqueueOptions(request), stop));
 
     public async Task<QueueUsageBody> UsageAsync(CancellationToken stop) =>
         QueueUsageBody.Of(await Queue.GetUsageAsync(stop), new ReplicaNames(mesh));
@@ -33,10 +33,10 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return new() { ["subscribed"] = true };
     }
 
-    public async Task<UnsubscribedBody> UnsubscribeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<UnsubscribedBody> UnsubscribeAsync(UnsubscribeRequest request, CancellationToken stop)
     {
-        string subscriber = fields.Text("subscriber");
-        IReadOnlyList<string> topics = await Queue.DeleteSubscriberAsync(subscriber, fields.OptionalText("topic"), stop);
+        string subscriber = request.Subscriber;
+        IReadOnlyList<string> topics = await Queue.DeleteSubscriberAsync(subscriber, request.Topic, stop);
         return new(subscriber, [.. topics]);
     }
 
@@ -73,40 +73,39 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return await WithContentAsync(await Queue.GetAsync(messageId, stop), stop);
     }
 
-    public async Task<QueueStateBody> CancelAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueueStateBody> CancelAsync(QueuedRequest request, CancellationToken stop)
     {
-        string id = fields.Text("messageId");
+        string id = request.MessageId;
         return Changed(id, await Queue.CancelAsync(id, stop));
     }
 
-    public async Task<QueueStateBody> RejectAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueueStateBody> RejectAsync(QueuedRequest request, CancellationToken stop)
     {
-        string id = fields.Text("messageId");
+        string id = request.MessageId;
         await Queue.RejectAsync(id, stop);
         return Changed(id, QueueState.Rejected);
     }
 
-    public async Task<RetriedBody> RetryAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RetriedBody> RetryAsync(RetryRequest request, CancellationToken stop)
     {
-        (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: QueueFields.Failed);
-        if (id is null)
-            return new(Retried: await Queue.RetryAllAsync(query, QueueFields.Lifetime(fields), stop));
-        await Queue.RetryAsync(id, stop);
-        return new(id, QueueState.Waiting.ToText());
+        string[] lifetime = MessagingFields.Given(("expiresInSeconds", request.ExpiresInSeconds), ("noExpiry", request.NoExpiry));
+        if (QueueFields.FailedMessages(request, defaultState: QueueFields.Failed, lifetime) is { } query)
+            return new(Retried: await Queue.RetryAllAsync(query, QueueFields.Lifetime(request.ExpiresInSeconds, request.NoExpiry), stop));
+        await Queue.RetryAsync(request.MessageId!, stop);
+        return new(request.MessageId, QueueState.Waiting.ToText());
     }
 
-    public async Task<PurgedBody> PurgeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PurgedBody> PurgeAsync(PurgeRequest request, CancellationToken stop)
     {
-        (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: "dead");
-        if (id is null)
+        if (QueueFields.FailedMessages(request, defaultState: QueueFields.Dead) is { } query)
             return new(await Queue.PurgeFailedAsync(query, stop));
-        await Queue.PurgeAsync(id, stop);
+        await Queue.PurgeAsync(request.MessageId!, stop);
         return new(Purged: 1);
     }
 
-    public async Task<DecryptedBody> DecryptAsync(CommandFields fields, CancellationToken stop)
+    public async Task<DecryptedBody> DecryptAsync(DecryptRequest request, CancellationToken stop)
     {
-        using EcdsaPeerKey key = ImportKey(fields.Text("key"));
+        using EcdsaPeerKey key = ImportKey(request.Key);
         return new(await Queue.DecryptAsync(key, stop));
     }
 

@@ -10,45 +10,44 @@ internal static class QueueFields
     /// <summary>The <c>state</c> that selects dead, rejected and expired messages.</summary>
     public const string Failed = "failed";
 
-    private const long MinTimeMs = 100_000_000_000;
+    public const string Dead = "dead";
 
-    public static IReadOnlyList<string> FailedStates { get; } = ["dead", "rejected", "expired", Failed];
+    // The lower limit refuses a time in seconds, which would lie in 1970, so that the message would run at once.
+    public const long MinTimeMs = 100_000_000_000, MaxTimeMs = 253_402_300_799_999;
+
+    public static IReadOnlyList<string> FailedStates { get; } = [Dead, "rejected", "expired", Failed];
 
     /// <summary><c>to</c>, <c>tag</c>, <c>role</c> or <c>subscribers</c>. Without them, any worker is meant.</summary>
-    public static To Addressee(CommandFields fields)
+    public static To Addressee(EnqueueRequest request)
     {
-        bool isEvent = fields.OptionalFlag("subscribers");
-        if (isEvent && Array.Find(["to", "tag", "role"], fields.Has) is { } other)
+        if (request.Subscribers && MessagingFields.NamesIn(request) is [var other, ..])
             throw Bad($"'{other}' and 'subscribers' are both given; use only one");
-        To members = MessagingFields.Selection(fields);
-        return isEvent ? To.Subscribers : members;
+        return request.Subscribers ? To.Subscribers : MessagingFields.Selection(request);
     }
 
-    /// <summary><c>expiresInSeconds</c> or <c>noExpiry</c>; null without both.</summary>
-    public static TimeSpan? Lifetime(CommandFields fields) =>
-        (fields.OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds), fields.OptionalFlag("noExpiry")) switch
-        {
-            (null, false) => null,
-            ({ } seconds, false) => TimeSpan.FromSeconds(seconds),
-            (null, true) => Timeout.InfiniteTimeSpan,
-            _ => throw Bad("give only one of 'expiresInSeconds' and 'noExpiry'"),
-        };
+    /// <returns>Null without both.</returns>
+    public static TimeSpan? Lifetime(int? expiresInSeconds, bool noExpiry) => (expiresInSeconds, noExpiry) switch
+    {
+        (null, false) => null,
+        ({ } seconds, false) => TimeSpan.FromSeconds(seconds),
+        (null, true) => Timeout.InfiniteTimeSpan,
+        _ => throw Bad("give only one of 'expiresInSeconds' and 'noExpiry'"),
+    };
 
     /// <summary>As <see cref="Lifetime"/>, but one of the two is required.</summary>
-    public static TimeSpan RequiredLifetime(CommandFields fields) =>
-        Lifetime(fields) ?? TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, MaxExpirySeconds));
+    public static TimeSpan RequiredLifetime(EnqueueRequest request) => Lifetime(request.ExpiresInSeconds, request.NoExpiry)
+        ?? throw CommandFields.Missing("expiresInSeconds", $"a whole number from 1 to {MaxExpirySeconds}");
 
-    /// <summary><c>headers</c>, and a field for each durable option.</summary>
-    public static CallOptions EnqueueOptions(CommandFields fields) => MessagingFields.SendOptions(fields) with
+    public static CallOptions EnqueueOptions(EnqueueRequest request) => MessagingFields.SendOptions(request.Headers) with
     {
-        DeduplicationKey = CheckKey(fields.OptionalText("dedupKey")),
-        MaxAttempts = MessagingFields.MaxAttempts(fields),
-        StrictOrder = fields.OptionalFlag("strictOrder"),
-        TimeLimit = fields.OptionalNumber("workTimeoutMs", 1, MaxWorkTimeoutMs) is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
-        AcceptChangedId = fields.OptionalFlag("acceptChangedId"),
-        CancelOnWorkTimeout = fields.Has("cancelOnWorkTimeout") ? fields.Flag("cancelOnWorkTimeout") : null,
-        NotBefore = NotBefore(fields),
-        OrderingKey = CheckKey(fields.OptionalText("orderingKey"), "ordering"),
+        DeduplicationKey = CheckKey(request.DedupKey),
+        MaxAttempts = request.MaxAttempts,
+        StrictOrder = request.StrictOrder,
+        TimeLimit = request.WorkTimeoutMs is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
+        AcceptChangedId = request.AcceptChangedId,
+        CancelOnWorkTimeout = request.CancelOnWorkTimeout,
+        NotBefore = request.NotBefore is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null,
+        OrderingKey = CheckKey(request.OrderingKey, "ordering"),
     };
 
     /// <exception cref="MeshException">The key is empty or too long.</exception>
@@ -59,8 +58,8 @@ internal static class QueueFields
     /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields),
-        From = Sender(fields),
+        To = Filter(fields.Read<MessageSelection>()),
+        From = Sender(fields.Read<MessageSelection>()),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
             : null,
@@ -69,49 +68,52 @@ internal static class QueueFields
         Limit = (int)(fields.OptionalNumber("limit", 1, MaxLimit) ?? DefaultLimit),
     };
 
-    /// <summary>Selects failed messages: one by its id, those of an addressee or, only with <c>all</c>, all of them.</summary>
-    /// <param name="fields">The command. <c>state</c> and <c>topic</c> narrow a selection.</param>
+    /// <summary>Selects failed messages: those of an addressee or a sender or, only with <c>all</c>, all of them.</summary>
+    /// <param name="request">Its state and its topic narrow the selection.</param>
     /// <param name="defaultState">One of <see cref="FailedStates"/>.</param>
-    public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState)
+    /// <param name="others">Further given fields that need a selection.</param>
+    /// <returns>Null if the request has the id of one message instead.</returns>
+    public static FailedQuery? FailedMessages(IFailedSelection request, string defaultState, params string[] others)
     {
-        To? to = Filter(fields);
-        string? id = fields.OptionalText("messageId");
-        string state = fields.OptionalText("state") ?? defaultState;
-        if ((id, to ?? Sender(fields), fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
+        To? to = Filter(request);
+        To? from = Sender(request);
+        if (MessagingFields.Given(("messageId", request.MessageId), ("selection", to ?? from), ("all", request.All)) is not [_])
             throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
-        if (id is not null && Array.Find(["state", "topic", "expiresInSeconds", "noExpiry"], fields.Has) is { } extra)
-            throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
+        if (request.MessageId is not null)
+        {
+            string? extra = MessagingFields.Given(("state", request.State), ("topic", request.Topic)).Concat(others).FirstOrDefault();
+            return extra is null ? null : throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
+        }
+
+        string state = request.State ?? defaultState;
         return FailedStates.Contains(state)
-            ? (id, new() { To = to, From = Sender(fields), State = QueueStateNames.Find(state), Topic = fields.OptionalText("topic") })
+            ? new() { To = to, From = from, State = QueueStateNames.Find(state), Topic = request.Topic }
             : throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", FailedStates)}");
     }
 
-    // The lower limit refuses a time in seconds, which would lie in 1970, so that the message would run at once.
-    private static DateTimeOffset? NotBefore(CommandFields fields) =>
-        fields.OptionalNumber("notBefore", MinTimeMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
-            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
-            : null;
-
     // A name, an id, or * for all.
-    private static To? Sender(CommandFields fields) => fields.OptionalText("from") is not { } from ? default(To?)
-        : Filter(fields) is not null ? throw Bad("'from' selects incoming messages, so it takes no addressee")
-        : from == "*" ? To.All
-        : To.Parse(from);
+    private static To? Sender(IMessageSelection request) => request.From switch
+    {
+        null => default(To?),
+        _ when Filter(request) is not null => throw Bad("'from' selects incoming messages, so it takes no addressee"),
+        "*" => To.All,
+        var from => To.Parse(from),
+    };
 
-    private static To? Filter(CommandFields fields)
+    private static To? Filter(IMessageSelection request)
     {
         List<To> given = [];
-        if (fields.OptionalText("to") is { } to)
+        if (request.To is { } to)
             given.Add(To.Parse(to));
-        if (fields.OptionalText("tag") is { } tag)
+        if (request.Tag is { } tag)
             given.Add(MessagingFields.Tagged(tag));
-        if (fields.OptionalText("role") is { } role)
+        if (request.Role is { } role)
             given.Add(To.Role(role));
-        if (fields.OptionalFlag("anyWorker"))
+        if (request.AnyWorker)
             given.Add(To.Any);
-        if (fields.OptionalText("subscriber") is { } subscriber)
+        if (request.Subscriber is { } subscriber)
             given.Add(To.Subscriber(subscriber));
-        if (fields.OptionalFlag("subscribers"))
+        if (request.Subscribers)
             given.Add(To.Subscribers);
         return given switch
         {

@@ -18,38 +18,26 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         _ => "waiting",
     };
 
-    public Task<RevisionBody> WithdrawAsync(CommandFields fields, CancellationToken stop) =>
-        DoneAsync(mesh.Roster.WithdrawAsync(fields.Text("invitation"), stop));
+    public Task<RevisionBody> WithdrawAsync(WithdrawRequest request, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.WithdrawAsync(request.Invitation, stop));
 
-    public Task<RevisionBody> SetRolesAsync(CommandFields fields, CancellationToken stop) =>
-        DoneAsync(mesh.Roster.SetRolesAsync(Member(fields), Roles(fields), fields.OptionalFlag("force"), stop));
+    public Task<RevisionBody> SetRolesAsync(RolesRequest request, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.SetRolesAsync(To.Parse(request.Member), request.Roles, request.Force, stop));
 
-    public Task<RevisionBody> RemoveAsync(CommandFields fields, CancellationToken stop) =>
-        DoneAsync(mesh.Roster.RemoveAsync(Member(fields), fields.OptionalFlag("force"), stop));
+    public Task<RevisionBody> RemoveAsync(RemoveRequest request, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.RemoveAsync(To.Parse(request.Member), request.Force, stop));
 
-    public Task<RevisionBody> ReleaseAsync(CommandFields fields, CancellationToken stop) =>
-        DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields), stop));
+    public Task<RevisionBody> ReleaseAsync(FormerMemberRequest request, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.ReleaseMessagesAsync(To.Parse(request.Member), stop));
 
-    public Task<RevisionBody> DiscardAsync(CommandFields fields, CancellationToken stop) =>
-        DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields), stop));
+    public Task<RevisionBody> DiscardAsync(FormerMemberRequest request, CancellationToken stop) =>
+        DoneAsync(mesh.Roster.DiscardMessagesAsync(To.Parse(request.Member), stop));
 
-    public Task<ListChangedBody> SetHubsAsync(CommandFields fields, CancellationToken stop) =>
-        ListChangedAsync(mesh.Roster.SetHubsAsync(Hubs(fields), fields.OptionalFlag("includeHubToken"), stop));
+    public Task<ListChangedBody> SetHubsAsync(HubsRequest request, CancellationToken stop) =>
+        ListChangedAsync(mesh.Roster.SetHubsAsync(Array.ConvertAll(request.Hubs, HubUrl.Parse), request.IncludeHubToken, stop));
 
-    public Task<ListChangedBody> SetServersAsync(CommandFields fields, CancellationToken stop) =>
-        ListChangedAsync(mesh.Roster.SetServersAsync(Servers(fields), stop));
-
-    private static To Member(CommandFields fields) => To.Parse(fields.Text("member"));
-
-    private static string[] Roles(CommandFields fields) =>
-        fields.OptionalTexts("roles") ?? throw new MeshException(MeshErrors.BadCommand, "'roles' is missing; give a list of roles, which may be empty");
-
-    private static Uri[] Hubs(CommandFields fields) => Array.ConvertAll(
-        fields.OptionalTexts("hubs") ?? throw new MeshException(MeshErrors.BadCommand, "'hubs' is missing; give a list of URLs, which may be empty"),
-        text => HubUrl.TryParse(text, out Uri? hub, out string? error) ? hub : throw new MeshException(MeshErrors.BadCommand, error));
-
-    private static string[] Servers(CommandFields fields) => fields.OptionalTexts("servers")
-        ?? throw new MeshException(MeshErrors.BadCommand, "'servers' is missing; give a list of names, which may be empty");
+    public Task<ListChangedBody> SetServersAsync(ServersRequest request, CancellationToken stop) =>
+        ListChangedAsync(mesh.Roster.SetServersAsync(request.Servers, stop));
 
     private static async Task<AnyJson> ParseAsync(string? policy, CancellationToken stop)
     {
@@ -89,48 +77,48 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
             History: fields.OptionalFlag("history") ? [.. roster.GetHistory().Select(StatementBody.Of)] : null);
     }
 
-    public async Task<InvitedBody> InviteAsync(CommandFields fields, CancellationToken stop)
+    public async Task<InvitedBody> InviteAsync(InviteRequest request, CancellationToken stop)
     {
-        long? seconds = fields.OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
         MeshRoster.InviteOptions options = new()
         {
-            Name = fields.Text("name"), Roles = fields.OptionalTexts("roles") ?? [], ExpiresIn = seconds is { } given ? TimeSpan.FromSeconds(given) : null,
-            Replace = fields.OptionalFlag("replace"), Force = fields.OptionalFlag("force"), IncludeHubToken = fields.OptionalFlag("includeHubToken"),
+            Name = request.Name, Roles = request.Roles ?? [],
+            ExpiresIn = request.ExpiresInSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
+            Replace = request.Replace, Force = request.Force, IncludeHubToken = request.IncludeHubToken,
         };
         return new(await mesh.Roster.InviteAsync(options, stop), options.Replace ? mesh.Roster.ReplacementNotice(options.Name) : null);
     }
 
-    public async Task<RepairedBody> RepairAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RepairedBody> RepairAsync(RepairRequest request, CancellationToken stop)
     {
-        string[]? ids = fields.OptionalTexts("statements");
-        if (ids is null != fields.OptionalFlag("all"))
+        string[]? ids = request.Statements;
+        if (ids is null != request.All)
             throw new MeshException(MeshErrors.BadCommand, "give either the list 'statements', or 'all': true");
         ImmutableArray<MeshRoster.Statement> chosen =
-            await (fields.OptionalFlag("dismiss") ? mesh.Roster.DismissAsync(ids, stop) : mesh.Roster.RepairAsync(ids, stop));
+            await (request.Dismiss ? mesh.Roster.DismissAsync(ids, stop) : mesh.Roster.RepairAsync(ids, stop));
         return new(mesh.Roster.GetSnapshot().Revision, [.. chosen.Select(StatementBody.Of)]);
     }
 
-    public async Task<PolicyChangedBody> SetPolicyAsync(CommandFields fields, CancellationToken stop)
+    public async Task<PolicyChangedBody> SetPolicyAsync(PolicyRequest request, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
-        Func<MeshRoster.PolicyChange> preview = (fields.Has("policy"), fields.OptionalFlag("clear"), fields.OptionalFlag("revert")) switch
+        Func<MeshRoster.PolicyChange> preview = (request.Policy is not null, request.Clear, request.Revert) switch
         {
-            // The raw text, so that the policy's own parser sees a role that is given twice.
-            (true, false, false) when fields.RawText("policy") is var text => () => roster.PreviewPolicy(text),
+            // As text, so that the policy's own parser sees a role that is given twice.
+            (true, false, false) => () => roster.PreviewPolicy(JsonText.Of(request.Policy!.Token)),
             (false, true, false) => () => roster.PreviewPolicy(null),
-            (false, false, true) when fields.OptionalNumber("steps", 1, int.MaxValue) is var steps => () => roster.PreviewRevert((int)(steps ?? 1)),
+            (false, false, true) => () => roster.PreviewRevert(request.Steps ?? 1),
             _ => throw new MeshException(
                 MeshErrors.BadCommand, "give either the object 'policy', or 'revert': true, or 'clear': true to let every member do everything"),
         };
-        if (fields.Has("steps") && !fields.OptionalFlag("revert"))
+        if (request.Steps is not null && !request.Revert)
             throw new MeshException(MeshErrors.BadCommand, "'steps' applies only with 'revert': true");
-        MeshRoster.PolicyChange change = fields.OptionalFlag("dryRun") ? preview() : await roster.ApplyAsync(preview, stop);
+        MeshRoster.PolicyChange change = request.DryRun ? preview() : await roster.ApplyAsync(preview, stop);
         return new(roster.GetSnapshot().Revision, await ParseAsync(change.Policy, stop), [.. change.Losses.Select(LostRightBody.Of)]);
     }
 
     public DecisionBody Check(CommandFields fields)
     {
-        MeshRoster.Decision decision = mesh.Roster.Check(Member(fields), fields.Text("action"), fields.Text("subject"));
+        MeshRoster.Decision decision = mesh.Roster.Check(To.Parse(fields.Text("member")), fields.Text("action"), fields.Text("subject"));
         return new(decision.IsAllowed, decision.Reason);
     }
 }

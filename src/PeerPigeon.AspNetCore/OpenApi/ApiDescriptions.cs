@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Reflection;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,10 @@ internal static class ApiDescriptions
         // The generator drops the description of a field that takes any JSON.
         if (route.Body!.GetProperty("Content")?.GetCustomAttribute<DescriptionAttribute>() is { } content)
             schema.Properties?["content"] = new OpenApiSchema { Description = content.Description };
+
+        // A field with a documented default is nullable only so that its handler can tell whether it was given.
+        foreach (PropertyInfo field in route.Body.GetProperties().Where(field => field.IsDefined(typeof(DefaultValueAttribute))))
+            ((OpenApiSchema)schema.Properties![JsonNamingPolicy.CamelCase.ConvertName(field.Name)]).Type &= ~JsonSchemaType.Null;
         return new()
         {
             Required = !route.IsBodyOptional,

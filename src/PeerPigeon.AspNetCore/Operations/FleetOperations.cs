@@ -15,19 +15,17 @@ internal static class FleetOperations
         {
             Description = "Servers and admins have the whole table. An ordinary member of a network that is not managed keeps none.",
         },
-        Operation.Of<ForgottenBody>("forget", "POST", "/api/fleet/forget", "Forget absent members",
-            static async (mesh, fields, stop) => await mesh.Fleet.ForgetAsync(fields, stop)) with
+        Operation.Of<ForgetRequest, ForgottenBody>("forget", "POST", "/api/fleet/forget", "Forget absent members",
+            static async (mesh, request, stop) => await mesh.Fleet.ForgetAsync(request, stop)) with
         {
             Description = "They leave this peer's member table and its later durable messages to all, until they return. Waiting messages stay. "
                 + "A member that is present, or a managed network, gives 409.",
-            Body = typeof(ForgetRequest),
             Problems = [400, 409, 503, 507],
         },
-        Operation.Of<PongBody>("ping", "POST", "/api/ping", "Measure the round trip to a member",
-            static async (mesh, fields, stop) => await mesh.Fleet.PingAsync(fields, stop)) with
+        Operation.Of<PingRequest, PongBody>("ping", "POST", "/api/ping", "Measure the round trip to a member",
+            static async (mesh, request, stop) => await mesh.Fleet.PingAsync(request, stop)) with
         {
             Description = "It needs no right, and runs no handler. If the member cannot be reached, the error names the step that fails.",
-            Body = typeof(PingRequest),
             Problems = MemberProblems,
         },
         MemberQuery<MemberStatusBody>(
@@ -44,10 +42,10 @@ internal static class FleetOperations
         },
         MemberChange<QueuedRequest, QueueStateBody>(
             "memberQueueCancel", "queue/cancel", "Cancel another member's waiting message",
-            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).CancelAsync(fields, stop)),
+            static queue => queue.CancelAsync),
         MemberChange<RetryRequest, RetriedBody>(
             "memberQueueRetry", "queue/retry", "Enqueue another member's failed messages again",
-            static async (mesh, fields, stop) => await mesh.Fleet.QueueOf(fields).RetryAsync(fields, stop)),
+            static queue => queue.RetryAsync),
         Operation.Of<LossesClearedBody>(
             command: null, "DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses",
             static async (mesh, fields, stop) => await mesh.Fleet.ClearLossesAsync(fields, stop)) with
@@ -58,15 +56,19 @@ internal static class FleetOperations
         },
     ];
 
-    private static Operation MemberQuery<TResponse>(string command, string path, string summary, OperationHandler<TResponse> run) =>
+    private static Operation MemberQuery<TResponse>(string command, string path, string summary, OperationHandler<CommandFields, TResponse> run) =>
         Operation.Of<TResponse>(command, "GET", $"/api/members/{{member}}/{path}", summary, run) with
         {
             Description = AsksMember,
             Problems = MemberProblems,
         };
 
-    private static Operation MemberChange<TRequest, TResponse>(string command, string path, string summary, OperationHandler<TResponse> run) =>
-        Operation.Of<TResponse>(command, "POST", $"/api/members/{{member}}/{path}", summary, run) with
+    private static Operation MemberChange<TRequest, TResponse>(
+        string command, string path, string summary, Func<QueueCommands, Func<TRequest, CancellationToken, Task<TResponse>>> find)
+        where TRequest : IBody =>
+        Operation.Of<TResponse>(
+            command, "POST", $"/api/members/{{member}}/{path}", summary,
+            async (mesh, fields, stop) => await find(mesh.Fleet.QueueOf(fields))(fields.Read<TRequest>(), stop)) with
         {
             Description = ChangesMember,
             Token = TokenNeed.Always,

@@ -25,27 +25,24 @@ internal static class PeerOperations
             IsForRooms = false,
             Problems = [409, 502],
         },
-        Operation.Of<StatusBody>(command: null, "PUT", "/api/network", "Choose the home network",
-            static async (mesh, fields, stop) => await mesh.SetNetworkAsync(fields.Text("networkName"), stop)) with
+        Operation.Of<NetworkRequest, StatusBody>(command: null, "PUT", "/api/network", "Choose the home network",
+            static async (mesh, request, stop) => await mesh.SetNetworkAsync(request.NetworkName, stop)) with
         {
             Description = "Returns 409 connected_already unless the peer is disconnected. Waiting to reconnect counts as connected.",
             IsForRooms = false,
-            Body = typeof(NetworkRequest),
             Problems = [400, 409],
         },
-        Operation.Of<StatusBody>("fallback", "PUT", "/api/fallback", "Allow or forbid fallback to the global network",
-            static async (mesh, fields, stop) => await mesh.SetFallbackAsync(fields.Flag("allow"), stop)) with
+        Operation.Of<FallbackRequest, StatusBody>("fallback", "PUT", "/api/fallback", "Allow or forbid fallback to the global network",
+            static async (mesh, request, stop) => await mesh.SetFallbackAsync(request.Allow, stop)) with
         {
             Description = "Returns when the choice is saved; after 507, it is only in effect. At the next start, the option AllowGlobalFallback "
                 + "overrides it, and a private or managed network uses only that option.",
             IsForRooms = false,
-            Body = typeof(FallbackRequest),
             Problems = [400, 507],
         },
-        Operation.Of<StatusBody>("connect", "POST", "/api/connect", "Connect to a hub",
-            static async (mesh, fields, stop) => await mesh.ConnectAsync(fields.OptionalHub("url"), stop)) with
+        Operation.Of<ConnectRequest, StatusBody>("connect", "POST", "/api/connect", "Connect to a hub",
+            static async (mesh, request, stop) => await mesh.ConnectAsync(request.Url is { } url ? HubUrl.Parse(url) : null, stop)) with
         {
-            Body = typeof(ConnectRequest),
             IsBodyOptional = true,
             Problems = [400, 409, 503],
         },

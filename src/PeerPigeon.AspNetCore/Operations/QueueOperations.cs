@@ -21,19 +21,17 @@ internal static class QueueOperations
 
     public static Operation[] All { get; } =
     [
-        Operation.Of<EnqueuedBody>("enqueue", "POST", "/api/enqueue", "Send a durable message",
-            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAsync(fields, stop), status: 202) with
+        Operation.Of<EnqueueRequest, EnqueuedBody>("enqueue", "POST", "/api/enqueue", "Send a durable message",
+            static async (mesh, request, stop) => await mesh.Queue.EnqueueAsync(request, stop), status: 202) with
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
                 + " Workers and subscribers do not.",
-            Body = typeof(EnqueueRequest),
             Problems = [400, 404, 409, 413, 503, 507],
         },
-        Operation.Of<EnqueuedBody>("enqueueAll", "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
-            static async (mesh, fields, stop) => await mesh.Queue.EnqueueAllAsync(fields, stop), status: 202) with
+        Operation.Of<EnqueueRequest, EnqueuedBody>("enqueueAll", "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
+            static async (mesh, request, stop) => await mesh.Queue.EnqueueAllAsync(request, stop), status: 202) with
         {
             Description = "It goes to every other member, or to all with `tag` or `role`, including those that are absent. One id stands for all.",
-            Body = typeof(EnqueueRequest),
             Problems = [400, 404, 409, 413, 503, 507],
         },
         Operation.Of<QueueUsageBody>("queueUsage", "GET", "/api/queue", "Count the durable messages of each addressee and subscriber",
@@ -55,48 +53,44 @@ internal static class QueueOperations
             Query = [("wait", "integer", $"Seconds to wait while the state is waiting, 1 to {QueueFields.MaxWaitSeconds}.")],
             Problems = [400, 404, 409],
         },
-        Operation.Of<QueueStateBody>("queueCancel", "POST", "/api/queue/cancel", "Cancel a waiting durable message",
-            static async (mesh, fields, stop) => await mesh.Queue.CancelAsync(fields, stop)) with
+        Operation.Of<QueuedRequest, QueueStateBody>("queueCancel", "POST", "/api/queue/cancel", "Cancel a waiting durable message",
+            static async (mesh, request, stop) => await mesh.Queue.CancelAsync(request, stop)) with
         {
             Description = "A message that has already finished keeps its state. A cancelled one becomes handled if the cancellation came too late.",
-            Body = typeof(QueuedRequest),
             Problems = [400, 404, 409, 507],
         },
-        Operation.Of<QueueStateBody>("queueReject", "POST", "/api/queue/reject", "Reject an incoming message that keeps failing",
-            static async (mesh, fields, stop) => await mesh.Queue.RejectAsync(fields, stop)) with
+        Operation.Of<QueuedRequest, QueueStateBody>("queueReject", "POST", "/api/queue/reject", "Reject an incoming message that keeps failing",
+            static async (mesh, request, stop) => await mesh.Queue.RejectAsync(request, stop)) with
         {
             Description = "`GET /api/queue/messages?from=*` lists such messages. The content is kept, so that it can be retried or purged.",
-            Body = typeof(QueuedRequest),
             Problems = [400, 404, 409, 503, 507],
         },
-        Operation.Of<RetriedBody>("queueRetry", "POST", "/api/queue/retry", "Enqueue failed messages again",
-            static async (mesh, fields, stop) => await mesh.Queue.RetryAsync(fields, stop)) with
+        Operation.Of<RetryRequest, RetriedBody>("queueRetry", "POST", "/api/queue/retry", "Enqueue failed messages again",
+            static async (mesh, request, stop) => await mesh.Queue.RetryAsync(request, stop)) with
         {
             Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",
-            Body = typeof(RetryRequest),
             Problems = [400, 404, 409, 507],
         },
-        Operation.Of<PurgedBody>("queuePurge", "POST", "/api/queue/purge", "Delete failed messages",
-            static async (mesh, fields, stop) => await mesh.Queue.PurgeAsync(fields, stop)) with
+        Operation.Of<PurgeRequest, PurgedBody>("queuePurge", "POST", "/api/queue/purge", "Delete failed messages",
+            static async (mesh, request, stop) => await mesh.Queue.PurgeAsync(request, stop)) with
         {
             Description = "409 conflict: the message with this id has not failed.",
-            Body = typeof(PurgeRequest),
             Problems = [400, 404, 409, 507],
         },
-        Operation.Of<UnsubscribedBody>("queueUnsubscribe", "POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics",
-            static async (mesh, fields, stop) => await mesh.Queue.UnsubscribeAsync(fields, stop)) with
+        Operation.Of<UnsubscribeRequest, UnsubscribedBody>(
+            "queueUnsubscribe", "POST", "/api/queue/unsubscribe", "Delete a subscriber or one of its topics",
+            static async (mesh, request, stop) => await mesh.Queue.UnsubscribeAsync(request, stop)) with
         {
             Description = "It applies to the whole network, and every publisher discards the waiting and failed events. 409 conflict: a running "
                 + "replica still handles the topic. In a managed network, this request needs the API's token, also on loopback.",
             Token = TokenNeed.InManagedNetwork,
-            Body = typeof(UnsubscribeRequest),
             Problems = [400, 404, 409, 503, 507],
         },
-        Operation.Of<DecryptedBody>(command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
-            static async (mesh, fields, stop) => await mesh.Queue.DecryptAsync(fields, stop)) with
+        Operation.Of<DecryptRequest, DecryptedBody>(
+            command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
+            static async (mesh, request, stop) => await mesh.Queue.DecryptAsync(request, stop)) with
         {
             Description = "409 conflict: this member has not replaced the owner of the key.",
-            Body = typeof(DecryptRequest),
             Problems = [400, 409, 507],
         },
     ];

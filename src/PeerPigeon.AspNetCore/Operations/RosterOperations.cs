@@ -52,13 +52,13 @@ internal static class RosterOperations
     ];
 
     private static Operation Administration<TRequest, TResponse>(
-        string command, string summary, Func<RosterCommands, Func<CommandFields, CancellationToken, Task<TResponse>>> find) =>
-        Operation.Of<TResponse>(
-            command, "POST", $"/api/roster/{command}", summary, async (mesh, fields, stop) => await find(mesh.Roster)(fields, stop)) with
+        string command, string summary, Func<RosterCommands, Func<TRequest, CancellationToken, Task<TResponse>>> find)
+        where TRequest : IBody =>
+        Operation.Of<TRequest, TResponse>(
+            command, "POST", $"/api/roster/{command}", summary, async (mesh, request, stop) => await find(mesh.Roster)(request, stop)) with
         {
             Description = NeedsToken,
             Token = TokenNeed.Always,
-            Body = typeof(TRequest),
             Problems = [400, 404, 409, 503, 507],
         };
 }

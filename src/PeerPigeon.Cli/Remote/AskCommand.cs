@@ -45,14 +45,14 @@ internal static class AskCommand
             ]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("ask", parsed, env, async node =>
         {
-            JObject request = await ReadRequestAsync(node, parsed, env);
+            AskRequest request = await ReadRequestAsync(node, parsed, env);
             bool json = parsed.GetValue(NodeUrl.Json);
             await (parsed.GetValue(All) ? AskAllAsync(node, request, parsed.GetValue(RequireAll), json, env) : AskOneAsync(node, request, json, env));
         }));
         return verb;
     }
 
-    private static async Task<JObject> ReadRequestAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    private static async Task<AskRequest> ReadRequestAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string? member = parsed.GetValue(Member);
         string? tag = parsed.GetValue(Tag);
@@ -66,21 +66,22 @@ internal static class AskCommand
             NodeVerb.Validate("ask", () => MessagingFields.SplitTag(tag));
         if (member is not null)
             NodeVerb.Validate("ask", () => To.Parse(member));
-        return new()
+
+        string topic = NodeVerb.Validate("ask", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
+        Dictionary<string, string>? headers = HeaderOption.Read("ask", parsed);
+        return new(topic, new AnyJson(await ValueInput.ReadAsync("ask", parsed, env, node.Stopping)))
         {
-            ["topic"] = NodeVerb.Validate("ask", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)),
-            ["headers"] = HeaderOption.Read("ask", parsed),
-            ["content"] = await ValueInput.ReadAsync("ask", parsed, env, node.Stopping),
             // The peer resolves names itself, and can wait for a member list that is still arriving. It does not know id prefixes.
-            ["to"] = member is not null && IdPrefix.IsPossible(member) ? (await node.FindAsync(member)).ToString() : member,
-            ["tag"] = tag,
-            ["role"] = parsed.GetValue(Role),
-            ["timeoutSeconds"] = parsed.GetValue(Timeout),
-            ["idempotent"] = parsed.GetValue(Idempotent),
+            To = member is not null && IdPrefix.IsPossible(member) ? (await node.FindAsync(member)).ToString() : member,
+            Tag = tag,
+            Role = parsed.GetValue(Role),
+            TimeoutSeconds = parsed.GetValue(Timeout),
+            Idempotent = parsed.GetValue(Idempotent),
+            Headers = headers,
         };
     }
 
-    private static async Task AskOneAsync(NodeClient node, JObject request, bool json, CliEnvironment env)
+    private static async Task AskOneAsync(NodeClient node, AskRequest request, bool json, CliEnvironment env)
     {
         JObject reply = await node.PostAsync("api/ask", request, ("from", JTokenType.String));
         if (json)
@@ -89,10 +90,9 @@ internal static class AskCommand
             ValueInput.Write(NodeJson.Content(reply), env);
     }
 
-    private static async Task AskAllAsync(NodeClient node, JObject request, bool requiresAll, bool json, CliEnvironment env)
+    private static async Task AskAllAsync(NodeClient node, AskRequest request, bool requiresAll, bool json, CliEnvironment env)
     {
-        request["includeAbsent"] = true;
-        JObject answer = await node.PostAsync("api/ask/all", request, ("replies", JTokenType.Array));
+        JObject answer = await node.PostAsync("api/ask/all", request with { IncludeAbsent = true }, ("replies", JTokenType.Array));
         JObject[] outcomes = [.. NodeJson.Objects(answer["replies"])];
         JObject[] replies = Array.FindAll(outcomes, reply => !IsAbsent(reply));
         JObject[] absent = Array.FindAll(outcomes, IsAbsent);
@@ -115,9 +115,9 @@ internal static class AskCommand
         }
 
         if (replies.Length == 0 && absent.Length > 0)
-            throw Failed($"no member that is online handles '{request["topic"]}'; the output names the absent ones ({MeshErrors.NoHandler})");
+            throw Failed($"no member that is online handles '{request.Topic}'; the output names the absent ones ({MeshErrors.NoHandler})");
         if (replies.Length == 0)
-            throw Failed($"no matching member handles '{request["topic"]}'; check the topic, or start a handler for it ({MeshErrors.NoHandler})");
+            throw Failed($"no matching member handles '{request.Topic}'; check the topic, or start a handler for it ({MeshErrors.NoHandler})");
         if (replies.Count(reply => reply["error"] is JObject) is > 0 and var failed)
             throw Failed($"{failed} of {replies.Length} requests failed; the output has the reasons");
         if (requiresAll && absent.Length > 0)

@@ -32,7 +32,7 @@ internal static class DirectCommand
         {
             PeerId to = await node.FindAsync(parsed.GetValue(To)!);
             JObject sent = await node.PostAsync(
-                "api/messages", new JObject { ["to"] = to.ToString(), ["content"] = parsed.GetValue(Text) }, ("messageId", JTokenType.String),
+                "api/messages", new MessageRequest(new AnyJson(parsed.GetValue(Text)), to.ToString()), ("messageId", JTokenType.String),
                 ("acknowledged", JTokenType.Boolean));
             bool acknowledged = NodeJson.Flag(sent["acknowledged"]);
             if (parsed.GetValue(NodeUrl.Json))

@@ -34,13 +34,13 @@ internal static class ForgetCommand
         return verb;
     }
 
-    private static JObject SelectionOf(ParseResult parsed)
+    private static ForgetRequest SelectionOf(ParseResult parsed)
     {
         string? member = parsed.GetValue(Member);
         string? tag = parsed.GetValue(Tag);
         if ((member is null) == (tag is null))
             throw Usage.Error("forget", "give either MEMBER or --tag");
         NodeVerb.Validate("forget", () => tag is null ? To.Parse(member!) : MessagingFields.Tagged(tag));
-        return new JObject { ["member"] = member, ["tag"] = tag };
+        return new(member, tag);
     }
 }

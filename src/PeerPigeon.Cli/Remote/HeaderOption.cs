@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Remote;
@@ -16,7 +15,7 @@ internal static class HeaderOption
 
     /// <summary>Returns the field <c>headers</c> of the request, or null without headers.</summary>
     /// <exception cref="Shell.CliException">A header is malformed or repeated.</exception>
-    public static JObject? Read(string verb, ParseResult parsed)
+    public static Dictionary<string, string>? Read(string verb, ParseResult parsed)
     {
         Dictionary<string, string> headers = new(StringComparer.Ordinal);
         foreach (string header in parsed.GetValue(Option) ?? [])
@@ -27,6 +26,6 @@ internal static class HeaderOption
                 throw Usage.Error(verb, $"--header '{CliOptions.Shown(name)}' is given twice; give each name one value");
         }
 
-        return headers.Count == 0 ? null : EventFields.Of(NodeVerb.Validate(verb, () => MessagingFields.WithHeaders(headers)).Headers);
+        return headers.Count == 0 ? null : BodyJson.Sorted(NodeVerb.Validate(verb, () => MessagingFields.WithHeaders(headers)).Headers);
     }
 }

@@ -58,6 +58,9 @@ internal sealed class NodeClient : IDisposable
     public Task<JObject> PostAsync(string path, JToken body, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
         ObjectAsync(HttpMethod.Post, path, body, fields);
 
+    public Task<JObject> PostAsync(string path, IBody request, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
+        PostAsync(path, request.ToJson(), fields);
+
     public Task<JObject> PutAsync(string path, JToken body, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
         ObjectAsync(HttpMethod.Put, path, body, fields);
 

@@ -27,7 +27,7 @@ internal static class PingCommand
         {
             string member = parsed.GetValue(Member)!;
             NodeVerb.Validate("ping", () => To.Parse(member));
-            JObject pong = await node.PostAsync("api/ping", new JObject { ["member"] = member }, ("path", JTokenType.String));
+            JObject pong = await node.PostAsync("api/ping", new PingRequest(member), ("path", JTokenType.String));
             string label = MemberNames.Label(NodeJson.Peer(pong["peerId"]) ?? default, NodeJson.Raw(pong["name"]));
             if (parsed.GetValue(NodeUrl.Json))
                 env.WriteEvent("pong", pong);

@@ -33,26 +33,23 @@ internal static class PublishCommand
             ("With --json", ["One published line for each message: topic, and with --lines also line."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("pub", parsed, env, node =>
         {
-            JObject message = new()
-            {
-                ["topic"] = NodeVerb.Validate("pub", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)),
-                ["headers"] = HeaderOption.Read("pub", parsed),
-            };
+            string topic = NodeVerb.Validate("pub", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
+            PublishRequest message = new(topic, Content: null, HeaderOption.Read("pub", parsed));
             return parsed.GetValue(Lines) ? PublishLinesAsync(node, message, parsed, env) : PublishOneAsync(node, message, parsed, env);
         }));
         return verb;
     }
 
-    private static async Task PublishOneAsync(NodeClient node, JObject message, ParseResult parsed, CliEnvironment env)
+    private static async Task PublishOneAsync(NodeClient node, PublishRequest message, ParseResult parsed, CliEnvironment env)
     {
         JObject published = await PublishAsync(node, message, await ValueInput.ReadAsync("pub", parsed, env, node.Stopping));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("published", published);
         else
-            env.Out.WriteLine($"published on {message["topic"]}");
+            env.Out.WriteLine($"published on {message.Topic}");
     }
 
-    private static async Task PublishLinesAsync(NodeClient node, JObject message, ParseResult parsed, CliEnvironment env)
+    private static async Task PublishLinesAsync(NodeClient node, PublishRequest message, ParseResult parsed, CliEnvironment env)
     {
         if ((parsed.GetValue(ValueInput.Text), parsed.GetValue(ValueInput.File)) is not ((null, _) or ("-", null)))
             throw Usage.Error("pub", "--lines reads standard input or --file; omit VALUE");
@@ -73,7 +70,7 @@ internal static class PublishCommand
                 count++;
                 if (!parsed.GetValue(NodeUrl.Json))
                     continue;
-                env.WriteEvent("published", ("topic", message["topic"]), ("line", line));
+                env.WriteEvent("published", ("topic", message.Topic), ("line", line));
                 await env.Out.FlushAsync(node.Stopping);
             }
         }
@@ -87,14 +84,11 @@ internal static class PublishCommand
         }
 
         if (!parsed.GetValue(NodeUrl.Json))
-            env.Out.WriteLine($"published {Counted.Of(count, "message")} on {message["topic"]}");
+            env.Out.WriteLine($"published {Counted.Of(count, "message")} on {message.Topic}");
 
         string Progress() => $"after publishing {Counted.Of(count, "message")}";
     }
 
-    private static Task<JObject> PublishAsync(NodeClient node, JObject message, JToken content)
-    {
-        message["content"] = content;
-        return node.PostAsync("api/publish", message, ("topic", JTokenType.String));
-    }
+    private static Task<JObject> PublishAsync(NodeClient node, PublishRequest message, JToken content) =>
+        node.PostAsync("api/publish", message with { Content = new(content) }, ("topic", JTokenType.String));
 }

@@ -31,7 +31,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<bool> All = new("--all") { Description = "Those of all addressees" };
 
-    private static readonly Option<string?> RetriedState = FailedStateOption(QueueFields.Failed), PurgedState = FailedStateOption("dead");
+    private static readonly Option<string?> RetriedState = FailedStateOption(QueueFields.Failed), PurgedState = FailedStateOption(QueueFields.Dead);
 
     private static readonly Option<string?> OfTopic = new("--topic") { Description = "Only those of this topic or pattern", HelpName = "TOPIC" };
 
@@ -137,33 +137,24 @@ internal static partial class QueueCommand
 
     private static Verb DecisionVerb(string name, string description, string done, CliEnvironment env) => NodeVerb.Sub(
         "queue", name, description, env,
-        (node, parsed, _) => MemberCommands.ChangeAsync(node, name, new() { ["member"] = parsed.GetValue(MemberCommands.Member) }, done, parsed, env),
+        (node, parsed, _) =>
+            MemberCommands.ChangeAsync(node, name, new FormerMemberRequest(parsed.GetValue(MemberCommands.Member)!), done, parsed, env),
         [MemberCommands.Member], [], [$"pigeon queue {name} shop-31"], MemberCommands.ChangeOutput);
 
     private static async Task AddAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue add";
-        JObject request = ReadAddressee(Name, parsed);
+        MessageSelection addressee = ReadAddressee(Name, parsed);
         bool isForAll = parsed.GetValue(ToAll);
-        if (request.Count == 0 && !isForAll)
+        if (addressee.IsEmpty() && !isForAll)
             throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE, --any-worker, --subscribers or --to-all");
-        if (isForAll && parsed.GetValue(AnyWorker))
+        if (isForAll && addressee.AnyWorker)
             throw Usage.Error(Name, "give only one of --to-all and --any-worker");
-        if (isForAll && parsed.GetValue(Subscribers))
+        if (isForAll && addressee.Subscribers)
             throw Usage.Error(Name, "give only one of --to-all and --subscribers");
-        request.Remove("anyWorker");
-        request["topic"] = NodeVerb.Validate(Name, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
-        request["dedupKey"] = NodeVerb.Validate(Name, () => QueueFields.CheckKey(parsed.GetValue(DedupKey)));
-        request["headers"] = HeaderOption.Read(Name, parsed);
-        DateTimeOffset? due = ReadNotBefore(Name, parsed);
-        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["noExpiry"] = true });
-        request["maxAttempts"] = parsed.GetValue(MaxAttempts);
-        request["strictOrder"] = parsed.GetValue(StrictOrder);
-        request["workTimeoutMs"] = parsed.GetValue(WorkTimeout) * 1000;
-        request["acceptChangedId"] = parsed.GetValue(AcceptChangedId);
-        AddScheduling(Name, request, due, parsed);
-        request["content"] = await ValueInput.ReadAsync(Name, parsed, env, node.Stopping);
 
+        EnqueueRequest request = ReadMessage(Name, addressee, parsed);
+        request = request with { Content = new(await ValueInput.ReadAsync(Name, parsed, env, node.Stopping)) };
         JObject sent = await node.PostAsync(isForAll ? "api/enqueue/all" : "api/enqueue", request, ("messageId", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
         {
@@ -202,15 +193,25 @@ internal static partial class QueueCommand
             : throw Usage.Error(verb, $"--not-before is '{text}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
     }
 
-    private static void AddScheduling(string verb, JObject request, DateTimeOffset? due, ParseResult parsed)
-    {
-        if (due is { } time)
-            request["notBefore"] = time.ToUnixTimeMilliseconds();
-        if (parsed.GetValue(OrderingKey) is { } key)
-            request["orderingKey"] = NodeVerb.Validate(verb, () => QueueFields.CheckKey(key, "ordering"));
-        if (parsed.GetValue(CancelOnWorkTimeout) is { } cancels)
-            request["cancelOnWorkTimeout"] = cancels == "on";
-    }
+    private static EnqueueRequest ReadMessage(string verb, MessageSelection addressee, ParseResult parsed) =>
+        new(NodeVerb.Validate(verb, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)), Content: null)
+        {
+            To = addressee.To,
+            Tag = addressee.Tag,
+            Role = addressee.Role,
+            Subscribers = addressee.Subscribers,
+            DedupKey = NodeVerb.Validate(verb, () => QueueFields.CheckKey(parsed.GetValue(DedupKey))),
+            Headers = HeaderOption.Read(verb, parsed),
+            NotBefore = ReadNotBefore(verb, parsed)?.ToUnixTimeMilliseconds(),
+            ExpiresInSeconds = ReadLifetime(verb, parsed, ExpiresIn),
+            NoExpiry = parsed.GetValue(ExpiresIn) is null,
+            MaxAttempts = parsed.GetValue(MaxAttempts),
+            StrictOrder = parsed.GetValue(StrictOrder),
+            WorkTimeoutMs = parsed.GetValue(WorkTimeout) * 1000,
+            CancelOnWorkTimeout = parsed.GetValue(CancelOnWorkTimeout) is { } cancels ? cancels == "on" : null,
+            OrderingKey = NodeVerb.Validate(verb, () => QueueFields.CheckKey(parsed.GetValue(OrderingKey), "ordering")),
+            AcceptChangedId = parsed.GetValue(AcceptChangedId),
+        };
 
     private static Task RejectAsync(NodeClient node, ParseResult parsed, CliEnvironment env) =>
         ChangeAsync(new Change("reject", "rejected", QueueState.Rejected), parsed.GetValue(RejectedIds)!, node, parsed, env);
@@ -263,13 +264,13 @@ internal static partial class QueueCommand
     }
 
     private static Task<JObject> ChangeOneAsync(Change change, string api, string id, NodeClient node) =>
-        node.PostAsync($"{api}/queue/{change.Verb}", new JObject { ["messageId"] = id }, ("state", JTokenType.String));
+        node.PostAsync($"{api}/queue/{change.Verb}", new QueuedRequest(id), ("state", JTokenType.String));
 
     private static async Task RetryAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue retry";
         string? role = ReadMemberRole(Name, parsed);
-        (string[] ids, JObject selection) = ReadFailed(Name, parsed, RetriedState, ReadLifetime(Name, parsed, NewExpiresIn));
+        (string[] ids, RetryRequest selection) = ReadFailed(Name, parsed, RetriedState);
         Change retry = new("retry", "retried", QueueState.Waiting);
         if (ids.Length > 0)
         {
@@ -301,9 +302,9 @@ internal static partial class QueueCommand
 
     private static async Task PurgeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        (string[] ids, JObject selection) = ReadFailed("queue purge", parsed, PurgedState, lifetime: null);
+        (string[] ids, RetryRequest selection) = ReadFailed("queue purge", parsed, PurgedState);
         long count = 0;
-        foreach (JObject request in ids.Select(id => new JObject { ["messageId"] = id }).DefaultIfEmpty(selection))
+        foreach (IBody request in ids.Select(IBody (id) => new PurgeRequest(id)).DefaultIfEmpty(selection))
             count += Count(await node.PostAsync("api/queue/purge", request, ("purged", JTokenType.Integer)), "purged");
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("purged", ("count", count));
@@ -313,11 +314,11 @@ internal static partial class QueueCommand
 
     private static async Task DecryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject request;
+        DecryptRequest request;
         try
         {
             using EcdsaPeerKey key = PeerState.ReadKey(parsed.GetValue(OldState)!);
-            request = new() { ["key"] = Convert.ToBase64String(key.Export()) };
+            request = new(Convert.ToBase64String(key.Export()));
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -339,34 +340,34 @@ internal static partial class QueueCommand
         env.Error.WriteLine("pigeon queue decrypt: keep the directory, because members that are offline may have further messages for its key");
     }
 
-    private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)
+    /// <returns>The ids, or else the selection. It has the fields of a purge, and those of a retry only if their options are given.</returns>
+    private static (string[] Ids, RetryRequest Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> state)
     {
         string[] ids = parsed.GetValue(FailedIds) ?? [];
-        JObject selection = ReadSelection(verb, parsed);
-        if (parsed.GetValue(All))
-            selection["all"] = true;
-        if (selection.Count != (ids.Length == 0 ? 1 : 0))
+        MessageSelection chosen = ReadSelection(verb, parsed);
+        if (MessagingFields.Given(("ids", ids.Length > 0), ("selection", !chosen.IsEmpty()), ("all", parsed.GetValue(All))) is not [_])
         {
             throw Usage.Error(
                 verb, "give either ids, or one of --to, --tag, --any-worker, --subscriber, --subscribers, --incoming, --from and --all");
         }
 
-        if (parsed.GetValue(stateOption) is { } state)
-            selection["state"] = state;
-        if (parsed.GetValue(OfTopic) is { } topic)
-            selection["topic"] = NodeVerb.Validate(verb, () => Payloads.CheckTopic(topic, allowsWildcards: true));
-        selection.Merge(lifetime ?? []);
-        return ids.Length == 0 || selection.Count == 0 ? (ids, selection) : throw Usage.Error(verb, "ids take no other options; use --to or --all");
+        RetryRequest selection = new(
+            MessageId: null, chosen.To, chosen.Tag, chosen.Role, chosen.AnyWorker, chosen.Subscriber, chosen.Subscribers, chosen.From,
+            parsed.GetValue(All), parsed.GetValue(state))
+        {
+            Topic = parsed.GetValue(OfTopic) is { } topic ? NodeVerb.Validate(verb, () => Payloads.CheckTopic(topic, allowsWildcards: true)) : null,
+            ExpiresInSeconds = ReadLifetime(verb, parsed, NewExpiresIn),
+            NoExpiry = parsed.GetValue(NoExpiry),
+        };
+        return ids.Length == 0 || selection == new RetryRequest()
+            ? (ids, selection)
+            : throw Usage.Error(verb, "ids take no other options; use --to or --all");
     }
 
-    private static JObject? ReadLifetime(string verb, ParseResult parsed, Option<int?> expiresIn) =>
-        (parsed.GetValue(expiresIn), parsed.GetValue(NoExpiry)) switch
-        {
-            (null, false) => null,
-            ({ } seconds, false) => new() { ["expiresInSeconds"] = seconds },
-            (null, true) => new() { ["noExpiry"] = true },
-            _ => throw Usage.Error(verb, "give only one of --expires-in and --no-expiry"),
-        };
+    private static int? ReadLifetime(string verb, ParseResult parsed, Option<int?> expiresIn) =>
+        parsed.GetValue(expiresIn) is not null && parsed.GetValue(NoExpiry)
+            ? throw Usage.Error(verb, "give only one of --expires-in and --no-expiry")
+            : parsed.GetValue(expiresIn);
 
     private static Option<string?> FailedStateOption(string defaultState) => new Option<string?>("--state")
     {

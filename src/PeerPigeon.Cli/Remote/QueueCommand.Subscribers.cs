@@ -52,7 +52,7 @@ internal static partial class QueueCommand
                 node.Stopping);
         }
 
-        JObject request = new() { ["subscriber"] = subscriber, ["topic"] = topic };
+        UnsubscribeRequest request = new(subscriber, topic);
         JObject deleted = await node.PostAsync("api/queue/unsubscribe", request, ("topics", JTokenType.Array));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("unsubscribed", deleted);

@@ -165,7 +165,7 @@ internal static partial class QueueCommand
     // Each page is printed as it arrives, so a long backlog needs no more memory than a short one.
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject filter = ReadSelection("queue list", parsed);
+        JObject filter = ReadSelection("queue list", parsed).ToJson();
         if (parsed.GetValue(Content))
             filter["content"] = parsed.GetValue(NodeUrl.Json) ? true : throw Usage.Error("queue list", "--content needs --json");
         if (parsed.GetValue(State) is { } state)
@@ -253,41 +253,29 @@ internal static partial class QueueCommand
             throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeJson.Text(message["state"])}");
     }
 
-    /// <summary>The one field that selects an addressee, or no field.</summary>
-    private static JObject ReadAddressee(string verb, ParseResult parsed)
+    /// <summary>It has the one field that selects an addressee, or no field.</summary>
+    private static MessageSelection ReadAddressee(string verb, ParseResult parsed)
     {
-        JObject fields = [];
-        if (parsed.GetValue(Member) is { } member)
-        {
+        MessageSelection selection = new(
+            parsed.GetValue(Member), parsed.GetValue(Tag), parsed.GetValue(Role), parsed.GetValue(AnyWorker),
+            parsed.GetValue(Subscriber) is { } subscriber ? CheckSubscriber(verb, subscriber) : null, parsed.GetValue(Subscribers));
+        if (selection.To is { } member)
             NodeVerb.Validate(verb, () => To.Parse(member));
-            fields["to"] = member;
-        }
-
-        if (parsed.GetValue(Tag) is { } tag)
-        {
+        if (selection.Tag is { } tag)
             NodeVerb.Validate(verb, () => MessagingFields.Tagged(tag));
-            fields["tag"] = tag;
-        }
-
-        if (parsed.GetValue(Role) is { } role)
-            fields["role"] = role;
-        if (parsed.GetValue(AnyWorker))
-            fields["anyWorker"] = true;
-        if (parsed.GetValue(Subscribers))
-            fields["subscribers"] = true;
-        if (parsed.GetValue(Subscriber) is { } subscriber)
-            fields["subscriber"] = CheckSubscriber(verb, subscriber);
-        return fields.Count <= 1 ? fields
+        return selection.ToJson().Count <= 1
+            ? selection
             : throw Usage.Error(verb, "give only one of --to, --tag, --role, --any-worker, --subscribers and --subscriber");
     }
 
     /// <summary>The same, or the field <c>from</c>.</summary>
-    private static JObject ReadSelection(string verb, ParseResult parsed)
+    private static MessageSelection ReadSelection(string verb, ParseResult parsed)
     {
-        JObject fields = ReadAddressee(verb, parsed);
-        if ((parsed.GetValue(From) ?? (parsed.GetValue(Incoming) ? "*" : null)) is { } sender)
-            fields["from"] = fields.Count == 0 ? sender : throw Usage.Error(verb, "--incoming and --from take no addressee");
-        return fields;
+        MessageSelection selection = ReadAddressee(verb, parsed);
+        string? sender = parsed.GetValue(From) ?? (parsed.GetValue(Incoming) ? "*" : null);
+        return sender is null || selection.IsEmpty()
+            ? selection with { From = sender }
+            : throw Usage.Error(verb, "--incoming and --from take no addressee");
     }
 
     private static void WriteMessages(JObject[] messages, ParseResult parsed, CliEnvironment env)

@@ -26,7 +26,7 @@ internal static class SendCommand
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("send", parsed, env, async node =>
         {
             JObject sent = await node.PostAsync(
-                "api/messages", new JObject { ["content"] = parsed.GetValue(Text) }, ("messageId", JTokenType.String),
+                "api/messages", new MessageRequest(new AnyJson(parsed.GetValue(Text))), ("messageId", JTokenType.String),
                 ("networkName", JTokenType.String));
             if (parsed.GetValue(NodeUrl.Json))
                 env.WriteEvent("sent", ("messageId", sent["messageId"]), ("networkName", sent["networkName"]));

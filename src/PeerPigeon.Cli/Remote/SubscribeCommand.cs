@@ -59,7 +59,7 @@ internal static class SubscribeCommand
             $"api/subscribe?topic={Uri.EscapeDataString(topic)}{(group is null ? "" : $"&group={Uri.EscapeDataString(group)}")}"
             + isMonitor switch { true => "&monitor=true", false => "&monitor=false", null => "" });
         if (parsed.GetValue(Wait))
-            await node.PostAsync("api/wait-until-known", new JObject(), ("known", JTokenType.Boolean));
+            await node.PostAsync("api/wait-until-known", new WaitUntilKnownRequest(), ("known", JTokenType.Boolean));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             env.WriteEvent("ready");

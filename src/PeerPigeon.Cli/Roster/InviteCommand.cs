@@ -72,21 +72,21 @@ internal static class InviteCommand
                 throw Usage.Error("invite", "--if-offline requires --replace");
             return NodeVerb.RunAsync("invite", parsed, env, node => isIssuing ? IssueAsync(node, parsed, env)
                 : lists ? ListAsync(node, parsed, env)
-                : MemberCommands.ChangeAsync(node, "withdraw", new() { ["invitation"] = parsed.GetValue(Withdraw) }, "withdrawn", parsed, env));
+                : MemberCommands.ChangeAsync(node, "withdraw", new WithdrawRequest(parsed.GetValue(Withdraw)!), "withdrawn", parsed, env));
         });
         return verb;
     }
 
     private static async Task IssueAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject request = new()
+        InviteRequest request = new(parsed.GetValue(Name)!)
         {
-            ["name"] = parsed.GetValue(Name),
-            ["roles"] = new JArray(parsed.GetValue(MemberCommands.Roles) ?? []),
-            ["expiresInSeconds"] = parsed.GetValue(ExpiresIn),
-            ["replace"] = parsed.GetValue(Replace),
+            Roles = parsed.GetValue(MemberCommands.Roles) ?? [],
+            ExpiresInSeconds = parsed.GetValue(ExpiresIn),
+            Replace = parsed.GetValue(Replace),
+            Force = parsed.GetValue(MemberCommands.Force),
+            IncludeHubToken = parsed.GetValue(IncludeHubToken),
         };
-        MemberCommands.WithFlags(request, parsed, (MemberCommands.Force, "force"), (IncludeHubToken, "includeHubToken"));
         await MemberCommands.WarnOfUnknownRolesAsync("invite", node, parsed, env);
         if (parsed.GetValue(Replace))
             await CheckReplacedAsync(node, parsed, env);
@@ -119,7 +119,7 @@ internal static class InviteCommand
     {
         try
         {
-            await node.PostAsync("api/ping", new JObject { ["member"] = name });
+            await node.PostAsync("api/ping", new PingRequest(name));
             return "is online";
         }
         catch (CliException silent) when (silent.ErrorCode is MeshErrors.UnknownPeer or MeshErrors.PeerUnreachable)

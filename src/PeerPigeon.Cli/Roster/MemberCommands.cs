@@ -49,7 +49,7 @@ internal static class MemberCommands
             ("With --json", ChangeOutput));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("remove", parsed, env, async node =>
         {
-            await ChangeAsync(node, "remove", WithFlags(new() { ["member"] = parsed.GetValue(Member) }, parsed, (Force, "force")), "removed", parsed, env);
+            await ChangeAsync(node, "remove", new RemoveRequest(parsed.GetValue(Member)!, parsed.GetValue(Force)), "removed", parsed, env);
             await env.Error.WriteLineAsync(
                 "pigeon remove: other members hold the durable messages that they have stored from it, until pigeon queue release or discard");
         }));
@@ -68,7 +68,7 @@ internal static class MemberCommands
             string[] roles = parsed.GetValue(Roles) ?? [];
             if (roles.Length == 0 != parsed.GetValue(NoRoles))
                 throw Usage.Error("roles", "give either --role ROLE for each role that the member is to have, or --none");
-            JObject request = WithFlags(new() { ["member"] = parsed.GetValue(Member), ["roles"] = new JArray(roles) }, parsed, (Force, "force"));
+            RolesRequest request = new(parsed.GetValue(Member)!, roles, parsed.GetValue(Force));
             return NodeVerb.RunAsync("roles", parsed, env, async node =>
             {
                 await WarnOfUnknownRolesAsync("roles", node, parsed, env);
@@ -100,17 +100,9 @@ internal static class MemberCommands
         return verb;
     }
 
-    /// <summary>Adds the flags that are set. The others are left out, because older nodes refuse fields that they do not know.</summary>
-    public static JObject WithFlags(JObject request, ParseResult parsed, params (Option<bool> Option, string Field)[] flags)
-    {
-        foreach ((_, string field) in flags.Where(flag => parsed.GetValue(flag.Option)))
-            request[field] = true;
-        return request;
-    }
-
     /// <summary>Sends a change to an admin, and reports that it is done.</summary>
     public static async Task<JObject> ChangeAsync(
-        NodeClient node, string command, JObject request, string done, ParseResult parsed, CliEnvironment env)
+        NodeClient node, string command, IBody request, string done, ParseResult parsed, CliEnvironment env)
     {
         JObject result = await node.PostAsync($"api/roster/{command}", request, ("revision", JTokenType.Integer));
         if (parsed.GetValue(NodeUrl.Json))

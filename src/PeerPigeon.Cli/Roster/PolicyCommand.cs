@@ -44,7 +44,7 @@ internal static class PolicyCommand
                 ["One decision line: allowed and reason."]),
             NodeVerb.Sub(
                 "policy", "clear", "End the policy, so that every member may do everything except administer.", env,
-                (node, parsed, _) => ChangeAsync(node, new() { ["clear"] = true }, "policy cleared", parsed, env), [], [],
+                (node, parsed, _) => ChangeAsync(node, new(Clear: true), "policy cleared", parsed, env), [], [],
                 ["pigeon policy clear"], ChangeOutput),
             NodeVerb.Sub(
                 "policy", "revert", "Return to the previous policy. A second revert undoes the first.", env,
@@ -55,20 +55,20 @@ internal static class PolicyCommand
         return verb;
     }
 
-    private static JObject RevertRequest(ParseResult parsed) => new() { ["revert"] = true, ["steps"] = parsed.GetValue(Steps) ?? 1 };
+    private static PolicyRequest RevertRequest(ParseResult parsed) => new(Revert: true, Steps: parsed.GetValue(Steps));
 
     private static Task SetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         FileInfo file = parsed.GetValue(File)!;
         string text = SecretFile.Read("policy set", "FILE", file);
         string policy = NodeVerb.Validate("policy set", () => RosterAdministration.Compact(text));
-        return ChangeAsync(node, new() { ["policy"] = new JRaw(policy) }, "policy set", parsed, env);
+        return ChangeAsync(node, new(new AnyJson(new JRaw(policy))), "policy set", parsed, env);
     }
 
-    private static async Task ChangeAsync(NodeClient node, JObject request, string done, ParseResult parsed, CliEnvironment env)
+    private static async Task ChangeAsync(NodeClient node, PolicyRequest request, string done, ParseResult parsed, CliEnvironment env)
     {
-        bool isDryRun = MemberCommands.WithFlags(request, parsed, (DryRun, "dryRun")).ContainsKey("dryRun");
-        JObject result = await node.PostAsync("api/roster/policy", request, ("revision", JTokenType.Integer));
+        bool isDryRun = parsed.GetValue(DryRun);
+        JObject result = await node.PostAsync("api/roster/policy", request with { DryRun = isDryRun }, ("revision", JTokenType.Integer));
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent(isDryRun ? "policy-preview" : "roster-changed", result);
@@ -87,7 +87,7 @@ internal static class PolicyCommand
 
         if (losses.Length > 0 && !isDryRun)
             env.Out.WriteLine("pigeon policy revert undoes this");
-        else if (request.ContainsKey("revert") && result["policy"] is not JObject)
+        else if (request.Revert && result["policy"] is not JObject)
             env.Out.WriteLine("there was no policy before, so every member may do everything except administer");
         else if (isDryRun && losses.Length == 0)
             env.Out.WriteLine("no member would lose a right");

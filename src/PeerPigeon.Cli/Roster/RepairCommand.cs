@@ -35,7 +35,7 @@ internal static class RepairCommand
             bool isAll = parsed.GetValue(All), dismisses = parsed.GetValue(Dismiss);
             if (isAll ? ids.Length > 0 : dismisses && ids.Length == 0)
                 throw Usage.Error("repair", "give either the ids of statements or --all");
-            JObject request = new() { [isAll ? "all" : "statements"] = isAll ? true : new JArray(ids), ["dismiss"] = dismisses };
+            RepairRequest request = new(isAll ? null : ids, isAll, dismisses);
             return NodeVerb.RunAsync("repair", parsed, env, async node =>
             {
                 bool lists = !isAll && ids.Length == 0;

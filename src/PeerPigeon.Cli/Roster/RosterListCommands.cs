@@ -51,7 +51,7 @@ internal static class RosterListCommands
                 ])),
             NodeVerb.Sub(
                 "hubs", "clear", "End the signed list, so that each member uses its own hubs again.", env,
-                (node, parsed, _) => ChangeAsync("hubs", new() { ["hubs"] = new JArray() }, node, parsed, env), [], [], ["pigeon hubs clear"],
+                (node, parsed, _) => ChangeAsync("hubs", new HubsRequest([]), isSet: false, node, parsed, env), [], [], ["pigeon hubs clear"],
                 ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(
@@ -86,11 +86,11 @@ internal static class RosterListCommands
             NodeUrl.Json,
             NodeVerb.Sub(
                 "servers", "set", "Name the servers. Each also needs --node-type server, and no other member can make itself one.", env,
-                (node, parsed, _) => ChangeAsync("servers", new() { ["servers"] = new JArray(parsed.GetValue(Names)!) }, node, parsed, env),
+                (node, parsed, _) => ChangeAsync("servers", new ServersRequest(parsed.GetValue(Names)!), isSet: true, node, parsed, env),
                 [Names], [], ["pigeon servers set office-1 office-2"], ChangeOutput),
             NodeVerb.Sub(
                 "servers", "clear", "End the list, so that every member may be a server again.", env,
-                (node, parsed, _) => ChangeAsync("servers", new() { ["servers"] = new JArray() }, node, parsed, env), [], [],
+                (node, parsed, _) => ChangeAsync("servers", new ServersRequest([]), isSet: false, node, parsed, env), [], [],
                 ["pigeon servers clear"], ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(["pigeon servers --node http://127.0.0.1:8080"], ("With --json", ["One servers line: servers, their names."]));
@@ -120,15 +120,14 @@ internal static class RosterListCommands
                 + "correct the URL, or add --force");
         }
 
-        JObject request = MemberCommands.WithFlags(new() { ["hubs"] = new JArray(urls) }, parsed, (IncludeHubToken, "includeHubToken"));
-        await ChangeAsync("hubs", request, node, parsed, env);
+        HubsRequest request = new([.. urls], parsed.GetValue(IncludeHubToken));
+        await ChangeAsync("hubs", request, isSet: true, node, parsed, env);
         foreach (HubProbe.Failure failure in failures)
             env.Error.WriteLine($"pigeon hubs set: warning: {failure.Message}. If the URL is mistyped, set the hubs again");
     }
 
-    private static async Task ChangeAsync(string list, JObject request, NodeClient node, ParseResult parsed, CliEnvironment env)
+    private static async Task ChangeAsync(string list, IBody request, bool isSet, NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        bool isSet = request[list]!.HasValues;
         JObject result = await MemberCommands.ChangeAsync(node, list, request, $"{list} {(isSet ? "set" : "cleared")}", parsed, env);
         if (parsed.GetValue(NodeUrl.Json))
             return;

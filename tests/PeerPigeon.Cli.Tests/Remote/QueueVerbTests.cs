@@ -108,8 +108,8 @@ public sealed class QueueVerbTests : IAsyncLifetime
         Assert.All(options.Where(option => surfaces.ContainsKey(option.Name)), option =>
         {
             (string flag, string field) = surfaces[option.Name];
-            JObject request = new() { [field] = JObject.Parse(AllFields)[field] };
-            CallOptions parsed = QueueFields.EnqueueOptions(CommandFields.Of(request));
+            JObject request = new() { ["topic"] = "jobs", ["content"] = 1, [field] = JObject.Parse(AllFields)[field] };
+            CallOptions parsed = QueueFields.EnqueueOptions(CommandFields.Of(request).Read<EnqueueRequest>());
             Assert.NotEqual(option.GetValue(CallOptions.Default), option.GetValue(parsed));
             Assert.Contains(flag, help, StringComparison.Ordinal);
         });

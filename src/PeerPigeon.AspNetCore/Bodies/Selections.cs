@@ -1,0 +1,44 @@
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>The fields that select members. At most one is given.</summary>
+internal interface ISelection
+{
+    string? To { get; }
+
+    string? Tag { get; }
+
+    string? Role { get; }
+}
+
+/// <summary>The fields that select durable messages by their addressee or their sender. At most one is given.</summary>
+internal interface IMessageSelection : ISelection
+{
+    bool AnyWorker { get; }
+
+    string? Subscriber { get; }
+
+    bool Subscribers { get; }
+
+    string? From { get; }
+}
+
+/// <summary>The fields that select failed messages.</summary>
+internal interface IFailedSelection : IMessageSelection
+{
+    string? MessageId { get; }
+
+    bool All { get; }
+
+    string? State { get; }
+
+    string? Topic { get; }
+}
+
+/// <summary>The same fields in a query.</summary>
+internal sealed record MessageSelection(
+    string? To = null, string? Tag = null, string? Role = null, bool AnyWorker = false, string? Subscriber = null, bool Subscribers = false,
+    string? From = null)
+    : IBody, IMessageSelection
+{
+    public bool IsEmpty() => this == new MessageSelection();
+}
