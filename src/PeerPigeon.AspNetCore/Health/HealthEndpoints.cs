@@ -10,8 +10,9 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
     public async Task LiveAsync(HttpContext http)
     {
         MeshVitality vitality = await health.LiveAsync();
-        LiveBody body = new(vitality.IsAlive ? "live" : "wedged", access.IsTrusted(http) ? vitality.Detail : null);
-        await AnswerAsync(http, vitality.IsAlive, body);
+        string status = vitality.IsAlive ? "live" : "wedged";
+        string? detail = access.IsTrusted(http) ? vitality.Detail : null;
+        await AnswerAsync(http, vitality.IsAlive, new LiveBody(status, detail));
     }
 
     /// <summary>Checks that a hub or a peer is reachable.</summary>

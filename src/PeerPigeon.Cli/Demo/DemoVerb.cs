@@ -143,6 +143,9 @@ internal static class DemoVerb
         : env.OutIsTerminal ? new DemoTableView(env.Out, env.Time)
         : new DemoPlainView(output);
 
-    private static Action<MeshOptions> Options((string Name, Protocol.NetworkName Home) role) =>
-        mesh => (mesh.Name, mesh.NetworkName) = (role.Name, role.Home.Value);
+    private static Action<MeshOptions> Options((string Name, Protocol.NetworkName Home) role) => mesh =>
+    {
+        mesh.Name = role.Name;
+        mesh.NetworkName = role.Home.Value;
+    };
 }

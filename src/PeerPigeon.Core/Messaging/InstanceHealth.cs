@@ -34,9 +34,14 @@ internal sealed class InstanceHealth
         foreach (InstanceHealth instance in instances)
         {
             if (instance._failureRate <= failureLimit && !(instance._latency > latencyLimit))
+            {
                 instance._probeAt = null;
+            }
             else if (instance._probeAt is null)
-                (instance._pause, instance._probeAt) = (FirstPause, now + FirstPause);
+            {
+                instance._pause = FirstPause;
+                instance._probeAt = now + FirstPause;
+            }
         }
     }
 

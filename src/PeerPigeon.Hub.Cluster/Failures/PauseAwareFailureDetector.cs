@@ -30,13 +30,21 @@ internal sealed class PauseAwareFailureDetector : PhiAccrualFailureDetector
     private long _silentMs;
 
     /// <summary>Called by Akka.NET.</summary>
-    public PauseAwareFailureDetector(Config config, EventStream events) : base(config, events) =>
-        (_clock, _investigate, (_intervalMs, _toleratedMs, _graceMs)) = (DefaultClock, events.Publish, TimesOf(config));
+    public PauseAwareFailureDetector(Config config, EventStream events) : base(config, events)
+    {
+        _clock = DefaultClock;
+        _investigate = events.Publish;
+        (_intervalMs, _toleratedMs, _graceMs) = TimesOf(config);
+    }
 
     internal PauseAwareFailureDetector(Config config, Clock clock, Action<Suspicion> investigate) : base(
         config.GetDouble("threshold"), config.GetInt("max-sample-size"), config.GetTimeSpan("min-std-deviation"),
-        config.GetTimeSpan("acceptable-heartbeat-pause"), config.GetTimeSpan("heartbeat-interval"), clock) =>
-        (_clock, _investigate, (_intervalMs, _toleratedMs, _graceMs)) = (clock, investigate, TimesOf(config));
+        config.GetTimeSpan("acceptable-heartbeat-pause"), config.GetTimeSpan("heartbeat-interval"), clock)
+    {
+        _clock = clock;
+        _investigate = investigate;
+        (_intervalMs, _toleratedMs, _graceMs) = TimesOf(config);
+    }
 
     /// <inheritdoc />
     public override bool IsAvailable

@@ -237,7 +237,13 @@ internal sealed class WebSocketHubSocket(
     {
         OutboundFrame? oldest = null;
         while (newest is not null)
-            (newest.Next, oldest, newest) = (oldest, newest, newest.Next);
+        {
+            OutboundFrame? older = newest.Next;
+            newest.Next = oldest;
+            oldest = newest;
+            newest = older;
+        }
+
         return oldest;
     }
 

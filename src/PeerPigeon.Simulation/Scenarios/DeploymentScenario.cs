@@ -79,8 +79,11 @@ internal sealed class DeploymentScenario
             [.. totals, ("goodput", goodput), ("unknownInOverload", overloaded.Count(outcome => outcome == MeshErrors.OutcomeUnknown))]);
     }
 
-    private SimulatedPeer Add(string? name, NodeType type = NodeType.Member) =>
-        _scenario.AddPeer("shop", Second, strict: true, configure: options => (options.Name, options.NodeType) = (name, type));
+    private SimulatedPeer Add(string? name, NodeType type = NodeType.Member) => _scenario.AddPeer("shop", Second, strict: true, configure: options =>
+    {
+        options.Name = name;
+        options.NodeType = type;
+    });
 
     private void Observe(SimulatedPeer peer, string pattern, ReceiveOptions options) =>
         World.After(TimeSpan.Zero, () => _ = DeployedInstance.ReadAsync(new(peer), pattern, options, _topics.Open($"{peer.IdText} on {pattern}")));

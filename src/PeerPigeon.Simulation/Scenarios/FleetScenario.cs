@@ -176,7 +176,14 @@ internal sealed class FleetScenario
         DateTimeOffset last = World.Now;
         int served = 0;
         foreach (FleetMember leaf in _leaves)
-            leaf.AskUntilAnswered(To.Name(server.Name), () => (served, last) = (served + 1, World.Now));
+        {
+            leaf.AskUntilAnswered(To.Name(server.Name), () =>
+            {
+                served++;
+                last = World.Now;
+            });
+        }
+
         _scenario.Advance(ServedWithin);
         _scenario.Expect(
             "LeavesServedAgain", served == _leaves.Length,

@@ -66,7 +66,9 @@ internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliveryTarget<T> tar
 
     private void Arm()
     {
-        if (_delivering || _disposed || !_items.TryPeek(out _, out (long Due, long Order) head) || head.Due >= _armedFor || !target.CanTake)
+        if (_delivering || _disposed || !_items.TryPeek(out _, out (long Due, long Order) head))
+            return;
+        if (head.Due >= _armedFor || !target.CanTake)
             return;
         _armedFor = head.Due;
         _timer ??= clock.CreateTimer(static queue => ((DeliveryQueue<T>)queue!).Deliver(), this);

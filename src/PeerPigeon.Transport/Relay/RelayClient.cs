@@ -218,8 +218,11 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     private void DialIfNeeded()
     {
+        if (_isDisposed || _hub is null)
+            return;
         bool isBusy = _isBackingOff || _dialing is not null;
-        if (_isDisposed || isBusy || _hub is null || !IsNeeded || _active is { IsSuspect: false })
+        bool hasWorkingConnection = _active is { IsSuspect: false };
+        if (isBusy || hasWorkingConnection || !IsNeeded)
             return;
         _dialing = new();
         _ = DialAsync(_hub, _dialing);

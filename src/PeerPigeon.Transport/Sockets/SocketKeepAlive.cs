@@ -93,11 +93,22 @@ internal sealed class SocketKeepAlive : IDisposable
         Action? action = null;
         TimeSpan wait = _hasPinged ? _times.Timeout - _time.GetElapsedTime(_pingedAt) : UntilPing();
         if (!_hasPinged && wait <= TimeSpan.Zero)
-            (action, wait, _pingedAt, _hasPinged, _hadGrace) = (_ping, _times.Timeout, _time.GetTimestamp(), true, false);
+        {
+            action = _ping;
+            wait = _times.Timeout;
+            _pingedAt = _time.GetTimestamp();
+            _hasPinged = true;
+            _hadGrace = false;
+        }
         else if (wait < -Grace && !_hadGrace)
-            (wait, _hadGrace) = (Grace, true);
+        {
+            wait = Grace;
+            _hadGrace = true;
+        }
         else if (wait <= TimeSpan.Zero)
+        {
             return _dead;
+        }
 
         // The next ping may be due before the timeout of this one, if the pong comes.
         _isWatchingSends = _hasSent && !_hasPinged;

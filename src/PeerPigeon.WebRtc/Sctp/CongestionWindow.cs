@@ -92,6 +92,8 @@ internal sealed class CongestionWindow
 
     private bool IsProbing => _probeUntil != 0;
 
+    private bool CanMeetTargetByDraining => _target.IsExceeded && _queue.IsControllable && !_competition.IsCompeting;
+
     // The first packets into a buffer that a competitor has filled are lost at any rate. As in BBR's startup, a few losses do not end it.
     private bool IsJoiningFullBuffer => IsSlowStart && _competition.IsCompeting && _losses.RecentPackets < StartupLosses;
 
@@ -144,9 +146,17 @@ internal sealed class CongestionWindow
         }
 
         LimitQueue(now);
-        if (!IsSlowStart && _competition.TakeProbe(now))
+        if (IsSlowStart)
+            return;
+        if (_competition.TakeProbe(now))
+        {
             BeginProbe(now, nextPacket, ProbeGain * _queue.UnqueuedShare, ProbeTime);
-        else if (!IsSlowStart && _target.TakeProbe(now) && used && !_competition.IsCompeting && !IsProbing)
+            return;
+        }
+
+        bool isShortProbeDue = _target.TakeProbe(now);
+        bool mayProbe = used && !_competition.IsCompeting && !IsProbing;
+        if (isShortProbeDue && mayProbe)
             BeginProbe(now, nextPacket, ShortProbeGain * _target.NeededShare, LeastDelay);
     }
 
@@ -227,7 +237,7 @@ internal sealed class CongestionWindow
             BackOff(now);
         else if (IsSlowStart)
             CheckSlowStart();
-        else if (_used && isMeasured && _target.IsExceeded && _queue.IsControllable && !_competition.IsCompeting)
+        else if (_used && isMeasured && CanMeetTargetByDraining)
             Drain(Math.Max(0.5, DrainGain * _target.NeededShare));
         else if (_used && _window >= _threshold)
             _growth = Math.Clamp(Increase(duration) / _window, 0, 0.5);

@@ -89,11 +89,19 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         if (from.IsIPv4 == _addresses[0].IsIPv4 && from != _addresses[0])
             _addresses = [from, .. _addresses.Where(address => address != from)];
         if (message.Class == StunClass.Success && message.TryGetXorAddress(StunAttribute.XorMappedAddress, out var mapped))
-            (Mapped, Failure) = (mapped, null);
+        {
+            Mapped = mapped;
+            Failure = null;
+        }
         else if (message.Class == StunClass.Error)
+        {
             Fail($"refused a binding request with error {message.ErrorCode}; it may ask for credentials, or not be a STUN server");
+        }
         else
+        {
             return false;
+        }
+
         Start(now);
         Deadline = WebRtc.Deadline.None;
         _freshUntil = now + FreshFor;

@@ -132,9 +132,15 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
     public static void Refuse(long now, StunMethod method, TurnPeer peer)
     {
         if (method == StunMethod.ChannelBind && peer.PermittedUntil > now)
+        {
             peer.ChannelRefusedUntil = now + RefusalPause;
+        }
         else
-            (peer.Held, peer.RefusedUntil) = (null, now + RefusalPause);
+        {
+            peer.Held = null;
+            peer.RefusedUntil = now + RefusalPause;
+        }
+
         if (peer.BoundUntil < now)
             peer.BoundUntil = 0;
     }
