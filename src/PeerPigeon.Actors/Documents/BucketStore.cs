@@ -9,7 +9,7 @@ using static PeerPigeon.Actors.Documents.StorageProtocol;
 namespace PeerPigeon.Actors.Documents;
 
 /// <summary>The documents of one bucket: wires up the store's components and executes the application's calls.</summary>
-internal sealed class BucketStore
+internal sealed class BucketStore : ISyncedStore
 {
     private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
 
@@ -73,7 +73,7 @@ internal sealed class BucketStore
         Blocked = new(mesh, _table, Writers, blocked);
         _expiry = new(mesh, _table, Writers, _agreed, expiryClock, clock);
         _horizon = new(mesh, _table, _pending, Writers, _agreed);
-        Sync = new(context, _table, _pending, Writers, _writes, catchUp, Blocked, _horizon, _agreed, IsUnwanted, IsDiskBehind, Write, DropQuietly);
+        Sync = new(context, _table, _pending, Writers, _writes, catchUp, Blocked, _horizon, _agreed, this);
         _retired = new(context, _table, Writers, _agreed);
         _nameNote = new(context, _table, Writers);
         UnreadableEntries unreadable = new(_table, _names, Writers, _writes, _shared);
@@ -280,7 +280,7 @@ internal sealed class BucketStore
 
     private long? TimeForRemovingShares() => IsCurrent && MayWrite ? _agreed.Now : null;
 
-    private bool IsDiskBehind() => _commits.IsBehind;
+    public bool IsDiskBehind() => _commits.IsBehind;
 
     private DhtRecord? FindForLegacyPeers(string label) =>
         DhtKey.TryName(Network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy.Find(key) : null;
@@ -386,7 +386,7 @@ internal sealed class BucketStore
     }
 
     // Whether to refuse an entry from another member.
-    private bool IsUnwanted(EntryHead head)
+    public bool IsUnwanted(EntryHead head)
     {
         if (Blocked.Blocks(head))
             return true;
@@ -415,7 +415,7 @@ internal sealed class BucketStore
         Sync.OnLost();
     });
 
-    private void DropQuietly(EntryHead head)
+    public void DropQuietly(EntryHead head)
     {
         _notifier.IsSuppressed = true;
         _table.Replica.Drop(head);

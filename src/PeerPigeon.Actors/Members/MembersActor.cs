@@ -87,9 +87,10 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
-        _notices = new(
-            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, _leaveNotices, _takeovers, profiles, managed, _queues,
-            router, Context.Parent, _clock);
+        MembersContext context = new(mesh, _members, _neighbours, router, Context.Parent, managed, _clock);
+        NoticeVerifier verifier = new(mesh, _neighbours, Context.Parent, _clock);
+        SuspicionNotices suspicions = new(context, verifier, _own, _leaves, _rollCalls, _progress, contradictions, _takeovers);
+        _notices = new(context, verifier, suspicions, _own, _leaves, _progress, contradictions, _leaveNotices, profiles);
         _watch = RosterWatch.Start(managed, Self);
         _keyWatch = new KeyWatch(network.IsPrivate ? mesh.Ports.Networks : null, Self);
         _members.Changed += _sync.OnChanged;

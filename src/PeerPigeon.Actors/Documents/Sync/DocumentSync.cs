@@ -5,7 +5,6 @@ using PeerPigeon.Actors.Migrations;
 using PeerPigeon.Actors.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors.Documents;
 
@@ -38,8 +37,7 @@ internal sealed class DocumentSync : ISyncHost
 
     public DocumentSync(
         StorageContext context, DocumentTable table, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
-        BlockedOwners blocked, DeletionHorizon horizon, AgreedTime agreed, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind,
-        Action<IWrite, Action<object>> enqueue, Action<EntryHead> release)
+        BlockedOwners blocked, DeletionHorizon horizon, AgreedTime agreed, ISyncedStore store)
     {
         _context = context;
         _table = table;
@@ -56,9 +54,9 @@ internal sealed class DocumentSync : ISyncHost
         // Which entries this peer accepts.
         _unreliable = new(context.Memory, ReviewSoon);
         _custody = new(context, table, _unreliable);
-        _refused = new(table, isDiskBehind, clock);
+        _refused = new(table, store.IsDiskBehind, clock);
         _queries = new(context, table, pending, agreed, this);
-        _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind);
+        _intake = new(context, table, pending, _refused, _custody, store.IsUnwanted, store.IsDiskBehind);
 
         // The exchanges with other members.
         OfferedEntries offered = new(table, withheld, _custody);
@@ -66,13 +64,13 @@ internal sealed class DocumentSync : ISyncHost
         _partners = new(components, this);
         _selection = new(context, _unreliable, _custody);
         _pendingChecks = new(pending, offered, _queries, clock);
-        _surplus = new(context, table, _custody, _queries, _partners, release);
+        _surplus = new(context, table, _custody, _queries, _partners, store.DropQuietly);
         _sources = new(context, table, catchUp, _custody, _partners, _partners.CompareOnce);
         Confirmations = new(context, table, pending, _queries, _custody);
         LastCopies = new(context, table, pending, _partners, offered, _queries);
         _partners.Removing += LastCopies.OnPartnerGone;
         Lookups = new(context, table, _custody, this, _partners.CompareOnce);
-        _readers = new(table, withheld, writes, enqueue, OnReleased);
+        _readers = new(table, withheld, writes, store.Write, OnReleased);
 
         table.Replica.Changed += OnChanged;
         table.Replica.Changed += new CompatibilityCopies(mesh, table, writers, clock).OnChanged;
