@@ -111,6 +111,8 @@ internal sealed record HubBody(
         status.Hub.Connected, status.Hub.Url?.OriginalString, status.Hub.HomeCount, status.Hub.IsOwnAddress);
 }
 
+internal sealed record PeersQuery([property: Description("Also list the on-demand links of busy sessions and streams.")] bool All = false) : IBody;
+
 [Description("A peer that this one is linked with.")]
 internal sealed record PeerBody(
     [property: Description("Its id.")] string PeerId,
@@ -136,6 +138,10 @@ internal sealed record PeerBody(
         peer.BytesIn, peer.BytesOut, peer.Path, peer.RttMs, peer.IsProven, member?.NodeType.ToText(), peer.IsOnDemand, peer.PathFault,
         peer.PathRemedy);
 }
+
+internal sealed record MembersQuery(
+    [property: Description("Words that must each occur in the name, node type, path or a KEY=VALUE tag, or begin the id, in any case.")]
+    string? Search = null) : IBody;
 
 [Description("The members of the active network, including those without a link to this peer.")]
 internal sealed record MembersBody(

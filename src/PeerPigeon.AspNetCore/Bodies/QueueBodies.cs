@@ -109,6 +109,28 @@ internal sealed record QueuedBody(
     }
 }
 
+internal sealed record QueuedQuery(
+    string MessageId,
+    [property: Description("Seconds to wait while the state is waiting, 1 to 60."), Limits(1, QueueFields.MaxWaitSeconds)] int? Wait = null) : IBody;
+
+internal sealed record MessagesQuery(
+    [property: Description("Only the messages to this name or id.")] string? To = null,
+    [property: Description("Only the work that was enqueued with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Only the work that was enqueued for this role.")] string? Role = null,
+    [property: Description("Only the work that was enqueued without `to` and `tag`.")] bool AnyWorker = false,
+    [property: Description("Only the events for this subscriber.")] string? Subscriber = null,
+    [property: Description("Only the events, for any subscriber or for none.")] bool Subscribers = false,
+    [property: Description("Instead, the incoming messages that need an operator: from this name or id, or with * from all.")] string? From = null,
+    [property: Description("Whether to add the contents. A page then ends after 4 MiB.")] bool Content = false,
+    [property: Description("Only the messages in this state: waiting, handled, rejected, expired, cancelled, dead.")] string? State = null,
+    [property: Description("Only the parts of this event or message to several addressees.")] string? ParentId = null,
+    [property: Description("The `next` of the previous page.")] string? After = null,
+    [property: Description("Messages per page, 1 to 10000. Default: 1000."), Limits(1, QueueFields.MaxLimit)] int? Limit = null)
+    : IBody, IMessageSelection
+{
+    public bool IsEmpty() => this == new MessagesQuery();
+}
+
 [Description("A page of durable messages.")]
 internal sealed record QueuePageBody(
     [property: Description("Oldest first.")] QueuedBody[] Messages,

@@ -9,6 +9,10 @@ internal static class RosterDescriptions
     public const string Force = "Whether to revoke an admin without comparing rosters first. That voids whatever it has signed that this peer lacks.";
 }
 
+internal sealed record RosterQuery(
+    [property: Description("At an admin, ask the members whether they have the latest roster. That takes up to 20 s.")] bool Poll = false,
+    [property: Description("Also list all statements.")] bool History = false) : IBody;
+
 [Description("A managed network as this peer knows it. Times are ms since the Unix epoch.")]
 internal sealed record RosterBody(
     [property: Description("This peer's state: waiting, member, refused or removed.")] string Admission,
@@ -62,6 +66,11 @@ internal sealed record StatementBody(
     public static StatementBody Of(MeshRoster.Statement statement) => new(
         statement.Id, statement.Time.ToUnixTimeMilliseconds(), statement.Description, statement.IsVoid);
 }
+
+internal sealed record DecisionQuery(
+    [property: Description("A name or id.")] string Member,
+    [property: Description("publish, subscribe, call, serve, read, write or use.")] string Action,
+    [property: Description("The topic, bucket or feature.")] string Subject) : IBody;
 
 [Description("What the policy decides.")]
 internal sealed record DecisionBody(

@@ -33,12 +33,3 @@ internal interface IFailedSelection : IMessageSelection
 
     string? Topic { get; }
 }
-
-/// <summary>The same fields in a query.</summary>
-internal sealed record MessageSelection(
-    string? To = null, string? Tag = null, string? Role = null, bool AnyWorker = false, string? Subscriber = null, bool Subscribers = false,
-    string? From = null)
-    : IBody, IMessageSelection
-{
-    public bool IsEmpty() => this == new MessageSelection();
-}

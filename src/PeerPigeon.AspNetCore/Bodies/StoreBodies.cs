@@ -30,6 +30,11 @@ internal sealed record CollectionChangedBody(
     [property: Description("False if the added element already existed, the removed one did not, or a default is not the current value.")] bool Changed,
     [property: Description("With `default`: the current value of the field; omitted otherwise.")] AnyJson? Value = null) : IBody;
 
+internal sealed record StoreQuery(
+    [property: Description("Seconds to wait while `catchUp` is pending, 1 to 60."), Limits(1, DocumentFields.MaxTimeoutSeconds)] int? Wait = null,
+    [property: Description("Report `catchUp`, `pending` and `shares` for this bucket, and list it even if the peer does not keep it.")]
+    string? Bucket = null) : IBody;
+
 [Description("The store of documents.")]
 internal sealed record StoreBody(
     [property: Description("The network of the documents.")] string NetworkName,
@@ -68,6 +73,16 @@ internal sealed record BucketBody(
         bucket.Bytes, bucket.Quota, bucket.Unreadable, BodyJson.Texts(bucket.Keepers), [.. bucket.Shares.Select(StoreShareBody.Of)]);
 }
 
+internal sealed record PruneQuery(
+    [property: Description("Only list what would be removed.")] bool DryRun = false,
+    [property: Description("Prune only this bucket. Default: all buckets of this peer.")] string? Bucket = null,
+    [property: Description("Days without a write after which an absent member counts as departed. Default: 30.")]
+    [property: Limits(0, StoreMaintenance.MaxDays)] int? OlderThan = null,
+    [property: Description("Prune only these absent members, whenever they last wrote: ids, separated by commas.")] string? Owner = null,
+    [property: Description("Instead delete the entries that need a network key which this peer lacks, on all members.")] bool Unreadable = false,
+    [property: Description("Instead erase the buckets that this peer no longer keeps, even if no other member has a copy.")] bool Dropped = false)
+    : IBody;
+
 [Description("The result of pruning.")]
 internal sealed record PrunedBody(
     [property: Description("Whether nothing was changed.")] bool DryRun,
@@ -89,6 +104,8 @@ internal sealed record StoreShareBody(
     public static StoreShareBody Of(StorageShare share) => new(
         BodyJson.NameOf(share.Kind), share.Name, share.Owner?.ToString(), share.Entries, share.Bytes, share.Bucket);
 }
+
+internal sealed record OwnerQuery(PeerId Owner) : IBody;
 
 [Description("The result of blocking an owner.")]
 internal sealed record OwnerBlockedBody([property: Description("Documents that were dropped from this peer.")] int Dropped) : IBody;

@@ -10,12 +10,6 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
     public async Task<PongBody> PingAsync(PingRequest request, CancellationToken stop) =>
         PongBody.Of(await mesh.PingAsync(To.Parse(request.Member), stop));
 
-    public async Task<MemberStatusBody> StatusAsync(CommandFields fields, CancellationToken stop) =>
-        MemberStatusBody.Of(await mesh.Roster.GetStatusAsync(Member(fields), stop));
-
-    public async Task<LossesClearedBody> ClearLossesAsync(CommandFields fields, CancellationToken stop) =>
-        new([.. await mesh.Roster.ClearStorageLossesAsync(Member(fields), stop)]);
-
     public async Task<ForgottenBody> ForgetAsync(ForgetRequest request, CancellationToken stop)
     {
         if ((request.Member is null) == (request.Tag is null))
@@ -24,7 +18,15 @@ internal sealed class FleetCommands(IPeerPigeonMesh mesh, TimeProvider time)
         return new(BodyJson.Texts(await mesh.ForgetMembersAsync(members, stop)));
     }
 
-    public QueueCommands QueueOf(CommandFields fields) => new(mesh, time, mesh.Roster.QueueOf(Member(fields)));
+    public RemoteMember Find(string member) => new(mesh, mesh.Roster, To.Parse(member), time);
+}
 
-    private static To Member(CommandFields fields) => To.Parse(fields.Text("member"));
+/// <summary>An admin's commands at another member.</summary>
+internal sealed class RemoteMember(IPeerPigeonMesh mesh, MeshRoster roster, To member, TimeProvider time)
+{
+    public QueueCommands Queue => new(mesh, time, roster.QueueOf(member));
+
+    public async Task<MemberStatusBody> StatusAsync(CancellationToken stop) => MemberStatusBody.Of(await roster.GetStatusAsync(member, stop));
+
+    public async Task<LossesClearedBody> ClearLossesAsync(CancellationToken stop) => new([.. await roster.ClearStorageLossesAsync(member, stop)]);
 }

@@ -40,14 +40,14 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return new(subscriber, [.. topics]);
     }
 
-    public async Task<QueuePageBody> ListAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueuePageBody> ListAsync(MessagesQuery request, CancellationToken stop)
     {
-        QueueQuery query = QueueFields.Query(fields);
+        QueueQuery query = QueueFields.Query(request);
         // The extra message shows whether another page follows.
         IReadOnlyList<QueuedMessage> found = await Queue.ListAsync(query with { Limit = query.Limit + 1 }, stop);
         List<QueuedBody> messages = [];
         long bytes = 0;
-        bool withContent = fields.OptionalFlag("content");
+        bool withContent = request.Content;
         foreach (QueuedMessage message in found.Take(query.Limit).TakeWhile(_ => bytes < MaxContentBytes))
         {
             QueuedBody body = withContent ? await WithContentAsync(message, stop) : QueuedBody.Of(message);
@@ -59,10 +59,10 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
     }
 
     /// <summary>Describes one message, after waiting up to <c>wait</c> seconds for its outcome.</summary>
-    public async Task<QueuedBody> GetAsync(CommandFields fields, CancellationToken stop)
+    public async Task<QueuedBody> GetAsync(QueuedQuery query, CancellationToken stop)
     {
-        string messageId = fields.Text("messageId");
-        if (fields.OptionalNumber("wait", 1, QueueFields.MaxWaitSeconds) is { } seconds)
+        string messageId = query.MessageId;
+        if (query.Wait is { } seconds)
         {
             using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(seconds), time);
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);

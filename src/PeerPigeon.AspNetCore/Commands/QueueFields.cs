@@ -55,17 +55,16 @@ internal static class QueueFields
         ? throw Bad($"the {kind} key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
         : key;
 
-    /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
-    public static QueueQuery Query(CommandFields fields) => new()
+    public static QueueQuery Query(MessagesQuery query) => new()
     {
-        To = Filter(fields.Read<MessageSelection>()),
-        From = Sender(fields.Read<MessageSelection>()),
-        State = fields.OptionalText("state") is { } state
+        To = Filter(query),
+        From = Sender(query),
+        State = query.State is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
             : null,
-        ParentId = fields.OptionalText("parentId"),
-        After = fields.OptionalText("after"),
-        Limit = (int)(fields.OptionalNumber("limit", 1, MaxLimit) ?? DefaultLimit),
+        ParentId = query.ParentId,
+        After = query.After,
+        Limit = query.Limit ?? DefaultLimit,
     };
 
     /// <summary>Selects failed messages: those of an addressee or a sender or, only with <c>all</c>, all of them.</summary>

@@ -58,10 +58,10 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         return new(mesh.Roster.GetSnapshot().Revision, [.. offline.Order(StringComparer.Ordinal)]);
     }
 
-    public async Task<RosterBody> DescribeAsync(CommandFields fields, CancellationToken stop)
+    public async Task<RosterBody> DescribeAsync(RosterQuery query, CancellationToken stop)
     {
         MeshRoster roster = mesh.Roster;
-        MeshRoster.Snapshot snapshot = fields.OptionalFlag("poll") ? await roster.PollAsync(stop) : roster.GetSnapshot();
+        MeshRoster.Snapshot snapshot = query.Poll ? await roster.PollAsync(stop) : roster.GetSnapshot();
         return new(
             TextOf(roster.State),
             roster.Reason,
@@ -74,7 +74,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
             Servers: [.. snapshot.Servers],
             Problems: [.. snapshot.Problems],
             Voided: [.. snapshot.Voided.Select(StatementBody.Of)],
-            History: fields.OptionalFlag("history") ? [.. roster.GetHistory().Select(StatementBody.Of)] : null);
+            History: query.History ? [.. roster.GetHistory().Select(StatementBody.Of)] : null);
     }
 
     public async Task<InvitedBody> InviteAsync(InviteRequest request, CancellationToken stop)
@@ -116,9 +116,9 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         return new(roster.GetSnapshot().Revision, await ParseAsync(change.Policy, stop), [.. change.Losses.Select(LostRightBody.Of)]);
     }
 
-    public DecisionBody Check(CommandFields fields)
+    public DecisionBody Check(DecisionQuery query)
     {
-        MeshRoster.Decision decision = mesh.Roster.Check(To.Parse(fields.Text("member")), fields.Text("action"), fields.Text("subject"));
+        MeshRoster.Decision decision = mesh.Roster.Check(To.Parse(query.Member), query.Action, query.Subject);
         return new(decision.IsAllowed, decision.Reason);
     }
 }

@@ -9,12 +9,11 @@ internal static class StoreMaintenance
     /// <summary>The largest value of <c>olderThan</c>: 100 years.</summary>
     public const int MaxDays = 36_500;
 
-    /// <summary><c>bucket</c>, <c>wait</c> (seconds).</summary>
-    public static async Task<StoreBody> UsageAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    public static async Task<StoreBody> UsageAsync(IMeshStorage home, StoreQuery query, CancellationToken stop)
     {
-        IMeshStorage storage = DocumentFields.Bucket(home, fields);
-        bool isScoped = fields.Has("bucket");
-        TimeSpan? wait = fields.OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
+        IMeshStorage storage = BucketOf(home, query.Bucket);
+        bool isScoped = query.Bucket is not null;
+        TimeSpan? wait = query.Wait is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
         bool mayWait = wait is not null && await storage.WaitUntilCaughtUpAsync(wait.Value, stop) != CatchUpState.Pending && !isScoped;
         StorageUsage usage = await storage.GetUsageAsync(stop);
         if (mayWait && usage.Buckets.Where(IsPending).Select(bucket => bucket.Name).OfType<string>().ToArray() is { Length: > 0 } pending)
@@ -37,22 +36,23 @@ internal static class StoreMaintenance
         static bool IsPending(BucketUsage bucket) => bucket is { IsKept: true, CatchUp: CatchUpState.Pending };
     }
 
-    /// <summary><c>bucket</c>, <c>dryRun</c>, <c>olderThan</c> (days), <c>owner</c> (a list of ids), <c>unreadable</c>, <c>dropped</c>.</summary>
-    public static async Task<PrunedBody> PruneAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    public static async Task<PrunedBody> PruneAsync(IMeshStorage home, PruneQuery query, CancellationToken stop)
     {
         PruneOptions options = new()
         {
-            DryRun = fields.OptionalFlag("dryRun"),
-            AllBuckets = !fields.Has("bucket"),
-            Owners = [.. (fields.OptionalText("owner")?.Split(',') ?? []).Select(OwnerOf)],
-            Unreadable = fields.OptionalFlag("unreadable"),
-            DroppedBuckets = fields.OptionalFlag("dropped"),
+            DryRun = query.DryRun,
+            AllBuckets = query.Bucket is null,
+            Owners = [.. (query.Owner?.Split(',') ?? []).Select(OwnerOf)],
+            Unreadable = query.Unreadable,
+            DroppedBuckets = query.Dropped,
         };
-        if (fields.OptionalNumber("olderThan", 0, MaxDays) is { } days)
+        if (query.OlderThan is { } days)
             options = options with { OlderThan = TimeSpan.FromDays(days) };
-        PruneResult result = await DocumentFields.Bucket(home, fields).PruneAsync(options, stop);
+        PruneResult result = await BucketOf(home, query.Bucket).PruneAsync(options, stop);
         return new(options.DryRun, result.IsOperator, [.. result.Removed.Select(StoreShareBody.Of)]);
     }
+
+    private static IMeshStorage BucketOf(IMeshStorage home, string? name) => name is null ? home : home.Bucket(name);
 
     private static PeerId OwnerOf(string text) => PeerId.TryParse(text, out PeerId id) ? id : throw new MeshException(
         MeshErrors.BadPeerId, $"'owner' has '{Printable.Brief(text)}'; give all {PeerId.TextLength} characters of the id, as the store's usage shows it");

@@ -92,7 +92,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
             // Routing leaves an encoded '/' encoded.
             foreach (string name in pathFields)
                 fields.Set(name, ((string)http.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
-            await Problems.WriteJsonAsync(http, operation.Responses[0].Status, await operation.Run(_commands, fields, http.RequestAborted));
+            await Problems.WriteJsonAsync(http, operation.Responses[0].Status, await operation.RunAsync(_commands, fields, http.RequestAborted));
         });
     }
 

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Text.Json;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -7,12 +5,6 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Refuses the fields that a call does not read, so that no misspelt option is ignored.</summary>
 internal static class KnownFields
 {
-    private static readonly ConcurrentDictionary<Type, string[]> ByBody = [];
-
-    /// <summary>The fields of a request's record.</summary>
-    public static string[] Of(Type body) =>
-        ByBody.GetOrAdd(body, static type => Array.ConvertAll(type.GetProperties(), field => JsonNamingPolicy.CamelCase.ConvertName(field.Name)));
-
     /// <param name="what">What the names are: "field" or "query parameter".</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
     public static void Require(IEnumerable<string> names, string[] known, string what = "field")

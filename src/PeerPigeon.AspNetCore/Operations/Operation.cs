@@ -16,8 +16,7 @@ internal enum TokenNeed
 
 /// <summary>A call that takes fields and returns one JSON value, in the same way through HTTP and JSON Lines.</summary>
 /// <param name="Command">Its name in JSON Lines; null if it has none.</param>
-internal sealed record Operation(string? Command, string Method, string Path, string Summary, OperationHandler<CommandFields, JToken> Run)
-    : RouteDescription(Method, Path, Summary)
+internal abstract record Operation(string? Command, string Method, string Path, string Summary) : RouteDescription(Method, Path, Summary)
 {
     public TokenNeed Token { get; init; }
 
@@ -27,21 +26,38 @@ internal sealed record Operation(string? Command, string Method, string Path, st
     /// <summary>All its fields, which JSON Lines takes from one object.</summary>
     public string[] Fields => [.. PathFields, .. QueryNames, .. BodyFields!];
 
-    /// <summary>An operation whose documented response is the record that its handler returns.</summary>
-    public static Operation Of<TResponse>(
-        string? command, string method, string path, string summary, OperationHandler<CommandFields, TResponse> run,
-        int status = StatusCodes.Status200OK) =>
-        new(command, method, path, summary, async (mesh, fields, stop) => BodyJson.Of(await run(mesh, fields, stop)))
+    /// <summary>An operation whose request is the body in HTTP.</summary>
+    public static Operation<TRequest, TResponse> WithBody<TRequest, TResponse>(
+        string? command, string method, string path, string summary, OperationHandler<TRequest, TResponse> run, int status = StatusCodes.Status200OK)
+        where TRequest : IBody =>
+        new(command, method, path, summary, (mesh, fields, stop) => run(mesh, fields.Read<TRequest>(), stop))
         {
+            Body = typeof(TRequest),
             Responses = [(status, typeof(TResponse), MediaTypeNames.Application.Json)],
         };
 
-    /// <summary>The same with a body, which is the record that its handler takes.</summary>
-    public static Operation Of<TRequest, TResponse>(
-        string? command, string method, string path, string summary, OperationHandler<TRequest, TResponse> run, int status = StatusCodes.Status200OK)
-        where TRequest : IBody =>
-        Of<TResponse>(command, method, path, summary, (mesh, fields, stop) => run(mesh, fields.Read<TRequest>(), stop), status) with
+    /// <summary>An operation whose request is in the path and the query in HTTP.</summary>
+    public static Operation<TRequest, TResponse> WithQuery<TRequest, TResponse>(
+        string? command, string method, string path, string summary, OperationHandler<TRequest, TResponse> run)
+        where TRequest : IBody
+    {
+        Operation<TRequest, TResponse> operation = WithBody(command, method, path, summary, run);
+        return operation with
         {
-            Body = typeof(TRequest),
+            Body = null,
+            Query = [.. BodyJson.ParametersOf(typeof(TRequest)).ExceptBy(operation.PathFields, parameter => parameter.Name)],
         };
+    }
+
+    public abstract ValueTask<JToken> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop);
+}
+
+/// <summary>An operation with the records of its request and its response, which the tool also uses to call it.</summary>
+internal sealed record Operation<TRequest, TResponse>(
+    string? Command, string Method, string Path, string Summary, OperationHandler<CommandFields, TResponse> Handle)
+    : Operation(Command, Method, Path, Summary)
+    where TRequest : IBody
+{
+    public override async ValueTask<JToken> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop) =>
+        BodyJson.Of(await Handle(mesh, fields, stop));
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The table from which the HTTP API, JSON Lines and the OpenAPI document get their calls.</summary>
+/// <summary>The table from which the HTTP API, JSON Lines, the OpenAPI document and the tool get their calls.</summary>
 internal static class Operations
 {
     public static Operation[] All { get; } =

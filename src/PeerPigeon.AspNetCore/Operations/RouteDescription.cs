@@ -48,6 +48,6 @@ internal abstract record RouteDescription(string Method, string Path, string Sum
     {
         null => [],
         _ when Body == typeof(JsonNode) => null,
-        _ => KnownFields.Of(Body),
+        _ => [.. BodyField.AllOf(Body).Select(one => one.Name)],
     };
 }

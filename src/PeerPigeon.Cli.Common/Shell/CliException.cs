@@ -10,4 +10,7 @@ internal sealed class CliException : Exception
 
     /// <summary>The error code with which a peer refused a request; null if anything else went wrong.</summary>
     public string? ErrorCode { get; init; }
+
+    /// <summary>The message without the name of the verb.</summary>
+    public string Detail { get => field ?? Message; init; }
 }

@@ -28,8 +28,8 @@ internal static class LineCommands
         ?? throw new MeshException(MeshErrors.UnknownCommand, $"no command '{Printable.Brief(name)}'; use one of {string.Join(", ", Names)}");
 
     private static LineCommand Of(Operation operation) => operation.Command is "enqueue" or "enqueueAll" or "queueRetry"
-        ? new(operation.Command, operation.Fields, async call => call.Receipts.Watch(await operation.Run(call.Mesh, call.Fields, call.Stop)))
-        : new(operation.Command!, operation.Fields, call => operation.Run(call.Mesh, call.Fields, call.Stop));
+        ? new(operation.Command, operation.Fields, async call => call.Receipts.Watch(await operation.RunAsync(call.Mesh, call.Fields, call.Stop)))
+        : new(operation.Command!, operation.Fields, call => operation.RunAsync(call.Mesh, call.Fields, call.Stop));
 
     private static LineCommand[] Messages() =>
     [

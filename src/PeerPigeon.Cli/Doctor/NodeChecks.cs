@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
@@ -20,8 +19,8 @@ internal static class NodeChecks
         try
         {
             using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
-            JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
-            JArray peers = await node.ListAsync("api/peers?all=true");
+            StatusBody status = await node.CallAsync(PeerOperations.Status);
+            PeerBody[] peers = await node.CallAsync(PeerOperations.Peers, new PeersQuery(All: true));
             return [Privacy(status), .. Isolation(status), .. ProblemsOf(status), .. Losses(status), .. Connectivity(status), .. PathFaults(peers)];
         }
         catch (CliException refused)
@@ -32,37 +31,37 @@ internal static class NodeChecks
     }
 
     /// <summary>One warning for each fault, since a fault near this machine affects all of its links.</summary>
-    internal static IEnumerable<Finding> PathFaults(JArray peers) => NodeJson.Objects(peers)
-        .Where(peer => peer["pathFault"] is { Type: JTokenType.String })
-        .GroupBy(peer => NodeJson.Text(peer["pathFault"]), (fault, links) => Finding.Warning(
+    internal static IEnumerable<Finding> PathFaults(IEnumerable<PeerBody> peers) => peers
+        .Where(peer => peer.PathFault is not null)
+        .GroupBy(peer => NodeText.Of(peer.PathFault), (fault, links) => Finding.Warning(
             Check,
-            $"link to {NodeJson.Text(links.First()["peerId"])}{(links.Count() > 1 ? $" and {links.Count() - 1} more" : "")}: {fault}",
-            NodeJson.Text(links.First()["pathRemedy"])));
+            $"link to {NodeText.Of(links.First().PeerId)}{(links.Count() > 1 ? $" and {links.Count() - 1} more" : "")}: {fault}",
+            NodeText.Of(links.First().PathRemedy)));
 
     /// <summary>The peer lists a missing hub among its problems only after a grace period, but a diagnosis must show it at once.</summary>
-    internal static IEnumerable<Finding> Isolation(JObject status)
+    internal static IEnumerable<Finding> Isolation(StatusBody status)
     {
-        bool lacksHub = status["signalingUrl"] is { Type: JTokenType.String } && JToken.DeepEquals(status["connected"], false);
-        bool isListed = NodeJson.Objects(status["problems"]).Any(problem => NodeJson.Text(problem["code"]) == MeshStatus.Problem.NoHub);
-        if (lacksHub && !isListed && JToken.DeepEquals(status["connectedCount"], 0))
+        bool isIsolated = status is { SignalingUrl: not null, Connected: false, ConnectedCount: 0 };
+        bool isListed = status.Problems.Any(problem => problem.Code == MeshStatus.Problem.NoHub);
+        if (isIsolated && !isListed)
         {
             yield return Finding.Warning(
                 Check, "the peer has neither a hub connection nor a link", "run pigeon doctor with the hub's URL on its machine");
         }
     }
 
-    private static Finding Privacy(JObject status)
+    private static Finding Privacy(StatusBody status)
     {
-        string home = NodeJson.Text(status["originalNetworkName"]);
-        return Finding.Ok(Check, $"the network {home} is {NodeJson.Text(status["privacy"])}");
+        string home = NodeText.Of(status.OriginalNetworkName);
+        return Finding.Ok(Check, $"the network {home} is {NodeText.Of(status.Privacy)}");
     }
 
-    private static IEnumerable<Finding> ProblemsOf(JObject status) =>
-        NodeJson.OtherProblems(status).Select(problem => Finding.Warning(Check, NodeJson.Text(problem["detail"]), NodeJson.Text(problem["remedy"])));
+    private static IEnumerable<Finding> ProblemsOf(StatusBody status) =>
+        NodeText.OtherProblems(status).Select(problem => Finding.Warning(Check, NodeText.Of(problem.Detail), NodeText.Of(problem.Remedy)));
 
-    private static IEnumerable<Finding> Losses(JObject status) => (status["storageLosses"] as JArray ?? []).Select(loss =>
-        Finding.Warning(Check, NodeJson.Text(loss), "check the disk, send again what is missing, and run pigeon store clear-losses"));
+    private static IEnumerable<Finding> Losses(StatusBody status) => status.StorageLosses.Select(loss =>
+        Finding.Warning(Check, NodeText.Of(loss), "check the disk, send again what is missing, and run pigeon store clear-losses"));
 
-    private static IEnumerable<Finding> Connectivity(JObject status) => NodeJson.Objects(status["unreachablePeers"]).Select(peer =>
-        Finding.Warning(Check, $"no link to {NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}", NodeJson.Text(peer["remedy"])));
+    private static IEnumerable<Finding> Connectivity(StatusBody status) => status.UnreachablePeers.Select(peer =>
+        Finding.Warning(Check, $"no link to {NodeText.Of(peer.PeerId)}: {NodeText.Of(peer.Cause)}", NodeText.Of(peer.Remedy)));
 }

@@ -9,6 +9,8 @@ internal static class EventOutput
     public static void WriteEvent(this CliEnvironment env, string name, params ReadOnlySpan<(string Name, JToken? Value)> fields) =>
         env.Out.Write(EventLine.Of(env.Time, name, peer: null, fields) + "\n");
 
+    public static void WriteEvent(this CliEnvironment env, string name, IBody body) => env.WriteEvent(name, body.ToJson());
+
     public static void WriteEvent(this CliEnvironment env, string name, JObject fields) =>
         env.WriteEvent(name, fields.Properties().Select(field => (field.Name, (JToken?)field.Value)).ToArray());
 }

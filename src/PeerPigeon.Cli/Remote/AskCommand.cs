@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
@@ -83,48 +82,49 @@ internal static class AskCommand
 
     private static async Task AskOneAsync(NodeClient node, AskRequest request, bool json, CliEnvironment env)
     {
-        JObject reply = await node.PostAsync("api/ask", request, ("from", JTokenType.String));
+        ReplyBody reply = await node.CallAsync(MessagingOperations.Ask, request);
         if (json)
             env.WriteEvent("answer", reply);
         else
-            ValueInput.Write(NodeJson.Content(reply), env);
+            ValueInput.Write(BodyJson.Of(reply.Content), env);
     }
 
     private static async Task AskAllAsync(NodeClient node, AskRequest request, bool requiresAll, bool json, CliEnvironment env)
     {
-        JObject answer = await node.PostAsync("api/ask/all", request with { IncludeAbsent = true }, ("replies", JTokenType.Array));
-        JObject[] outcomes = [.. NodeJson.Objects(answer["replies"])];
-        JObject[] replies = Array.FindAll(outcomes, reply => !IsAbsent(reply));
-        JObject[] absent = Array.FindAll(outcomes, IsAbsent);
-        foreach (JObject reply in replies)
+        ReplyBody[] outcomes = (await node.CallAsync(MessagingOperations.AskAll, request with { IncludeAbsent = true })).Replies;
+        ReplyBody[] replies = Array.FindAll(outcomes, reply => !IsAbsent(reply));
+        ReplyBody[] absent = Array.FindAll(outcomes, IsAbsent);
+        foreach (ReplyBody reply in replies)
         {
             if (json)
                 env.WriteEvent("answer", reply);
-            else if (reply["error"] is JObject error)
-                env.Out.WriteLine(env.Colors.Fault($"{NodeJson.Sender(reply)}  ! {NodeJson.Text(error["message"])} ({NodeJson.Text(error["code"])})"));
+            else if (reply.Error is { } error)
+                env.Out.WriteLine(env.Colors.Fault($"{Sender(reply)}  ! {NodeText.Of(error.Message)} ({NodeText.Of(error.Code)})"));
             else
-                env.Out.WriteLine($"{NodeJson.Sender(reply)}  {JsonText.Of(NodeJson.Content(reply))}");
+                env.Out.WriteLine($"{Sender(reply)}  {JsonText.Of(BodyJson.Of(reply.Content))}");
         }
 
-        foreach (JObject member in absent)
+        foreach (ReplyBody member in absent)
         {
             if (json)
                 env.WriteEvent("member-absent", member);
             else
-                env.Out.WriteLine(env.Colors.Warning($"{NodeJson.Sender(member)}  absent: {NodeJson.Text(member["error"]!["message"])}"));
+                env.Out.WriteLine(env.Colors.Warning($"{Sender(member)}  absent: {NodeText.Of(member.Error!.Message)}"));
         }
 
         if (replies.Length == 0 && absent.Length > 0)
             throw Failed($"no member that is online handles '{request.Topic}'; the output names the absent ones ({MeshErrors.NoHandler})");
         if (replies.Length == 0)
             throw Failed($"no matching member handles '{request.Topic}'; check the topic, or start a handler for it ({MeshErrors.NoHandler})");
-        if (replies.Count(reply => reply["error"] is JObject) is > 0 and var failed)
+        if (replies.Count(reply => reply.Error is not null) is > 0 and var failed)
             throw Failed($"{failed} of {replies.Length} requests failed; the output has the reasons");
         if (requiresAll && absent.Length > 0)
             throw Failed($"{absent.Length} of {outcomes.Length} members did not answer, because they are offline; the output names them");
     }
 
-    private static bool IsAbsent(JObject reply) => NodeJson.Raw((reply["error"] as JObject)?["code"]) == MeshErrors.UnknownPeer;
+    private static bool IsAbsent(ReplyBody reply) => reply.Error?.Code == MeshErrors.UnknownPeer;
+
+    private static string Sender(ReplyBody reply) => NodeText.Label(reply.From, reply.FromName);
 
     private static CliException Failed(string what) => new(ExitCodes.Failed, $"pigeon ask: {what}");
 }

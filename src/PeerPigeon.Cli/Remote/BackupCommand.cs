@@ -73,7 +73,7 @@ internal static class BackupCommand
             throw Usage.Error("backup", $"FILE '{CliOptions.Shown(given)}' {fault}; choose another file");
 
         MeshBackup backup = await GuardAsync("backup", BackupTarget.WriteAsync(
-            file, stream => node.DownloadAsync("api/backup", NodeApiEndpoints.BackupMediaType, stream), node.Stopping));
+            file, stream => node.DownloadAsync(NodeRequest.Backup, NodeApiEndpoints.BackupMediaType, stream), node.Stopping));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("backup", JsonOf(file, backup));
         else

@@ -51,31 +51,30 @@ internal static class DhtCommand
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JToken value = await ValueInput.ReadAsync("dht put", parsed, env, node.Stopping);
-
-        JObject put = await node.PutAsync(
-            PathOf(parsed) + (parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : ""), value, ("networkName", JTokenType.String), ("owners", JTokenType.Integer));
+        string query = parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : "";
+        RecordKeptBody put = await node.SendAsync<RecordKeptBody>(new(HttpMethod.Put, PathOf(parsed) + query, value));
+        string shortfall = put.Shortfall is null ? "" : $": {NodeText.Of(put.Shortfall)}";
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("stored", put);
         else
-            env.Out.WriteLine($"stored in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
+            env.Out.WriteLine($"stored in {NodeText.Of(put.NetworkName)} by {Counted.Of(put.Owners, "other member")}{shortfall}");
     }
 
     private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject found = await node.GetAsync(PathOf(parsed), ("key", JTokenType.String), ("networkName", JTokenType.String));
-        JToken value = found["value"] ?? JValue.CreateNull();
+        RecordBody found = await node.GetAsync<RecordBody>(PathOf(parsed));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("record", ("record", found));
+            env.WriteEvent("record", ("record", found.ToJson()));
         else
-            ValueInput.Write(value, env);
+            ValueInput.Write(BodyJson.Of(found.Value), env);
     }
 
     private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject deleted = await node.DeleteAsync(PathOf(parsed), ("networkName", JTokenType.String));
+        RecordKeptBody deleted = await node.SendAsync<RecordKeptBody>(new(HttpMethod.Delete, PathOf(parsed)));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("deleted", ("key", parsed.GetValue(Key)), ("networkName", deleted["networkName"]));
+            env.WriteEvent("deleted", ("key", parsed.GetValue(Key)), ("networkName", deleted.NetworkName));
         else
-            env.Out.WriteLine($"deleted in {NodeJson.Text(deleted["networkName"])}");
+            env.Out.WriteLine($"deleted in {NodeText.Of(deleted.NetworkName)}");
     }
 }

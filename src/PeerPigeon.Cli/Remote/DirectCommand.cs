@@ -31,19 +31,12 @@ internal static class DirectCommand
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("dm", parsed, env, async node =>
         {
             PeerId to = await node.FindAsync(parsed.GetValue(To)!);
-            JObject sent = await node.PostAsync(
-                "api/messages", new MessageRequest(new AnyJson(parsed.GetValue(Text)), to.ToString()), ("messageId", JTokenType.String),
-                ("acknowledged", JTokenType.Boolean));
-            bool acknowledged = NodeJson.Flag(sent["acknowledged"]);
+            MessageRequest message = new(new AnyJson(parsed.GetValue(Text)), to.ToString());
+            SentDirectBody sent = await node.SendAsync<SentDirectBody>(new(HttpMethod.Post, "api/messages", message.ToJson()));
             if (parsed.GetValue(NodeUrl.Json))
-            {
-                env.WriteEvent(
-                    "sent", ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]), ("acknowledged", acknowledged));
-            }
+                env.WriteEvent("sent", new JObject(new JProperty("to", to.ToString()), sent.ToJson().Properties()));
             else
-            {
-                env.Out.WriteLine($"{env.Colors.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
-            }
+                env.Out.WriteLine($"{env.Colors.Name(to)}  {(sent.Acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
         }));
         return verb;
     }

@@ -13,13 +13,13 @@ internal static class DocumentRow
     /// <summary>The header row.</summary>
     public static string Header { get; } = Row("space", "written", "size", "read", "name");
 
-    public static string Of(JObject document) => Row(
-        NodeJson.Text(document["space"]),
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(NodeJson.Number(document["timestamp"]) ?? 0, 0, MaxTimestamp))
+    public static string Of(DocumentInfoBody document) => Row(
+        NodeText.Of(document.Space),
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(document.Timestamp, 0, MaxTimestamp))
             .ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
-        ProgressText.Bytes(NodeJson.Number(document["bytes"]) ?? 0),
+        ProgressText.Bytes(document.Bytes),
         Readable(document),
-        NodeJson.Text(document["name"]));
+        NodeText.Of(document.Name));
 
     /// <param name="isClipped">Whether a long value is cut, as on a terminal.</param>
     public static string OfChange(JObject change, bool isClipped)
@@ -33,10 +33,12 @@ internal static class DocumentRow
         return $"{name} = {(isClipped ? Printable.Of(value) : value)}";
     }
 
-    private static string Readable(JObject document) => NodeJson.Flag(document["isReadable"]) ? "yes"
-        : NodeJson.Number(document["arrived"]) is { } arrived && NodeJson.Number(document["bytes"]) is { } all && arrived < all
-            ? string.Create(CultureInfo.InvariantCulture, $"{100 * arrived / all}%")
-        : "no";
+    private static string Readable(DocumentInfoBody document) => document switch
+    {
+        { IsReadable: true } => "yes",
+        _ when document.Arrived < document.Bytes => string.Create(CultureInfo.InvariantCulture, $"{100 * document.Arrived / document.Bytes}%"),
+        _ => "no",
+    };
 
     private static string Row(string space, string written, string size, string read, string name) =>
         $"{space,-7}  {written,-16}  {size,9}  {read,-4}  {name}";

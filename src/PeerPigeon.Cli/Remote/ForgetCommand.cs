@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -25,11 +24,11 @@ internal static class ForgetCommand
             ("With --json", ["One forgotten line, whose field forgotten lists the ids."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("forget", parsed, env, async node =>
         {
-            JObject answer = await node.PostAsync("api/fleet/forget", SelectionOf(parsed), ("forgotten", JTokenType.Array));
+            ForgottenBody answer = await node.CallAsync(FleetOperations.Forget, SelectionOf(parsed));
             if (parsed.GetValue(NodeUrl.Json))
                 env.WriteEvent("forgotten", answer);
             else
-                env.Out.WriteLine($"{Counted.Of(answer["forgotten"]!.Count(), "member")} forgotten");
+                env.Out.WriteLine($"{Counted.Of(answer.Forgotten.Length, "member")} forgotten");
         }));
         return verb;
     }

@@ -9,7 +9,7 @@ namespace PeerPigeon.Cli.Remote;
 internal sealed class ImportPreview(NodeClient node)
 {
     // The fields of a map follow each other in the file.
-    private (string Path, JObject? Answer) _last;
+    private (string Path, IBody? Answer) _last;
 
     /// <summary>Describes the first item that has another value at the peer; null if there is none.</summary>
     public async Task<string?> FindOverwrittenAsync(IAsyncEnumerable<JObject> items)
@@ -31,26 +31,27 @@ internal sealed class ImportPreview(NodeClient node)
         switch (NodeJson.Raw(item["kind"]))
         {
             case "document":
-                JObject? document = await ReadAsync($"api/storage/{name}?space=shared{bucket}");
-                return NodeJson.Flag(document?["provisional"]) ? null : document?["value"];
+                DocumentBody? document = await ReadAsync<DocumentBody>($"api/storage/{name}?space=shared{bucket}");
+                return document?.Provisional == true ? null : document?.Value?.Token;
             case "map":
-                JObject? map = await ReadAsync($"api/maps/{name}?{bucket}");
-                return (map?["value"] as JObject)?[(string)item["field"]!];
+                CollectionBody? map = await ReadAsync<CollectionBody>($"api/maps/{name}?{bucket}");
+                return (map?.Value?.Token as JObject)?[(string)item["field"]!];
             case "counter":
-                JObject? counter = await ReadAsync($"api/counters/{name}?{bucket}");
-                return NodeJson.Number(counter?["value"]) == 0 ? null : counter?["value"];
+                JToken? count = (await ReadAsync<CollectionBody>($"api/counters/{name}?{bucket}"))?.Value?.Token;
+                return NodeJson.Number(count) == 0 ? null : count;
             default:
                 return null;
         }
     }
 
-    private async Task<JObject?> ReadAsync(string path)
+    private async Task<T?> ReadAsync<T>(string path)
+        where T : class, IBody
     {
         if (_last.Path == path)
-            return _last.Answer;
+            return (T?)_last.Answer;
         try
         {
-            _last = (path, await node.GetAsync(path));
+            _last = (path, await node.GetAsync<T>(path));
         }
         catch (CliException refused) when (refused.ErrorCode is not null)
         {
@@ -58,6 +59,6 @@ internal sealed class ImportPreview(NodeClient node)
             _last = (path, null);
         }
 
-        return _last.Answer;
+        return (T?)_last.Answer;
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Roster;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
@@ -50,42 +50,51 @@ internal static class MembersCommand
     {
         string search = parsed.GetValue(Search) ?? "";
         MemberRows members = await MemberRows.ReadAsync(node);
-        foreach (JToken problem in members.Roster?["problems"] as JArray ?? [])
-            await env.Error.WriteLineAsync($"pigeon members: warning: {NodeJson.Text(problem)}");
+        foreach (string problem in members.Roster?.Problems ?? [])
+            await env.Error.WriteLineAsync($"pigeon members: warning: {NodeText.Of(problem)}");
         string empty = search.Length == 0 ? "no other members yet" : $"no member matches '{CliOptions.Shown(search)}'";
         bool isManaged = members.Roster is not null;
         string[] rosterHeader = isManaged ? ["roles", "admitted by", "roster"] : [];
-        MemberCommands.WriteList(
-            members.Search(search), "member-listed", empty,
-            ["name", "peer", .. rosterHeader, "type", "path", "last seen", "tags", "version", "notes"],
-            member =>
-            [
-                OrDash(member["name"]), NodeJson.Text(member["peerId"]), .. isManaged ? RosterColumns(member) : [], .. StateColumns(member, env.Time),
-            ],
-            parsed, env);
+        MemberRow[] found = members.Search(search);
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            Array.ForEach(found, member => env.WriteEvent("member-listed", member.ToJson()));
+            return;
+        }
+
+        string[][] rows = Array.ConvertAll(found, member => (string[])
+            [OrDash(member.Name), NodeText.Of(member.Id), .. isManaged ? RosterColumns(member) : [], .. StateColumns(member, env.Time)]);
+        MemberCommands.WriteTable(["name", "peer", .. rosterHeader, "type", "path", "last seen", "tags", "version", "notes"], rows, empty, env);
     }
 
-    private static string[] RosterColumns(JObject member) =>
+    private static string[] RosterColumns(MemberRow member)
+    {
+        string remark = member.Admitted switch
+        {
+            { Cloned: true } => " (cloned)",
+            { Conflict: true } => " (conflict)",
+            _ => "",
+        };
+        string roster = member.Admitted?.HasLatestRoster switch
+        {
+            true => "latest",
+            false => "not seen",
+            null => "-",
+        };
+        return [MemberCommands.RolesOf(member.Roles) + remark, NodeText.Of(member.Admitted?.AdmittedBy), roster];
+    }
+
+    private static string[] StateColumns(MemberRow member, TimeProvider time) =>
     [
-        MemberCommands.RolesOf(member) + (NodeJson.Flag(member["cloned"]) ? " (cloned)" : NodeJson.Flag(member["conflict"]) ? " (conflict)" : ""),
-        NodeJson.Text(member["admittedBy"]),
-        member["hasLatestRoster"] is JValue { Value: bool hasLatest } ? hasLatest ? "latest" : "not seen" : "-",
+        OrDash(member.NodeType),
+        NodeText.Of(member.Path),
+        Age(member.LastSeen, time) + (member is { Current.Suspected: true, IsOnline: true } ? ", may be offline" : ""),
+        NodeText.Tags(member.Tags),
+        NodeText.Of(member.Agent),
+        NodeText.Join([.. member.Problems.Select(problem => problem.Detail).Prepend(member.OfflineReason).OfType<string>()], "; ") ?? "",
     ];
 
-    private static string[] StateColumns(JObject member, TimeProvider time) =>
-    [
-        // Nodes from before there were node types list their members without one.
-        member["nodeType"] is null && member["agent"] is not null ? "member" : OrDash(member["nodeType"]),
-        NodeJson.Text(member["path"]),
-        Age(NodeJson.Number(member["lastSeen"]), time)
-            + (NodeJson.Flag(member["suspected"]) && NodeJson.Flag(member["online"]) ? ", may be offline" : ""),
-        NodeJson.Tags(member["tags"]),
-        NodeJson.Text(member["agent"]),
-        string.Join("; ", NodeJson.Objects(member["problems"]).Select(problem => NodeJson.Text(problem["detail"]))
-            .Prepend(NodeJson.Text(member["offlineReason"])).Where(note => note.Length > 0)),
-    ];
-
-    private static string OrDash(JToken? value) => NodeJson.Text(value) is { Length: > 0 } text ? text : "-";
+    private static string OrDash(string? text) => text is { Length: > 0 } ? NodeText.Of(text) : "-";
 
     // Clamped, because the peer's clock may differ from this machine's.
     private static string Age(long? lastSeen, TimeProvider time) => time.GetUtcNow().ToUnixTimeMilliseconds() - lastSeen is { } age

@@ -48,46 +48,39 @@ internal sealed class NodeClient : IDisposable
     /// <summary>Cancelled when the verb is stopped.</summary>
     public CancellationToken Stopping => _stop;
 
-    /// <summary>Gets a JSON object and checks that it has <paramref name="fields"/>.</summary>
-    public Task<JObject> GetAsync(string path, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        ObjectAsync(HttpMethod.Get, path, null, fields);
+    public Task<TResponse> CallAsync<TResponse>(Operation<NoFields, TResponse> operation, string? member = null) =>
+        CallAsync(operation, new NoFields(), member);
 
-    public Task<JObject> DeleteAsync(string path, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        ObjectAsync(HttpMethod.Delete, path, null, fields);
+    /// <param name="member">The name or id of the member at which an operation of <see cref="FleetOperations"/> runs.</param>
+    public Task<TResponse> CallAsync<TRequest, TResponse>(Operation<TRequest, TResponse> operation, TRequest request, string? member = null)
+        where TRequest : IBody => SendAsync<TResponse>(NodeRequest.Of(operation, request, member));
 
-    public Task<JObject> PostAsync(string path, JToken body, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        ObjectAsync(HttpMethod.Post, path, body, fields);
+    /// <summary>Reads a record, a document or a collection.</summary>
+    public Task<TResponse> GetAsync<TResponse>(string path) => SendAsync<TResponse>(new NodeRequest(HttpMethod.Get, path));
 
-    public Task<JObject> PostAsync(string path, IBody request, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        PostAsync(path, request.ToJson(), fields);
-
-    public Task<JObject> PutAsync(string path, JToken body, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        ObjectAsync(HttpMethod.Put, path, body, fields);
-
-    /// <summary>Sends a write that may be conditional on a document version, and checks that the response has <paramref name="fields"/>.</summary>
-    /// <param name="method">PUT, POST or DELETE.</param>
-    /// <param name="body">Its new value.</param>
-    /// <param name="ifVersion">The required current version. Empty if the document must not exist; null for an unconditional write.</param>
-    /// <param name="fields">The required fields of the response.</param>
-    public Task<JObject> WriteAsync(
-        HttpMethod method, string path, JToken? body, string? ifVersion, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
-        ObjectAsync(method, path, body, fields, request =>
+    public async Task<TResponse> SendAsync<TResponse>(NodeRequest request)
+    {
+        JToken response = await TryAsync(request.Path, () => ExchangeAsync(request));
+        try
         {
-            if (ifVersion is "")
-                request.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any);
-            else if (ifVersion is not null)
-                request.Headers.IfMatch.Add(new($"\"{ifVersion}\""));
-        });
+            return ResponseReader.Read<TResponse>(response);
+        }
+        catch (FormatException foreign)
+        {
+            throw NotAPeerApi(request.Path, foreign.Message);
+        }
+    }
 
     /// <summary>Opens a server-sent event stream. The subscription is active when this completes.</summary>
     /// <returns>The events. The sequence ends only with an error, when the peer closes the stream.</returns>
-    public async Task<IAsyncEnumerable<JObject>> OpenAsync(string path) => ReadAsync(path, await BeginAsync(path, "text/event-stream", "no events"));
+    public async Task<IAsyncEnumerable<JObject>> OpenAsync(string path) =>
+        ReadAsync(path, await BeginAsync(new NodeRequest(HttpMethod.Get, path), "text/event-stream", "no events"));
 
     /// <summary>Copies a response of any size to a stream.</summary>
     /// <exception cref="IOException">The stream cannot be written.</exception>
-    public async Task DownloadAsync(string path, string mediaType, Stream destination)
+    public async Task DownloadAsync(NodeRequest request, string mediaType, Stream destination)
     {
-        using HttpResponseMessage response = await BeginAsync(path, mediaType, $"no {mediaType}");
+        using HttpResponseMessage response = await BeginAsync(request, mediaType, $"no {mediaType}");
         Stream content = await response.Content.ReadAsStreamAsync(_stop);
         var buffer = new byte[1 << 16];
         while (await ReceiveAsync() is > 0 and var count)
@@ -110,16 +103,12 @@ internal sealed class NodeClient : IDisposable
     public async Task<WebSocket> OpenWebSocketAsync(string path)
     {
         // A refused WebSocket has no body, so an ordinary request first finds a missing node or token.
-        await GetAsync("api/status");
+        await CallAsync(PeerOperations.Status);
         ClientWebSocket socket = new();
         UriBuilder address = new(new Uri(_http.BaseAddress!, path)) { Scheme = _http.BaseAddress!.Scheme == Uri.UriSchemeHttps ? "wss" : "ws" };
         await socket.ConnectAsync(address.Uri, _http, _stop);
         return socket;
     }
-
-    /// <summary>Gets a JSON array.</summary>
-    public async Task<JArray> ListAsync(string path) =>
-        await SendAsync(HttpMethod.Get, path, null) is JArray list ? list : throw NotAPeerApi(path, "no list");
 
     /// <summary>Resolves <paramref name="text"/>, a member's name, a peer id or a prefix of one, to a full id.</summary>
     /// <exception cref="CliException">The text matches no known peer, or several.</exception>
@@ -128,17 +117,20 @@ internal sealed class NodeClient : IDisposable
         if (PeerId.TryParse(text, out PeerId whole))
             return whole;
         NodeVerb.Validate(_verb, () => To.Name(text));
-        JArray linked = await ListAsync("api/peers");
-        JObject members = await GetAsync("api/members", ("members", JTokenType.Array));
-        JObject status = await GetAsync("api/status");
-        JObject[] others = [.. NodeJson.Objects(members["members"])];
+        PeerBody[] linked = await CallAsync(PeerOperations.Peers, new PeersQuery());
+        MembersBody members = await CallAsync(PeerOperations.Members, new MembersQuery());
+        StatusBody status = await CallAsync(PeerOperations.Status);
+        (string Id, string? Name)[] others = [.. members.Members.Select(member => (member.PeerId, member.Name))];
+        (string Id, string? Name) own = (status.PeerId, status.Name);
+
         // Names count only in the home network: during a fallback, the members belong to the global network.
-        bool isHome = NodeJson.Raw(members["networkName"]) == NodeJson.Raw(status["originalNetworkName"]);
-        PeerId[] named = [.. IdsOf((isHome ? others : []).Append(status).Where(member => MemberNames.IsSame(NodeJson.Raw(member["name"]), text)))];
+        (string Id, string? Name)[] atHome = members.NetworkName == status.OriginalNetworkName ? [.. others, own] : [own];
+        PeerId[] named = [.. IdsOf(atHome.Where(member => MemberNames.IsSame(member.Name, text)).Select(member => member.Id))];
+        IEnumerable<PeerId> known = IdsOf(linked.Select(peer => peer.PeerId).Concat(others.Select(member => member.Id)));
+        bool areNamesUsed = others.Append(own).Any(member => member.Name is not null);
         try
         {
-            bool areNamesUsed = others.Append(status).Any(member => NodeJson.Raw(member["name"]) is not null);
-            if (IdPrefix.Resolve(text, named, IdsOf(NodeJson.Objects(linked).Concat(others)), areNamesUsed) is { } found)
+            if (IdPrefix.Resolve(text, named, known, areNamesUsed) is { } found)
                 return found;
         }
         catch (MeshException unclear)
@@ -153,19 +145,10 @@ internal sealed class NodeClient : IDisposable
                 $"pigeon {_verb}: peer id '{Printable.Input(text)}' must be {PeerId.TextLength} hexadecimal characters, or the first few of them, "
                     + "or the name of a current member; see pigeon members");
 
-        static IEnumerable<PeerId> IdsOf(IEnumerable<JObject> peers) => peers.Select(peer => NodeJson.Peer(peer["peerId"])).OfType<PeerId>();
+        static IEnumerable<PeerId> IdsOf(IEnumerable<string> ids) => ids.Select(NodeText.PeerOf).OfType<PeerId>();
     }
 
     public void Dispose() => _http.Dispose();
-
-    private async Task<JObject> ObjectAsync(
-        HttpMethod method, string path, JToken? body, IReadOnlyList<(string Path, JTokenType Type)> fields, Action<HttpRequestMessage>? add = null)
-    {
-        JToken answer = await SendAsync(method, path, body, add);
-        if (NodeJson.FirstMissing(answer, fields) is { } lacking)
-            throw NotAPeerApi(path, $"no field {lacking}");
-        return answer as JObject ?? throw NotAPeerApi(path, "no object");
-    }
 
     private async IAsyncEnumerable<JObject> ReadAsync(string path, HttpResponseMessage response)
     {
@@ -184,15 +167,16 @@ internal sealed class NodeClient : IDisposable
         throw Failed($"{Node} ended the stream; is the peer still running?");
     }
 
-    private async Task<HttpResponseMessage> BeginAsync(string path, string mediaType, string otherwise)
+    private async Task<HttpResponseMessage> BeginAsync(NodeRequest request, string mediaType, string otherwise)
     {
+        string path = request.Path;
         HttpResponseMessage response = await TryAsync(path, () => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, _stop));
         if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == mediaType)
             return response;
         using (response)
         {
             string text = Encoding.UTF8.GetString(await TryAsync(path, () => response.Content.ReadAsByteArrayAsync(_stop)));
-            throw response.IsSuccessStatusCode ? NotAPeerApi(path, otherwise) : Refused(path, response, text);
+            throw response.IsSuccessStatusCode ? NotAPeerApi(path, otherwise) : Refused(request, response, text);
         }
     }
 
@@ -208,17 +192,14 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    private Task<JToken> SendAsync(HttpMethod method, string path, JToken? body, Action<HttpRequestMessage>? add = null) => TryAsync(path, async () =>
+    private async Task<JToken> ExchangeAsync(NodeRequest request)
     {
-        using HttpRequestMessage request = new(method, path);
-        if (body is not null)
-            request.Content = new StringContent(JsonText.Of(body), Encoding.UTF8, "application/json");
-        add?.Invoke(request);
-        using HttpResponseMessage response = await _http.SendAsync(request, _stop);
+        using HttpRequestMessage message = request.ToMessage();
+        using HttpResponseMessage response = await _http.SendAsync(message, _stop);
         byte[] utf8 = await response.Content.ReadAsByteArrayAsync(_stop);    // ignore the declared charset, which a foreign server may get wrong
         string text = Encoding.UTF8.GetString(utf8);
-        return response.IsSuccessStatusCode ? Parse(path, response, text) : throw Refused(path, response, text);
-    });
+        return response.IsSuccessStatusCode ? Parse(request.Path, response, text) : throw Refused(request, response, text);
+    }
 
     // Converts connection failures to one-line errors.
     private async Task<T> TryAsync<T>(string path, Func<Task<T>> ask)
@@ -265,17 +246,14 @@ internal sealed class NodeClient : IDisposable
     }
 
     // A peer returns errors as problem documents. Any other response comes from another program on that port.
-    private CliException Refused(string path, HttpResponseMessage response, string text)
+    private CliException Refused(NodeRequest request, HttpResponseMessage response, string text)
     {
         try
         {
             if (JsonText.Parse(text) is JObject problem && NodeJson.Raw(problem["code"]) is { } code)
             {
                 return code == MeshErrors.Unauthorized
-                    ? Failed(path.Split('/') is [_, "backup"] or [_, "roster", _, ..] or [_, "members", _, "queue", "cancel" or "retry"]
-                        ? $"{(path is "api/backup" ? "a backup" : "administration")} needs a token: run {Node} with --http-token-file, "
-                            + $"and set that token in {NodeUrl.TokenVariable} ({code})"
-                        : $"{Node} requires a valid token; set it in {NodeUrl.TokenVariable} ({code})")
+                    ? Failed($"{ExplainMissingToken(request)} ({code})")
                     : Failed($"{Printable.Of(NodeJson.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
             }
         }
@@ -288,11 +266,15 @@ internal sealed class NodeClient : IDisposable
             return Failed($"{Node} was not found; check --node, and that the host serves its rooms (PeerPigeonApiOptions.AuthorizeRoom)");
 
         return NotAPeerApi(
-            path,
+            request.Path,
             response.Headers.Location is { } elsewhere
                 ? $"{(int)response.StatusCode} (a redirect to {Printable.Brief(elsewhere.OriginalString)})"
                 : $"{(int)response.StatusCode} and no problem document");
     }
+
+    private string ExplainMissingToken(NodeRequest request) => request.TokenPurpose is { } purpose
+        ? $"{purpose} needs a token: run {Node} with --http-token-file, and set that token in {NodeUrl.TokenVariable}"
+        : $"{Node} requires a valid token; set it in {NodeUrl.TokenVariable}";
 
     // The error for a response that does not come from a peer's API, but for example from a hub or a website.
     private CliException NotAPeerApi(string path, string what) =>
@@ -313,5 +295,6 @@ internal sealed class NodeClient : IDisposable
 
     private string Cause(HttpRequestException fault) => Printable.Of(HttpFault.Cause(fault, _http.BaseAddress!));
 
-    private CliException Failed(string what, string? refusal = null) => new(ExitCodes.Failed, $"pigeon {_verb}: {what}") { ErrorCode = refusal };
+    private CliException Failed(string what, string? refusal = null) =>
+        new(ExitCodes.Failed, $"pigeon {_verb}: {what}") { ErrorCode = refusal, Detail = what };
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -48,8 +47,8 @@ internal static class PeersCommand
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, env, async node =>
         {
             string search = parsed.GetValue(Search) ?? "";
-            JObject[] peers =
-                [.. NodeJson.Objects(await node.ListAsync(parsed.GetValue(All) ? "api/peers?all=true" : "api/peers")).Where(peer => Matches(peer, search))];
+            PeerBody[] links = await node.CallAsync(PeerOperations.Peers, new PeersQuery(parsed.GetValue(All)));
+            PeerBody[] peers = Array.FindAll(links, peer => Matches(peer, search));
             if (parsed.GetValue(NodeUrl.Json))
                 WriteJson(peers, env);
             else if (peers.Length == 0)
@@ -60,49 +59,47 @@ internal static class PeersCommand
         return verb;
     }
 
-    private static void WriteJson(JObject[] peers, CliEnvironment env)
+    private static void WriteJson(PeerBody[] peers, CliEnvironment env)
     {
-        foreach (JObject peer in peers)
+        foreach (PeerBody peer in peers)
             env.WriteEvent("peer-listed", peer);
     }
 
-    private static void WriteTable(JObject[] peers, CliEnvironment env)
+    private static void WriteTable(PeerBody[] peers, CliEnvironment env)
     {
-        int network = Math.Max("network".Length, peers.Max(peer => TextWidth.Of(Text(peer, "networkName"))));
-        int widestName = peers.Max(peer => TextWidth.Of(Text(peer, "name")));
+        int network = Math.Max("network".Length, peers.Max(peer => TextWidth.Of(NodeText.Of(peer.NetworkName))));
+        int widestName = peers.Max(peer => TextWidth.Of(NodeText.Of(peer.Name)));
         string NameCell(string text) => widestName == 0 ? "" : $"  {TextTable.Pad(text, Math.Max("name".Length, widestName))}";
-        bool hasTypes = peers.Any(peer => Text(peer, "nodeType") is "server" or "leaf");
+        bool hasTypes = peers.Any(peer => peer.NodeType is "server" or "leaf");
         string TypeCell(string text) => hasTypes ? $"  {text,-6}" : "";
         env.Out.WriteLine(
             env.Colors.Dim(
                 $"{"peer",-40}{NameCell("name")}{TypeCell("type")}  {"network".PadRight(network)}"
                 + $"  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
-        foreach (JObject peer in peers)
+        foreach (PeerBody peer in peers)
         {
-            string id = Text(peer, "peerId");
+            string id = NodeText.Of(peer.PeerId);
             string shown = PeerId.TryParse(id, out PeerId known) ? env.Colors.Name(known) + id[known.ToShortString().Length..] : id;
-            string name = Text(peer, "networkName");
+            string name = NodeText.Of(peer.NetworkName);
             env.Out.WriteLine(
-                $"{shown}{NameCell(Text(peer, "name"))}{TypeCell(Text(peer, "nodeType"))}"
-                + $"  {TextTable.Pad(name, network)}  {Status(peer),-10}  {Text(peer, "link"),-7}"
-                + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeJson.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
-                + $"  {ProgressText.Bytes(NodeJson.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeJson.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
-            if (Text(peer, "pathFault") is { Length: > 0 } fault)
-                env.Out.WriteLine($"  {fault}; {Text(peer, "pathRemedy")}");
+                $"{shown}{NameCell(NodeText.Of(peer.Name))}{TypeCell(NodeText.Of(peer.NodeType))}"
+                + $"  {TextTable.Pad(name, network)}  {Status(peer),-10}  {NodeText.Of(peer.Link),-7}"
+                + $"  {NodeText.Of(peer.Path),-6}  {ProgressText.RoundTrip(peer.RttMs),7}  {NodeText.Of(peer.Direction),-9}"
+                + $"  {ProgressText.Bytes(peer.BytesIn),9}  {ProgressText.Bytes(peer.BytesOut),9}  {NodeText.Of(peer.Agent)}".TrimEnd());
+            if (NodeText.Of(peer.PathFault) is { Length: > 0 } fault)
+                env.Out.WriteLine($"  {fault}; {NodeText.Of(peer.PathRemedy)}");
         }
 
         if (peers.Length > MaxRowsWithoutTotals)
         {
             env.Out.WriteLine(env.Colors.Dim(
-                $"{peers.Length} links: {peers.Count(peer => Text(peer, "path") == MeshPeer.RelayPath)} relayed, "
-                + $"{peers.Count(peer => Text(peer, "nodeType") == "leaf")} to leaves"));
+                $"{peers.Length} links: {peers.Count(peer => peer.Path == MeshPeer.RelayPath)} relayed, "
+                + $"{peers.Count(peer => peer.NodeType == "leaf")} to leaves"));
         }
     }
 
-    private static bool Matches(JObject peer, string search) => ListedMember.Matches(
-        search, NodeJson.Peer(peer["peerId"]) ?? default, [Text(peer, "name"), Text(peer, "nodeType"), Status(peer), Text(peer, "path")]);
+    private static bool Matches(PeerBody peer, string search) => ListedMember.Matches(
+        search, NodeText.PeerOf(peer.PeerId) ?? default, [NodeText.Of(peer.Name), NodeText.Of(peer.NodeType), Status(peer), NodeText.Of(peer.Path)]);
 
-    private static string Status(JObject peer) => NodeJson.Flag(peer["onDemand"]) ? ListedLink.OnDemand : Text(peer, "status");
-
-    private static string Text(JObject peer, string field) => NodeJson.Text(peer[field]);
+    private static string Status(PeerBody peer) => peer.OnDemand ? ListedLink.OnDemand : NodeText.Of(peer.Status);
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -27,12 +26,12 @@ internal static class PingCommand
         {
             string member = parsed.GetValue(Member)!;
             NodeVerb.Validate("ping", () => To.Parse(member));
-            JObject pong = await node.PostAsync("api/ping", new PingRequest(member), ("path", JTokenType.String));
-            string label = MemberNames.Label(NodeJson.Peer(pong["peerId"]) ?? default, NodeJson.Raw(pong["name"]));
+            PongBody pong = await node.CallAsync(FleetOperations.Ping, new PingRequest(member));
+            string label = NodeText.Label(pong.PeerId, pong.Name);
             if (parsed.GetValue(NodeUrl.Json))
                 env.WriteEvent("pong", pong);
             else
-                env.Out.WriteLine($"pong from {label}: {NodeJson.Text(pong["path"])}, {ProgressText.RoundTrip(NodeJson.Real(pong["rttMs"]))}");
+                env.Out.WriteLine($"pong from {label}: {NodeText.Of(pong.Path)}, {ProgressText.RoundTrip(pong.RttMs)}");
         }));
         return verb;
     }

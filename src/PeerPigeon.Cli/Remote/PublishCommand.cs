@@ -42,7 +42,7 @@ internal static class PublishCommand
 
     private static async Task PublishOneAsync(NodeClient node, PublishRequest message, ParseResult parsed, CliEnvironment env)
     {
-        JObject published = await PublishAsync(node, message, await ValueInput.ReadAsync("pub", parsed, env, node.Stopping));
+        PublishedBody published = await PublishAsync(node, message, await ValueInput.ReadAsync("pub", parsed, env, node.Stopping));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("published", published);
         else
@@ -89,6 +89,6 @@ internal static class PublishCommand
         string Progress() => $"after publishing {Counted.Of(count, "message")}";
     }
 
-    private static Task<JObject> PublishAsync(NodeClient node, PublishRequest message, JToken content) =>
-        node.PostAsync("api/publish", message with { Content = new(content) }, ("topic", JTokenType.String));
+    private static Task<PublishedBody> PublishAsync(NodeClient node, PublishRequest message, JToken content) =>
+        node.CallAsync(MessagingOperations.Publish, message with { Content = new(content) });
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
@@ -131,20 +130,22 @@ internal static partial class QueueCommand
         NodeVerb.Sub(
             "queue", "decrypt", "Deliver the messages that are encrypted for a machine that this one has replaced.", env, DecryptAsync, [OldState],
             [], ["pigeon queue decrypt old-office"], ["One decrypted line: count."]),
-        DecisionVerb("release", "At an admin, let all members deliver the messages that they hold from a removed member.", "released", env),
-        DecisionVerb("discard", "At an admin, make all members erase the messages that they hold from a removed member.", "discarded", env),
+        DecisionVerb(
+            RosterOperations.Release, "At an admin, let all members deliver the messages that they hold from a removed member.", "released", env),
+        DecisionVerb(
+            RosterOperations.Discard, "At an admin, make all members erase the messages that they hold from a removed member.", "discarded", env),
     ];
 
-    private static Verb DecisionVerb(string name, string description, string done, CliEnvironment env) => NodeVerb.Sub(
-        "queue", name, description, env,
-        (node, parsed, _) =>
-            MemberCommands.ChangeAsync(node, name, new FormerMemberRequest(parsed.GetValue(MemberCommands.Member)!), done, parsed, env),
-        [MemberCommands.Member], [], [$"pigeon queue {name} shop-31"], MemberCommands.ChangeOutput);
+    private static Verb DecisionVerb(Operation<FormerMemberRequest, RevisionBody> decision, string description, string done, CliEnvironment env) =>
+        NodeVerb.Sub(
+            "queue", decision.Command!, description, env,
+            (node, parsed, _) => MemberCommands.ChangeAsync(node, decision, new(parsed.GetValue(MemberCommands.Member)!), done, parsed, env),
+            [MemberCommands.Member], [], [$"pigeon queue {decision.Command} shop-31"], MemberCommands.ChangeOutput);
 
     private static async Task AddAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue add";
-        MessageSelection addressee = ReadAddressee(Name, parsed);
+        MessagesQuery addressee = ReadAddressee(Name, parsed);
         bool isForAll = parsed.GetValue(ToAll);
         if (addressee.IsEmpty() && !isForAll)
             throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE, --any-worker, --subscribers or --to-all");
@@ -155,17 +156,17 @@ internal static partial class QueueCommand
 
         EnqueueRequest request = ReadMessage(Name, addressee, parsed);
         request = request with { Content = new(await ValueInput.ReadAsync(Name, parsed, env, node.Stopping)) };
-        JObject sent = await node.PostAsync(isForAll ? "api/enqueue/all" : "api/enqueue", request, ("messageId", JTokenType.String));
+        EnqueuedBody sent = await node.CallAsync(isForAll ? QueueOperations.EnqueueAll : QueueOperations.Enqueue, request);
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("enqueued", sent);
         }
         else
         {
-            env.Out.WriteLine(NodeJson.Text(sent["messageId"]));
-            if (NodeJson.Flag(sent["duplicate"]))
+            env.Out.WriteLine(NodeText.Of(sent.MessageId));
+            if (sent.Duplicate)
                 env.Error.WriteLine("pigeon queue add: this is an earlier message with the same --dedup-key; nothing was enqueued");
-            if (NodeJson.Flag(sent["mayLackAddressees"]))
+            if (sent.MayLackAddressees == true)
             {
                 env.Error.WriteLine(
                     "pigeon queue add: warning: the message goes only to the members that the peer knows, and there may be others; "
@@ -176,7 +177,7 @@ internal static partial class QueueCommand
         if (parsed.GetValue(Wait) is not null)
         {
             await env.Out.FlushAsync(node.Stopping);
-            await ReportAsync(Name, node, NodeJson.Raw(sent["messageId"])!, parsed, env);
+            await ReportAsync(Name, node, sent.MessageId, parsed, env);
         }
     }
 
@@ -193,7 +194,7 @@ internal static partial class QueueCommand
             : throw Usage.Error(verb, $"--not-before is '{text}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
     }
 
-    private static EnqueueRequest ReadMessage(string verb, MessageSelection addressee, ParseResult parsed) =>
+    private static EnqueueRequest ReadMessage(string verb, MessagesQuery addressee, ParseResult parsed) =>
         new(NodeVerb.Validate(verb, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)), Content: null)
         {
             To = addressee.To,
@@ -214,7 +215,19 @@ internal static partial class QueueCommand
         };
 
     private static Task RejectAsync(NodeClient node, ParseResult parsed, CliEnvironment env) =>
-        ChangeAsync(new Change("reject", "rejected", QueueState.Rejected), parsed.GetValue(RejectedIds)!, node, parsed, env);
+        ChangeAsync(new Change("reject", "rejected", QueueState.Rejected, RejectOneAsync), parsed.GetValue(RejectedIds)!, node, parsed, env);
+
+    private static Task<QueueStateBody> RejectOneAsync(NodeClient node, string? member, string id) =>
+        node.CallAsync(QueueOperations.Reject, new QueuedRequest(id));
+
+    private static Task<QueueStateBody> CancelOneAsync(NodeClient node, string? member, string id) =>
+        node.CallAsync(member is null ? QueueOperations.Cancel : FleetOperations.MemberCancel, new QueuedRequest(id), member);
+
+    private static async Task<QueueStateBody> RetryOneAsync(NodeClient node, string? member, string id) =>
+        new(id, (await RetryAtAsync(node, member, new RetryRequest(id))).State ?? "");
+
+    private static Task<RetriedBody> RetryAtAsync(NodeClient node, string? member, RetryRequest request) =>
+        node.CallAsync(member is null ? QueueOperations.Retry : FleetOperations.MemberRetry, request, member);
 
     private static Task CancelAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -225,53 +238,50 @@ internal static partial class QueueCommand
             throw Usage.Error(Name, "give either the ids of the messages, or --topic");
         if (topic is not null)
             NodeVerb.Validate(Name, () => Payloads.CheckTopic(topic, allowsWildcards: false));
-        Change cancel = new("cancel", "cancelled", QueueState.Cancelled);
+        Change cancel = new("cancel", "cancelled", QueueState.Cancelled, CancelOneAsync);
         return ReadMemberRole(Name, parsed) is { } role ? ChangeForRoleAsync(cancel, role, FindAsync, ids, node, parsed, env) : CancelAtOneAsync();
 
         async Task CancelAtOneAsync()
         {
-            string[] found = await FindAsync(MemberOption.ApiOf(Name, parsed));
+            string[] found = await FindAsync(MemberOption.Read(Name, parsed));
             if (found.Length == 0 && !parsed.GetValue(NodeUrl.Json))
                 env.Out.WriteLine("no messages");
             await ChangeAsync(cancel, found, node, parsed, env);
         }
 
-        async Task<string[]> FindAsync(string api)
+        async Task<string[]> FindAsync(string? member)
         {
-            List<JObject> waiting = [];
+            List<QueuedBody> waiting = [];
             if (topic is not null)
-                await ReadPagesAsync(node, api, new() { ["state"] = QueueState.Waiting.ToText() }, int.MaxValue, waiting.AddRange);
-            return [.. ids, .. waiting.Where(one => NodeJson.Raw(one["topic"]) == topic).Select(one => NodeJson.Raw(one["messageId"]) ?? "")];
+                await ReadPagesAsync(node, member, new MessagesQuery(State: QueueState.Waiting.ToText()), int.MaxValue, waiting.AddRange);
+            return [.. ids, .. waiting.Where(one => one.Topic == topic).Select(one => one.MessageId)];
         }
     }
 
     private static async Task ChangeAsync(Change change, string[] ids, NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        string api = MemberOption.ApiOf($"queue {change.Verb}", parsed);
+        string? member = MemberOption.Read($"queue {change.Verb}", parsed);
         var finished = 0;
         foreach (string id in ids)
         {
-            JObject message = await ChangeOneAsync(change, api, id, node);
-            finished += Is(message, change.State) ? 0 : 1;
+            QueueStateBody message = await change.ApplyAsync(node, member, id);
+            finished += Is(message.State, change.State) ? 0 : 1;
             if (parsed.GetValue(NodeUrl.Json))
                 env.WriteEvent("message-changed", message);
             else
-                env.Out.WriteLine($"{NodeJson.Text(message["messageId"])} {NodeJson.Text(message["state"])}");
+                env.Out.WriteLine($"{NodeText.Of(message.MessageId)} {NodeText.Of(message.State)}");
         }
 
         if (finished > 0)
             throw new CliException(ExitCodes.Failed, $"pigeon queue {change.Verb}: {Counted.Of(finished, "message")} had already finished");
     }
 
-    private static Task<JObject> ChangeOneAsync(Change change, string api, string id, NodeClient node) =>
-        node.PostAsync($"{api}/queue/{change.Verb}", new QueuedRequest(id), ("state", JTokenType.String));
-
     private static async Task RetryAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue retry";
         string? role = ReadMemberRole(Name, parsed);
         (string[] ids, RetryRequest selection) = ReadFailed(Name, parsed, RetriedState);
-        Change retry = new("retry", "retried", QueueState.Waiting);
+        Change retry = new("retry", "retried", QueueState.Waiting, RetryOneAsync);
         if (ids.Length > 0)
         {
             await (role is null ? ChangeAsync(retry, ids, node, parsed, env)
@@ -281,31 +291,34 @@ internal static partial class QueueCommand
 
         if (role is not null)
         {
-            await ForRoleAsync(Name, role, node, parsed, env, RetryAtAsync);
+            await ForRoleAsync(Name, role, node, parsed, env, async member => Describe(await CountRetriedAsync(member)));
             return;
         }
 
-        MemberResult result = await RetryAtAsync(MemberOption.ApiOf(Name, parsed));
+        int count = await CountRetriedAsync(MemberOption.Read(Name, parsed));
+        MemberResult result = Describe(count);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent(result.Event, result.Lines[0]);
         else
             env.Out.WriteLine(result.Summary);
-        if (Count(result.Lines[0], "count") == 0)
+        if (count == 0)
             ExplainEmptySelection(Name, parsed, env);
 
-        async Task<MemberResult> RetryAtAsync(string api)
-        {
-            long count = Count(await node.PostAsync($"{api}/queue/retry", selection, ("retried", JTokenType.Integer)), "retried");
-            return new($"{Counted.Of(count, "message")} retried", "retried", [new() { ["count"] = count }]);
-        }
+        async Task<int> CountRetriedAsync(string? member) => (await RetryAtAsync(node, member, selection)).Retried
+            ?? throw new CliException(ExitCodes.Failed, $"pigeon {Name}: the answer has no number of retried messages; check --node");
+
+        static MemberResult Describe(int count) => new($"{Counted.Of(count, "message")} retried", "retried", [new Total(count)]);
     }
 
     private static async Task PurgeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         (string[] ids, RetryRequest selection) = ReadFailed("queue purge", parsed, PurgedState);
+        PurgeRequest selected = new(
+            MessageId: null, selection.To, selection.Tag, selection.Role, selection.AnyWorker, selection.Subscriber, selection.Subscribers,
+            selection.From, selection.All, selection.State, selection.Topic);
         long count = 0;
-        foreach (IBody request in ids.Select(IBody (id) => new PurgeRequest(id)).DefaultIfEmpty(selection))
-            count += Count(await node.PostAsync("api/queue/purge", request, ("purged", JTokenType.Integer)), "purged");
+        foreach (PurgeRequest request in ids.Select(id => new PurgeRequest(id)).DefaultIfEmpty(selected))
+            count += (await node.CallAsync(QueueOperations.Purge, request)).Purged;
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("purged", ("count", count));
         else
@@ -332,7 +345,7 @@ internal static partial class QueueCommand
             throw new CliException(ExitCodes.Failed, $"pigeon queue decrypt: {error.Message}");
         }
 
-        long count = Count(await node.PostAsync("api/queue/decrypt", request, ("decrypted", JTokenType.Integer)), "decrypted");
+        long count = (await node.CallAsync(QueueOperations.Decrypt, request)).Decrypted;
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("decrypted", ("count", count));
         else
@@ -344,7 +357,7 @@ internal static partial class QueueCommand
     private static (string[] Ids, RetryRequest Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> state)
     {
         string[] ids = parsed.GetValue(FailedIds) ?? [];
-        MessageSelection chosen = ReadSelection(verb, parsed);
+        MessagesQuery chosen = ReadSelection(verb, parsed);
         if (MessagingFields.Given(("ids", ids.Length > 0), ("selection", !chosen.IsEmpty()), ("all", parsed.GetValue(All))) is not [_])
         {
             throw Usage.Error(
@@ -376,5 +389,8 @@ internal static partial class QueueCommand
     }.AcceptOnlyFromAmong([.. QueueFields.FailedStates]);
 
     /// <summary>A change of single messages: its subcommand, its past participle, and the state that it leads to.</summary>
-    private sealed record Change(string Verb, string Done, QueueState State);
+    /// <param name="ApplyAsync">Takes the member, which is null for the node itself, and the id of a message.</param>
+    private sealed record Change(string Verb, string Done, QueueState State, Func<NodeClient, string?, string, Task<QueueStateBody>> ApplyAsync);
+
+    private sealed record Total(long Count) : IBody;
 }

@@ -59,41 +59,36 @@ internal static partial class QueueCommand
     }
 
     /// <summary>Runs an operation at every member of a role, and prints the results in the order of the members' names.</summary>
-    /// <remarks>The operation is given the part of the API that serves the member.</remarks>
+    /// <remarks>The operation is given the id of the member.</remarks>
     private static async Task ForRoleAsync(
         string verb, string role, NodeClient node, ParseResult parsed, CliEnvironment env, Func<string, Task<MemberResult>> operation)
     {
-        JObject[] members =
-        [
-            .. NodeJson.Objects((await node.GetAsync("api/fleet", ("members", JTokenType.Array)))["members"])
-                .Where(member => (member["roles"] as JArray ?? []).Any(one => NodeJson.Raw(one) == role))
-                .OrderBy(member => NodeJson.Raw(member["name"]), StringComparer.Ordinal),
-        ];
+        FleetBody fleet = await node.CallAsync(FleetOperations.Table);
+        FleetMemberBody[] members = [.. fleet.Members.Where(one => one.Roles.Contains(role)).OrderBy(one => one.Name, StringComparer.Ordinal)];
         if (members.Length == 0)
             throw new CliException(ExitCodes.Failed, $"pigeon {verb}: no member has the role '{CliOptions.Shown(role)}'; see pigeon members");
 
         using SemaphoreSlim slots = new(MaxConcurrentMembers);
         MemberResult[] results = await Task.WhenAll(members.Select(RunAsync));
-        foreach ((JObject member, MemberResult result) in members.Zip(results))
+        foreach ((FleetMemberBody member, MemberResult result) in members.Zip(results))
             WriteResult(member, result, parsed, env);
-        string[] failed = [.. members.Where((_, index) => results[index].IsFailure).Select(member => NodeJson.Text(member["name"]))];
+        string[] failed = [.. members.Where((_, index) => results[index].IsFailure).Select(member => NodeText.Of(member.Name))];
         if (failed.Length > 0)
         {
             throw new CliException(
                 ExitCodes.Failed, $"pigeon {verb}: {failed.Length} of {members.Length} members failed: {string.Join(", ", failed)}");
         }
 
-        async Task<MemberResult> RunAsync(JObject member)
+        async Task<MemberResult> RunAsync(FleetMemberBody member)
         {
             await slots.WaitAsync(node.Stopping);
             try
             {
-                return await operation(MemberOption.ApiOf(NodeJson.Raw(member["peerId"]) ?? ""));
+                return await operation(member.PeerId);
             }
             catch (CliException failure) when (failure.ErrorCode is { } code)      // without a code, the node itself has failed
             {
-                string message = failure.Message.Replace($"pigeon {verb}: ", "", StringComparison.Ordinal);
-                return new(message, "member-failed", [new() { ["error"] = EventFields.Error(code, message) }]) { IsFailure = true };
+                return new(failure.Detail, "member-failed", [new MemberFailure(new(code, failure.Detail))]) { IsFailure = true };
             }
             finally
             {
@@ -102,34 +97,31 @@ internal static partial class QueueCommand
         }
     }
 
-    private static void WriteResult(JObject member, MemberResult result, ParseResult parsed, CliEnvironment env)
+    private static void WriteResult(FleetMemberBody member, MemberResult result, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
         {
-            foreach (JObject line in result.Lines)
+            foreach (JObject line in result.Lines.Select(body => body.ToJson()))
             {
-                line["member"] = member["name"];
-                line["memberId"] = member["peerId"];
+                line["member"] = member.Name;
+                line["memberId"] = member.PeerId;
                 env.WriteEvent(result.Event, line);
             }
 
             return;
         }
 
-        string summary = $"{NodeJson.Text(member["name"])}: {result.Summary}";
+        string summary = $"{NodeText.Of(member.Name)}: {result.Summary}";
         env.Out.WriteLine(result.IsFailure ? env.Colors.Fault(summary) : summary);
         if (result.Event == MessageListed)
-            WriteMessages(result.Lines, parsed, env);
+            WriteMessages([.. result.Lines.Cast<QueuedBody>()], parsed, env);
     }
 
-    private static MemberResult Summarize(JObject usage)
+    private static MemberResult Summarize(QueueUsageBody usage)
     {
-        return new(
-            $"{Sum("outgoing", "waiting")} waiting, {Sum("outgoing", "failed")} failed, {Sum("incoming", "waiting")} incoming, "
-            + Counted.Of(NodeJson.Objects(usage["blocked"]).Count(), "blocked topic"),
-            "queue-usage", [usage]);
-
-        long Sum(string part, string field) => NodeJson.Objects(usage[part]).Sum(row => Count(row, field));
+        string outgoing = $"{usage.Outgoing.Sum(row => row.Waiting)} waiting, {usage.Outgoing.Sum(row => row.Failed)} failed";
+        string incoming = $"{usage.Incoming.Sum(row => row.Waiting)} incoming, {Counted.Of(usage.Blocked.Length, "blocked topic")}";
+        return new($"{outgoing}, {incoming}", "queue-usage", [usage]);
     }
 
     /// <summary>Changes messages at the members of a role. An id belongs to one of them, so it is an error only if none has it.</summary>
@@ -137,14 +129,14 @@ internal static partial class QueueCommand
         Change change, string role, Func<string, Task<string[]>> findIds, string[] given, NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         ConcurrentBag<string> found = [];
-        await ForRoleAsync($"queue {change.Verb}", role, node, parsed, env, async api =>
+        await ForRoleAsync($"queue {change.Verb}", role, node, parsed, env, async member =>
         {
-            List<JObject> changed = [];
-            foreach (string id in await findIds(api))
+            List<QueueStateBody> changed = [];
+            foreach (string id in await findIds(member))
             {
                 try
                 {
-                    changed.Add(await ChangeOneAsync(change, api, id, node));
+                    changed.Add(await change.ApplyAsync(node, member, id));
                     found.Add(id);
                 }
                 catch (CliException unknown) when (unknown.ErrorCode == MeshErrors.NotFound)
@@ -153,7 +145,7 @@ internal static partial class QueueCommand
                 }
             }
 
-            int finished = changed.Count(message => !Is(message, change.State));
+            int finished = changed.Count(message => !Is(message.State, change.State));
             string summary = $"{Counted.Of(changed.Count - finished, "message")} {change.Done}";
             return new(finished == 0 ? summary : $"{summary}, and {finished} had already finished", "message-changed", [.. changed])
             {
@@ -169,8 +161,10 @@ internal static partial class QueueCommand
     }
 
     /// <summary>The result at one member: its line of text, and the name and the fields of its JSON events.</summary>
-    private sealed record MemberResult(string Summary, string Event, JObject[] Lines)
+    private sealed record MemberResult(string Summary, string Event, IBody[] Lines)
     {
         public bool IsFailure { get; init; }
     }
+
+    private sealed record MemberFailure(ReplyErrorBody Error) : IBody;
 }

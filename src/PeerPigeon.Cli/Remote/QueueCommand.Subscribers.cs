@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
@@ -53,27 +52,26 @@ internal static partial class QueueCommand
         }
 
         UnsubscribeRequest request = new(subscriber, topic);
-        JObject deleted = await node.PostAsync("api/queue/unsubscribe", request, ("topics", JTokenType.Array));
+        UnsubscribedBody deleted = await node.CallAsync(QueueOperations.Unsubscribe, request);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("unsubscribed", deleted);
         else
-            env.Out.WriteLine($"{NodeJson.Text(deleted["subscriber"])} unsubscribed from {Join(deleted["topics"])}");
+            env.Out.WriteLine($"{NodeText.Of(deleted.Subscriber)} unsubscribed from {Join(deleted.Topics)}");
     }
 
     private static string CheckSubscriber(string verb, string name) => NodeVerb.Validate(verb, () => To.Subscriber(name)).SubscriberName!;
 
-    private static void WriteSubscribers(JObject[] subscribers, CliEnvironment env)
+    private static void WriteSubscribers(SubscriberBody[] subscribers, CliEnvironment env)
     {
         if (subscribers.Length == 0)
             return;
         env.Out.WriteLine("subscribers:");
         WriteTable(env, ["subscriber", "waiting", "size", "oldest", "failed", "topics", "replicas"], subscribers.Select(row => (string[])
         [
-            NodeJson.Text(row["name"]), $"{Count(row, "waiting")}", ProgressText.Bytes(Count(row, "bytes")),
-            Duration(NodeJson.Number(row["oldestAgeMs"])), $"{Count(row, "failed")}", Join(row["topics"]),
-            Join(new JArray(NodeJson.Objects(row["replicas"]).Select(replica => NodeJson.Raw(replica["name"]) ?? NodeJson.Raw(replica["peerId"])))),
+            NodeText.Of(row.Name), $"{row.Waiting}", ProgressText.Bytes(row.Bytes), Duration(row.OldestAgeMs), $"{row.Failed}", Join(row.Topics),
+            Join([.. row.Replicas.Select(replica => replica.Name ?? replica.PeerId)]),
         ]));
     }
 
-    private static string Join(JToken? texts) => texts is JArray { Count: > 0 } all ? string.Join(", ", all.Select(NodeJson.Text)) : "none";
+    private static string Join(string[] texts) => NodeText.Join(texts) ?? "none";
 }

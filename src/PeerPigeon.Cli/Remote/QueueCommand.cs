@@ -106,86 +106,89 @@ internal static partial class QueueCommand
     {
         if (ReadMemberRole("queue", parsed) is { } memberRole)
         {
-            await ForRoleAsync("queue", memberRole, node, parsed, env, async api => Summarize(await ReadUsageAsync(node, api)));
+            await ForRoleAsync("queue", memberRole, node, parsed, env, async member => Summarize(await ReadUsageAsync(node, member)));
             return;
         }
 
-        JObject usage = await ReadUsageAsync(node, MemberOption.ApiOf("queue", parsed));
+        QueueUsageBody usage = await ReadUsageAsync(node, MemberOption.Read("queue", parsed));
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("queue-usage", usage);
             return;
         }
 
-        WritePart("outgoing", "addressee", "dead", "handled", "rejected", "expired", "cancelled", "failed");
-        WritePart("incoming", "sender");
-        WritePart("custody", "addressee");
-        if (NodeJson.Objects(usage["blocked"]).ToArray() is [_, ..] blocked)
+        WriteOutgoing(usage, env);
+        WriteDepths("incoming", "sender", usage.Incoming, usage.MaxBytes, env);
+        WriteDepths("custody", "addressee", usage.Custody, usage.MaxBytes, env);
+        if (usage.Blocked.Length > 0)
         {
             env.Out.WriteLine("blocked:");
-            WriteTable(env, ["topic", "reason", "waiting", "oldest", "last error"], blocked.Select(row => (string[])
-            [
-                NodeJson.Text(row["topic"]), NodeJson.Text(row["reason"]), $"{Count(row, "waiting")}", Duration(NodeJson.Number(row["oldestAgeMs"])),
-                NodeJson.Text(row["lastError"]),
-            ]));
+            WriteTable(env, ["topic", "reason", "waiting", "oldest", "last error"], usage.Blocked.Select(row => (string[])
+                [NodeText.Of(row.Topic), NodeText.Of(row.Reason), $"{row.Waiting}", Duration(row.OldestAgeMs), NodeText.Of(row.LastError)]));
         }
 
-        if (NodeJson.Objects(usage["held"]).ToArray() is [_, ..] held)
+        if (usage.Held.Length > 0)
         {
             env.Out.WriteLine("held:");
-            WriteTable(env, ["sender", "id", "waiting", "failed"], held.Select(row => (string[])
-                [NodeJson.Text(row["member"]), NodeJson.Text(row["peerId"]), $"{Count(row, "waiting")}", $"{Count(row, "failed")}"]));
+            WriteTable(env, ["sender", "id", "waiting", "failed"], usage.Held.Select(row => (string[])
+                [NodeText.Of(row.Member), NodeText.Of(row.PeerId), $"{row.Waiting}", $"{row.Failed}"]));
         }
 
-        WriteSubscribers([.. NodeJson.Objects(usage["subscribers"])], env);
-
-        void WritePart(string part, string role, params string[] outcomes)
-        {
-            JObject[] rows = [.. NodeJson.Objects(usage[part])];
-            string scheduled = rows.Sum(row => Count(row, "scheduled")) is > 0 and var count ? $" ({count} scheduled)" : "";
-            env.Out.WriteLine(
-                $"{part}: {rows.Sum(row => Count(row, "waiting"))} waiting{scheduled}, "
-                + $"{ProgressText.Bytes(rows.Sum(row => Count(row, "bytes")))} of {ProgressText.Bytes(Count(usage, "maxBytes"))}");
-            WriteTable(env, [role, "waiting", "size", "oldest", .. outcomes], rows.Select(row => (string[])
-            [
-                NodeJson.Text(row["member"]), $"{Count(row, "waiting")}", ProgressText.Bytes(Count(row, "bytes")),
-                Duration(NodeJson.Number(row["oldestAgeMs"])),
-                .. outcomes.Select(outcome => $"{Count(row, outcome)}"),
-            ]));
-        }
+        WriteSubscribers(usage.Subscribers, env);
     }
 
-    private static string ReasonOf(JObject message) => NodeJson.Number(message["notBefore"]) is { } due
-        ? $"due {DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp((long)due, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}"
-        : NodeJson.Text(message["reason"]);
+    private static void WriteOutgoing(QueueUsageBody usage, CliEnvironment env)
+    {
+        AddresseeBody[] rows = usage.Outgoing;
+        string scheduled = usage.Scheduled > 0 ? $" ({usage.Scheduled} scheduled)" : "";
+        env.Out.WriteLine($"outgoing: {rows.Sum(row => row.Waiting)} waiting{scheduled}, {Fill(rows.Sum(row => row.Bytes), usage.MaxBytes)}");
+        string[] header = ["addressee", "waiting", "size", "oldest", "dead", "handled", "rejected", "expired", "cancelled", "failed"];
+        WriteTable(env, header, rows.Select(row => (string[])
+        [
+            NodeText.Of(row.Member), $"{row.Waiting}", ProgressText.Bytes(row.Bytes), Duration(row.OldestAgeMs),
+            $"{row.Dead}", $"{row.Handled}", $"{row.Rejected}", $"{row.Expired}", $"{row.Cancelled}", $"{row.Failed}",
+        ]));
+    }
 
-    private static Task<JObject> ReadUsageAsync(NodeClient node, string api) =>
-        node.GetAsync($"{api}/queue", ("outgoing", JTokenType.Array), ("maxBytes", JTokenType.Integer));
+    private static void WriteDepths(string title, string role, QueueDepthBody[] rows, long maxBytes, CliEnvironment env)
+    {
+        env.Out.WriteLine($"{title}: {rows.Sum(row => row.Waiting)} waiting, {Fill(rows.Sum(row => row.Bytes), maxBytes)}");
+        WriteTable(env, [role, "waiting", "size", "oldest"], rows.Select(row => (string[])
+            [NodeText.Of(row.Member), $"{row.Waiting}", ProgressText.Bytes(row.Bytes), Duration(row.OldestAgeMs)]));
+    }
+
+    private static string Fill(long bytes, long maxBytes) => $"{ProgressText.Bytes(bytes)} of {ProgressText.Bytes(maxBytes)}";
+
+    private static string ReasonOf(QueuedBody message) => message.NotBefore is { } due
+        ? $"due {DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(due, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())):u}"
+        : NodeText.Of(message.Reason);
+
+    private static Task<QueueUsageBody> ReadUsageAsync(NodeClient node, string? member) =>
+        node.CallAsync(member is null ? QueueOperations.Usage : FleetOperations.MemberUsage, member);
 
     // Each page is printed as it arrives, so a long backlog needs no more memory than a short one.
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject filter = ReadSelection("queue list", parsed).ToJson();
-        if (parsed.GetValue(Content))
-            filter["content"] = parsed.GetValue(NodeUrl.Json) ? true : throw Usage.Error("queue list", "--content needs --json");
-        if (parsed.GetValue(State) is { } state)
-            filter["state"] = state;
-        if (parsed.GetValue(Parent) is { } parent)
-            filter["parentId"] = parent;
+        MessagesQuery filter = ReadSelection("queue list", parsed) with
+        {
+            Content = parsed.GetValue(Content), State = parsed.GetValue(State), ParentId = parsed.GetValue(Parent),
+        };
+        if (filter.Content && !parsed.GetValue(NodeUrl.Json))
+            throw Usage.Error("queue list", "--content needs --json");
         int limit = parsed.GetValue(Limit) ?? int.MaxValue;
         if (ReadMemberRole("queue list", parsed) is { } role)
         {
-            await ForRoleAsync("queue list", role, node, parsed, env, async api =>
+            await ForRoleAsync("queue list", role, node, parsed, env, async member =>
             {
-                List<JObject> all = [];
-                bool isCut = await ReadPagesAsync(node, api, filter, limit, all.AddRange);
+                List<QueuedBody> all = [];
+                bool isCut = await ReadPagesAsync(node, member, filter, limit, all.AddRange);
                 return new(Counted.Of(all.Count, "message") + (isCut ? ", and more beyond --limit" : ""), MessageListed, [.. all]);
             });
             return;
         }
 
         var count = 0;
-        bool hasMore = await ReadPagesAsync(node, MemberOption.ApiOf("queue list", parsed), filter, limit, messages =>
+        bool hasMore = await ReadPagesAsync(node, MemberOption.Read("queue list", parsed), filter, limit, messages =>
         {
             count += messages.Length;
             WriteMessages(messages, parsed, env);
@@ -199,22 +202,19 @@ internal static partial class QueueCommand
     }
 
     /// <returns>Whether the limit has left messages out.</returns>
-    private static async Task<bool> ReadPagesAsync(NodeClient node, string api, JObject filter, int limit, Action<JObject[]> onPage)
+    private static async Task<bool> ReadPagesAsync(NodeClient node, string? member, MessagesQuery filter, int limit, Action<QueuedBody[]> onPage)
     {
-        string query = string.Concat(
-            filter.Properties().Select(field => $"&{field.Name}={Uri.EscapeDataString(NodeJson.Raw(field.Value) ?? "true")}"));
         // Another member may take a minute for each reply, so a page and the message that shows whether more follow must fit into one.
-        int pageSize = api == MemberOption.OwnApi ? QueueFields.DefaultLimit : AdministrationHandler.PageSize - 1, left = limit;
+        int pageSize = member is null ? QueueFields.DefaultLimit : AdministrationHandler.PageSize - 1;
+        int left = limit;
         string? next = null;
         do
         {
-            string after = next is null ? "" : $"&after={Uri.EscapeDataString(next)}";
-            JObject page = await node.GetAsync(
-                $"{api}/queue/messages?limit={Math.Min(left, pageSize)}{query}{after}", ("messages", JTokenType.Array));
-            JObject[] messages = [.. NodeJson.Objects(page["messages"])];
-            onPage(messages);
-            next = messages.Length == 0 ? null : NodeJson.Raw(page["next"]);
-            left = left - messages.Length;
+            MessagesQuery query = filter with { After = next, Limit = Math.Min(left, pageSize) };
+            QueuePageBody page = await node.CallAsync(member is null ? QueueOperations.List : FleetOperations.MemberList, query, member);
+            onPage(page.Messages);
+            next = page.Messages.Length == 0 ? null : page.Next;
+            left -= page.Messages.Length;
         }
         while (next is not null && left > 0);
 
@@ -232,31 +232,41 @@ internal static partial class QueueCommand
     private static async Task ReportAsync(string verb, NodeClient node, string id, ParseResult parsed, CliEnvironment env)
     {
         int left = parsed.GetValue(Wait) ?? 0;
-        JObject message;
+        QueuedBody message;
         do
         {
             int seconds = Math.Min(left, QueueFields.MaxWaitSeconds);
-            message = await node.GetAsync(
-                $"api/queue/messages/{Uri.EscapeDataString(id)}{(seconds > 0 ? $"?wait={seconds}" : "")}", ("state", JTokenType.String));
+            message = await node.CallAsync(QueueOperations.Get, new QueuedQuery(id, seconds > 0 ? seconds : null));
             left -= seconds;
         }
-        while (left > 0 && Is(message, QueueState.Waiting));
+        while (left > 0 && Is(message.State, QueueState.Waiting));
 
         WriteMessages([message], parsed, env);
-        foreach (string field in parsed.GetValue(NodeUrl.Json) ? [] : (string[])["parts", "dedupKey", "headers", "content", "contentBase64"])
-        {
-            if (message[field] is { Type: not JTokenType.Null } value && (field != "headers" || value.HasValues))
-                env.Out.WriteLine($"{field}: {NodeJson.Text(JsonText.Of(value))}");
-        }
+        if (!parsed.GetValue(NodeUrl.Json))
+            WriteDetails(message, env);
+        if (parsed.GetValue(Wait) is not null && !Is(message.State, QueueState.Handled))
+            throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeText.Of(message.State)}");
+    }
 
-        if (parsed.GetValue(Wait) is not null && !Is(message, QueueState.Handled))
-            throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeJson.Text(message["state"])}");
+    private static void WriteDetails(QueuedBody message, CliEnvironment env)
+    {
+        Write("parts", message.Parts);
+        Write("dedupKey", message.DedupKey);
+        Write("headers", message.Headers is { Count: > 0 } ? message.Headers : null);
+        Write("content", message.Content);
+        Write("contentBase64", message.ContentBase64);
+
+        void Write(string name, object? value)
+        {
+            if (BodyJson.Of(value) is { Type: not JTokenType.Null } json)
+                env.Out.WriteLine($"{name}: {NodeText.Of(JsonText.Of(json))}");
+        }
     }
 
     /// <summary>It has the one field that selects an addressee, or no field.</summary>
-    private static MessageSelection ReadAddressee(string verb, ParseResult parsed)
+    private static MessagesQuery ReadAddressee(string verb, ParseResult parsed)
     {
-        MessageSelection selection = new(
+        MessagesQuery selection = new(
             parsed.GetValue(Member), parsed.GetValue(Tag), parsed.GetValue(Role), parsed.GetValue(AnyWorker),
             parsed.GetValue(Subscriber) is { } subscriber ? CheckSubscriber(verb, subscriber) : null, parsed.GetValue(Subscribers));
         if (selection.To is { } member)
@@ -269,31 +279,31 @@ internal static partial class QueueCommand
     }
 
     /// <summary>The same, or the field <c>from</c>.</summary>
-    private static MessageSelection ReadSelection(string verb, ParseResult parsed)
+    private static MessagesQuery ReadSelection(string verb, ParseResult parsed)
     {
-        MessageSelection selection = ReadAddressee(verb, parsed);
+        MessagesQuery selection = ReadAddressee(verb, parsed);
         string? sender = parsed.GetValue(From) ?? (parsed.GetValue(Incoming) ? "*" : null);
         return sender is null || selection.IsEmpty()
             ? selection with { From = sender }
             : throw Usage.Error(verb, "--incoming and --from take no addressee");
     }
 
-    private static void WriteMessages(JObject[] messages, ParseResult parsed, CliEnvironment env)
+    private static void WriteMessages(QueuedBody[] messages, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
         {
-            foreach (JObject message in messages)
+            foreach (QueuedBody message in messages)
                 env.WriteEvent(MessageListed, message);
             return;
         }
 
         long now = env.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        string other = messages is [var first, ..] && NodeJson.Raw(first["sender"]) is not null ? "sender" : "addressee";
-        WriteTable(env, ["id", other, "topic", "state", "attempts", "age", "reason"], messages.Select(message => (string[])
+        bool areIncoming = messages is [{ Sender: not null }, ..];
+        string[] header = ["id", areIncoming ? "sender" : "addressee", "topic", "state", "attempts", "age", "reason"];
+        WriteTable(env, header, messages.Select(message => (string[])
         [
-            NodeJson.Text(message["messageId"]), NodeJson.Text(message[other]), NodeJson.Text(message["topic"]),
-            NodeJson.Text(message["state"]),
-            $"{Count(message, "attempts")}", Duration(now - NodeJson.Number(message["enqueuedAt"])), ReasonOf(message),
+            NodeText.Of(message.MessageId), NodeText.Of(areIncoming ? message.Sender : message.Addressee), NodeText.Of(message.Topic),
+            NodeText.Of(message.State), $"{message.Attempts}", Duration(now - message.EnqueuedAt), ReasonOf(message),
         ]));
     }
 
@@ -306,9 +316,7 @@ internal static partial class QueueCommand
             env.Out.WriteLine(line);
     }
 
-    private static bool Is(JObject message, QueueState state) => NodeJson.Raw(message["state"]) == state.ToText();
-
-    private static long Count(JObject row, string field) => NodeJson.Number(row[field]) ?? 0;
+    private static bool Is(string? state, QueueState expected) => state == expected.ToText();
 
     // Clamped, because the peer's clock may differ from this machine's.
     private static string Duration(long? milliseconds) =>

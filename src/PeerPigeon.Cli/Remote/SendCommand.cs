@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
@@ -25,13 +24,12 @@ internal static class SendCommand
             ("With --json", ["One sent line: messageId, networkName."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("send", parsed, env, async node =>
         {
-            JObject sent = await node.PostAsync(
-                "api/messages", new MessageRequest(new AnyJson(parsed.GetValue(Text))), ("messageId", JTokenType.String),
-                ("networkName", JTokenType.String));
+            MessageRequest message = new(new AnyJson(parsed.GetValue(Text)));
+            SentBody sent = await node.SendAsync<SentBody>(new(HttpMethod.Post, "api/messages", message.ToJson()));
             if (parsed.GetValue(NodeUrl.Json))
-                env.WriteEvent("sent", ("messageId", sent["messageId"]), ("networkName", sent["networkName"]));
+                env.WriteEvent("sent", sent);
             else
-                env.Out.WriteLine($"sent in {NodeJson.Text(sent["networkName"])}");
+                env.Out.WriteLine($"sent in {NodeText.Of(sent.NetworkName)}");
         }));
         return verb;
     }

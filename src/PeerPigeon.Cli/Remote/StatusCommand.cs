@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -15,18 +13,8 @@ internal static class StatusCommand
 {
     private const int MaxUnreachable = 5;
 
-    private static readonly string[] Purposes = ["own", "forwarding", "upkeep"];
-
     // Caps the displayed wait, because the peer's clock may be arbitrarily wrong.
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
-
-    private static readonly (string, JTokenType)[] Needed =
-    [
-        ("peerId", JTokenType.String), ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String),
-        ("connected", JTokenType.Boolean),
-        ("isInFallbackMode", JTokenType.Boolean), ("allowGlobalFallback", JTokenType.Boolean), ("connectedCount", JTokenType.Integer),
-        ("fallback.state", JTokenType.String),
-    ];
 
     public static Command Create(CliEnvironment env)
     {
@@ -47,9 +35,9 @@ internal static class StatusCommand
             ]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("status", parsed, env, async node =>
         {
-            if (MemberOption.ApiOf("status", parsed) is not MemberOption.OwnApi and var api)
+            if (MemberOption.Read("status", parsed) is { } selected)
             {
-                JObject member = await node.GetAsync($"{api}/status", ("peerId", JTokenType.String), ("problems", JTokenType.Array));
+                MemberStatusBody member = await node.CallAsync(FleetOperations.MemberStatus, selected);
                 if (parsed.GetValue(NodeUrl.Json))
                     env.WriteEvent("member-status", member);
                 else
@@ -57,108 +45,121 @@ internal static class StatusCommand
                 return;
             }
 
-            JObject status = await node.GetAsync("api/status", Needed);
+            StatusBody status = await node.CallAsync(PeerOperations.Status);
             if (parsed.GetValue(NodeUrl.Json))
-                env.Out.Write(EventLine.Of(env.Time, "status", NodeJson.Peer(status["peerId"]), ("status", status)) + "\n");
+                env.Out.Write(EventLine.Of(env.Time, "status", NodeText.PeerOf(status.PeerId), ("status", status.ToJson())) + "\n");
             else
-                Write(status, parsed.GetValue(NodeUrl.Room), env);
+                WriteRows(RowsOf(status, parsed.GetValue(NodeUrl.Room), env), env);
         }));
         return verb;
     }
 
-    private static void Write(JObject status, string? room, CliEnvironment env)
+    private static IEnumerable<(string Name, string Value)> RowsOf(StatusBody status, string? room, CliEnvironment env)
     {
-        JToken fallback = status["fallback"]!, hub = status["hub"] as JObject ?? [];
-        string state = NodeJson.Text(fallback["state"]), home = NodeJson.Text(status["originalNetworkName"]);
-        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", other peers in {home}: {count}" : "";
-        bool connected = NodeJson.Flag(status["connected"]), allowed = NodeJson.Flag(status["allowGlobalFallback"]);
-        if (NodeJson.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
-            others += $", and {unreachable} that cannot be reached";
-        string connection = connected ? env.Colors.Good("connected")
-            : NodeJson.Flag(hub["isOwnAddress"]) ? "waiting for others at"
-            : env.Colors.Warning("not connected");
-        string type = NodeJson.Text(status["nodeType"]);
-        // The link limits apply between members, not between a server and its leaves.
-        string limits = type is "server" or "leaf" ? "" : $" of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}";
-        string onDemand = NodeJson.Number(status["onDemandLinkCount"]) is > 0 and var extra ? $", {extra} more on demand" : "";
-        JObject[] unlinked = [.. NodeJson.Objects(status["unreachablePeers"])];
-        (string Name, string Value)[] rows =
-        [
-            .. room is null ? Array.Empty<(string, string)>() : [("room", Printable.Of(room))],
-            ("peer", NodeJson.Text(status["peerId"])),
-            .. NodeJson.Text(status["name"]) is { Length: > 0 } own ? [("name", own)] : Array.Empty<(string, string)>(),
-            .. NodeJson.Tags(status["tags"]) is { Length: > 0 } tags ? [("tags", tags)] : Array.Empty<(string, string)>(),
-            .. type is "server" or "leaf" ? [("type", type)] : Array.Empty<(string, string)>(),
-            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", in fallback from {home}" : "")),
-            .. status["privacy"] is { } privacy ? [("privacy", NodeJson.Text(privacy))] : Array.Empty<(string, string)>(),
-            ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
-            ("links", string.Create(
-                CultureInfo.InvariantCulture,
-                $"{NodeJson.Number(status["connectedCount"])} open{limits}{onDemand}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
-            .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
-            ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
-            .. status["traffic"] is JObject traffic ? [("sent", Traffic(traffic, "sent")), ("received", Traffic(traffic, "received"))]
-                : Array.Empty<(string, string)>(),
-            .. (status["waitingInOtherNetworks"] as JObject ?? []).Properties().Select(network => ("waiting", env.Colors.Warning(
-                $"durable messages in {Printable.Of(network.Name)}: {NodeJson.Number(network.Value)}. To deliver them, return to that network"))),
-            .. (status["storageLosses"] as JArray ?? []).Select(loss => ("loss", env.Colors.Warning(
-                $"{NodeJson.Text(loss)}. To clear it, run {RoomAdvice.For(room, "pigeon store clear-losses")}"))),
-            .. NodeJson.Objects(status["ports"]).Select(Port),
-            .. NodeJson.OtherProblems(status).Select(problem => ProblemRow(problem, env)),
-            .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(
-                $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
-        ];
-        if (unlinked.Length > MaxUnreachable)
-            rows = [.. rows, ("no link", env.Colors.Warning($"{unlinked.Length - MaxUnreachable} more; --json lists them all"))];
-        WriteRows(rows, env);
+        if (room is not null)
+            yield return ("room", Printable.Of(room));
+        yield return ("peer", NodeText.Of(status.PeerId));
+        if (status.Name is { Length: > 0 })
+            yield return ("name", NodeText.Of(status.Name));
+        if (status.Tags.Count > 0)
+            yield return ("tags", NodeText.Tags(status.Tags));
+        if (IsServerOrLeaf(status))
+            yield return ("type", status.NodeType);
+        string origin = status.IsInFallbackMode ? $", in fallback from {NodeText.Of(status.OriginalNetworkName)}" : "";
+        yield return ("network", NodeText.Of(status.NetworkName) + origin);
+        yield return ("privacy", NodeText.Of(status.Privacy));
+        yield return ("fallback", DescribeFallback(status, env.Time.GetUtcNow()));
+        yield return ("links", DescribeLinks(status));
+        if (status.Dtls is not null)
+            yield return ("dtls", NodeText.Of(status.Dtls));
+        yield return ("hub", $"{DescribeConnection(status, env)} {NodeText.Of(status.Hub.Url ?? status.SignalingUrl)}");
+        yield return ("sent", Traffic(status.Traffic, bytes => bytes.Sent));
+        yield return ("received", Traffic(status.Traffic, bytes => bytes.Received));
+        foreach ((string network, int waiting) in status.WaitingInOtherNetworks)
+            yield return Warning("waiting", $"durable messages in {NodeText.Of(network)}: {waiting}. To deliver them, return to that network");
+        foreach (string loss in status.StorageLosses)
+            yield return Warning("loss", $"{NodeText.Of(loss)}. To clear it, run {RoomAdvice.For(room, "pigeon store clear-losses")}");
+        foreach (PortBody port in status.Ports)
+            yield return Port(port);
+        foreach (PeerProblemBody problem in NodeText.OtherProblems(status))
+            yield return ProblemRow(problem, env);
+        foreach (UnreachablePeerBody peer in status.UnreachablePeers.Take(MaxUnreachable))
+            yield return Warning("no link", $"{NodeText.Of(peer.PeerId)}: {NodeText.Of(peer.Cause)}. To fix it, {NodeText.Of(peer.Remedy)}");
+        if (status.UnreachablePeers.Length > MaxUnreachable)
+            yield return Warning("no link", $"{status.UnreachablePeers.Length - MaxUnreachable} more; --json lists them all");
+
+        (string, string) Warning(string name, string text) => (name, env.Colors.Warning(text));
     }
 
-    private static void WriteMember(JObject status, CliEnvironment env)
+    private static bool IsServerOrLeaf(StatusBody status) => status.NodeType is "server" or "leaf";
+
+    private static string DescribeFallback(StatusBody status, DateTimeOffset now)
     {
-        string[] links =
-            [.. (status["links"] as JObject ?? []).Properties().Select(link => $"{Printable.Of(link.Name)} {NodeJson.Text(link.Value)}")];
-        string hub = NodeJson.Text(status["hub"]);
-        (string, string)[] problems = [.. NodeJson.Objects(status["problems"]).Select(problem => ProblemRow(problem, env))];
+        FallbackBody fallback = status.Fallback;
+        string forbidden = status.AllowGlobalFallback ? "" : ", forbidden";
+        string others = fallback.HomePeers is { } count ? $", other peers in {NodeText.Of(status.OriginalNetworkName)}: {count}" : "";
+        string unreachable = fallback.UnreachableHomePeers > 0 ? $", and {fallback.UnreachableHomePeers} that cannot be reached" : "";
+        return NodeText.Of(fallback.State) + forbidden + others + unreachable + Next(fallback.NextCheck, now);
+    }
+
+    private static string DescribeLinks(StatusBody status)
+    {
+        // The link limits apply between members, not between a server and its leaves.
+        string limits = IsServerOrLeaf(status) ? "" : $" of {status.MinPeers} to {status.MaxPeers}";
+        string onDemand = status.OnDemandLinkCount > 0 ? $", {status.OnDemandLinkCount} more on demand" : "";
+        return $"{status.ConnectedCount} open{limits}{onDemand}, peers known: {status.DiscoveredCount}";
+    }
+
+    private static string DescribeConnection(StatusBody status, CliEnvironment env) => status switch
+    {
+        { Connected: true } => env.Colors.Good("connected"),
+        { Hub.IsOwnAddress: true } => "waiting for others at",
+        _ => env.Colors.Warning("not connected"),
+    };
+
+    private static void WriteMember(MemberStatusBody status, CliEnvironment env)
+    {
+        string hub = NodeText.Of(status.Hub);
         WriteRows(
             [
-                ("peer", NodeJson.Text(status["peerId"])),
-                ("name", NodeJson.Text(status["name"])),
-                ("type", NodeJson.Text(status["nodeType"])),
-                ("version", NodeJson.Text(status["agent"])),
-                ("clock", MemberCommands.Time(status["time"])),
+                ("peer", NodeText.Of(status.PeerId)),
+                ("name", NodeText.Of(status.Name)),
+                ("type", NodeText.Of(status.NodeType)),
+                ("version", NodeText.Of(status.Agent)),
+                ("clock", MemberCommands.Time(status.Time)),
                 ("hub", hub.Length > 0 ? $"{env.Colors.Good("connected")} {hub}" : env.Colors.Warning("not connected")),
-                ("links", links.Length == 0 ? "none" : string.Join(", ", links)),
-                ("roster", $"{NodeJson.Number(status["rosterRevision"])} statements"),
-                ("queue", status["isQueueLoaded"] is JValue { Value: false }
-                    ? env.Colors.Warning("unknown, because documents.db is not loaded")
-                    : $"{NodeJson.Number(status["waitingMessages"])} waiting"),
-                .. problems.DefaultIfEmpty(("problems", "none")),
+                ("links", NodeText.Join([.. status.Links.Select(link => $"{link.Key} {link.Value}")]) ?? "none"),
+                ("roster", $"{status.RosterRevision} statements"),
+                ("queue", status.IsQueueLoaded
+                    ? $"{status.WaitingMessages} waiting"
+                    : env.Colors.Warning("unknown, because documents.db is not loaded")),
+                .. status.Problems.Select(problem => ProblemRow(problem, env)).DefaultIfEmpty(("problems", "none")),
             ],
             env);
     }
 
-    private static (string, string) ProblemRow(JObject problem, CliEnvironment env) =>
-        ("problem", env.Colors.Warning($"{NodeJson.Text(problem["detail"])}; {NodeJson.Text(problem["remedy"])}"));
+    private static (string, string) ProblemRow(PeerProblemBody problem, CliEnvironment env) =>
+        ("problem", env.Colors.Warning($"{NodeText.Of(problem.Detail)}; {NodeText.Of(problem.Remedy)}"));
 
-    private static void WriteRows((string Name, string Value)[] rows, CliEnvironment env)
+    private static void WriteRows(IEnumerable<(string Name, string Value)> rows, CliEnvironment env)
     {
         foreach ((string name, string value) in rows)
             env.Out.WriteLine($"{env.Colors.Dim($"{name,-9}")} {value}");
     }
 
-    private static (string, string) Port(JObject port)
+    private static (string, string) Port(PortBody port)
     {
-        string service = NodeJson.Text(port["service"]);
-        string address = NodeJson.Text(port["address"]);
-        string member = NodeJson.Text(port["member"]);
-        string figures = $"{NodeJson.Number(port["connections"])} open of {NodeJson.Number(port["totalConnections"])} connections, "
-            + $"{NodeJson.Number(port["failedConnections"])} failed, sent {ProgressText.Bytes(NodeJson.Number(port["bytesSent"]) ?? 0)}, "
-            + $"received {ProgressText.Bytes(NodeJson.Number(port["bytesReceived"]) ?? 0)}";
+        string service = NodeText.Of(port.Service);
+        string address = NodeText.Of(port.Address);
+        string member = NodeText.Of(port.Member);
+        string figures = $"{port.Connections} open of {port.TotalConnections} connections, {port.FailedConnections} failed, "
+            + $"sent {ProgressText.Bytes(port.BytesSent)}, received {ProgressText.Bytes(port.BytesReceived)}";
         return member.Length == 0 ? ("expose", $"{service} at {address}: {figures}") : ("forward", $"{address} to {member}/{service}: {figures}");
     }
 
-    private static string Traffic(JObject traffic, string direction) => string.Join(", ", Purposes.Select(
-        purpose => $"{purpose} {ProgressText.Bytes(NodeJson.Number((traffic[purpose] as JObject)?[direction]) ?? 0)}"));
+    private static string Traffic(TrafficBody traffic, Func<BytesBody, long> direction) =>
+        $"own {ProgressText.Bytes(direction(traffic.Own))}, forwarding {ProgressText.Bytes(direction(traffic.Forwarding))}, "
+        + $"upkeep {ProgressText.Bytes(direction(traffic.Upkeep))}";
 
     private static string Next(long? at, DateTimeOffset now)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
@@ -29,10 +30,10 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <summary>Waits until the peer has caught up with its network.</summary>
     /// <returns>The peer's store usage report.</returns>
     /// <exception cref="CliException">Documents are still arriving after a minute.</exception>
-    public static async Task<JObject> AwaitCatchUpAsync(NodeClient node, string? bucket = null)
+    public static async Task<StoreBody> AwaitCatchUpAsync(NodeClient node, string? bucket = null)
     {
-        JObject store = await node.GetAsync($"api/store?wait={DocumentFields.MaxTimeoutSeconds}{BucketQuery(bucket)}", ("shares", JTokenType.Array));
-        return NodeJson.Raw(store["catchUp"]) != "pending"
+        StoreBody store = await node.CallAsync(StoreOperations.Usage, new StoreQuery(DocumentFields.MaxTimeoutSeconds, bucket));
+        return store.CatchUp != "pending"
             ? store
             : throw new CliException(ExitCodes.Failed, "pigeon store: the peer is still catching up with its network; try again when it is ready");
     }
@@ -40,7 +41,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <summary>Whether the peer has compared a bucket with another member.</summary>
     /// <param name="store">The peer's store usage report.</param>
     /// <param name="bucket">The bucket's name.</param>
-    public static bool HasCompared(JObject store, string bucket = "default") => NodeJson.Raw((Find(store, bucket) ?? store)["catchUp"]) == "compared";
+    public static bool HasCompared(StoreBody store, string bucket = "default") => (Find(store, bucket)?.CatchUp ?? store.CatchUp) == "compared";
 
     /// <summary>Exports the store. If the result is in doubt, an existing file is kept (docs/reference/files.md).</summary>
     /// <param name="path">The file to write.</param>
@@ -51,12 +52,12 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     {
         if (File.Exists(path) && BackupTarget.FindFault(Path.GetFullPath(path)) is { } fault)
             throw new CliException(ExitCodes.UsageError, $"pigeon store export: '{CliOptions.Shown(path)}' {fault}; choose another file");
-        JObject store = await AwaitCatchUpAsync(node, only);
+        StoreBody store = await AwaitCatchUpAsync(node, only);
         BackupSource source = await SourceAsync();
         // A peer that keeps all buckets accepts any name, and an empty export would replace the last backup.
-        if (only is not (null or "default") && !NodeJson.Objects(store["shares"]).Any())
+        if (only is not (null or "default") && store.Shares.Length == 0)
             throw new CliException(ExitCodes.Failed, $"pigeon store export: bucket '{CliOptions.Shown(only)}' is empty on this peer; check its name");
-        List<(string? Name, JToken? Shares)> buckets = BucketsOf(store, only);
+        List<(string? Name, StoreShareBody[] Shares)> buckets = BucketsOf(store, only);
         PreviousBackup previous = await PreviousBackup.ReadAsync(path, node.Stopping);
         if (ownedOnly && previous.LosesShared)
         {
@@ -103,9 +104,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
         string? GapIn(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
         {
-            (null, var shown) when store["buckets"] is not null => $"the peer has no bucket '{shown}'; wait until it arrives, or move the file away",
-            ({ } found, var shown) when !NodeJson.Flag(found["kept"]) => $"the peer does not keep bucket '{shown}'; add it, or move the file away",
-            ({ } found, var shown) when NodeJson.Flag(found["incomplete"]) || NodeJson.Number(found["unreadable"]) > 0 =>
+            (null, var shown) => $"the peer has no bucket '{shown}'; wait until it arrives, or move the file away",
+            ({ Kept: false }, var shown) => $"the peer does not keep bucket '{shown}'; add it, or move the file away",
+            ({ } found, var shown) when found.Incomplete || found.Unreadable > 0 =>
                 $"the peer has not stored, or cannot decrypt, all of bucket '{shown}'; check pigeon store usage, or export from another peer",
             _ => null,
         };
@@ -153,8 +154,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         return count;
     }
 
-    private static JObject? Find(JObject store, string bucket) =>
-        NodeJson.Objects(store["buckets"]).FirstOrDefault(one => NodeJson.Raw(one["name"]) == bucket);
+    private static BucketBody? Find(StoreBody store, string bucket) => Array.Find(store.Buckets, one => one.Name == bucket);
 
     private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
 
@@ -176,21 +176,20 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
         catch (CliException refused) when (refused.ErrorCode is not null)
         {
-            return refused.Message[(refused.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..];
+            return refused.Detail;
         }
     }
 
     // The buckets to export. The default bucket has no name in the file.
-    private List<(string? Name, JToken? Shares)> BucketsOf(JObject store, string? only)
+    private List<(string? Name, StoreShareBody[] Shares)> BucketsOf(StoreBody store, string? only)
     {
-        List<(string? Name, JToken? Shares)> buckets = only is not null || store["buckets"] is null ? [(only, store["shares"])] : [];
-        foreach (JObject bucket in buckets.Count > 0 ? [] : NodeJson.Objects(store["buckets"]))
+        List<(string? Name, StoreShareBody[] Shares)> buckets = only is null ? [] : [(only, store.Shares)];
+        foreach (BucketBody bucket in only is null ? store.Buckets : [])
         {
-            string? name = NodeJson.Raw(bucket["name"]);
-            if (NodeJson.Flag(bucket["kept"]) && name is not null)
-                buckets.Add((name, bucket["shares"]));
-            else if (NodeJson.Number(bucket["entries"]) > 0 && (name != "default" || NodeJson.Number(bucket["pending"]) > 0))
-                CheckSucceeded($"bucket {name ?? NodeJson.Raw(bucket["id"])}", "the peer no longer keeps it, or does not know its name");
+            if (bucket is { Kept: true, Name: not null })
+                buckets.Add((bucket.Name, bucket.Shares));
+            else if (bucket.Entries > 0 && (bucket.Name != "default" || bucket.Pending > 0))
+                CheckSucceeded($"bucket {bucket.Name ?? bucket.Id}", "the peer no longer keeps it, or does not know its name");
         }
 
         return [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
@@ -229,16 +228,16 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     private async Task<bool> IsRemovedAsync()
     {
         // A peer outside a managed network refuses the request.
-        JObject? roster = null;
-        await RefusalOfAsync(async () => roster = await node.GetAsync("api/roster"));
-        return NodeJson.Raw(roster?["admission"]) == "removed";
+        RosterBody? roster = null;
+        await RefusalOfAsync(async () => roster = await node.CallAsync(RosterOperations.Roster, new RosterQuery()));
+        return roster?.Admission == "removed";
     }
 
     private async Task<BackupSource> SourceAsync()
     {
-        JObject status = await node.GetAsync("api/status", ("peerId", JTokenType.String));
-        _reportsLoss |= status["storageLosses"] is JArray { Count: > 0 };
-        return new((string)status["peerId"]!, NodeJson.Raw(status["originalNetworkName"]));
+        StatusBody status = await node.CallAsync(PeerOperations.Status);
+        _reportsLoss |= status.StorageLosses.Length > 0;
+        return new(status.PeerId, status.OriginalNetworkName);
     }
 
     private async Task RequireSourceAsync(BackupSource source)
@@ -264,7 +263,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
-    private async IAsyncEnumerable<JObject> ItemsAsync(string self, string? bucket, JToken? shares, bool ownedOnly)
+    private async IAsyncEnumerable<JObject> ItemsAsync(string self, string? bucket, StoreShareBody[] shares, bool ownedOnly)
     {
         string[] owned = ["private", "public", "frozen"];
         foreach (string space in ownedOnly ? owned : owned.Prepend("shared"))
@@ -273,24 +272,25 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             {
                 if (space != "shared" && !name.AsSpan(1).StartsWith(self, StringComparison.OrdinalIgnoreCase))
                     Skip(name, "it belongs to another peer");
-                else if (await ReadAsync(name, $"api/storage/{Escaped(name)}?space={space}{BucketQuery(bucket)}") is { } document)
+                else if (await ReadAsync<DocumentBody>(name, $"api/storage/{Escaped(name)}?space={space}{BucketQuery(bucket)}") is { } document)
                     yield return DocumentOf(document, space == "shared" ? name : name[(self.Length + 2)..], self);
             }
         }
 
         if (ownedOnly)
             yield break;
-        foreach (JObject share in NodeJson.Objects(shares).Where(share => NodeJson.Raw(share["kind"]) is "map" or "set" or "counter"))
+        foreach (StoreShareBody share in shares.Where(share => share.Kind is "map" or "set" or "counter"))
         {
-            string kind = (string)share["kind"]!;
-            if (NodeJson.Raw(share["name"]) is not { } name)
+            string kind = share.Kind;
+            string query = (kind == "counter" ? "entries" : "") + BucketQuery(bucket);
+            if (share.Name is not { } name)
                 CheckSucceeded($"a {kind}", "it is encrypted with a network key that this peer lacks");
-            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}?{(kind == "counter" ? "entries" : "")}{BucketQuery(bucket)}") is { } collection)
+            else if (await ReadAsync<CollectionBody>(name, $"api/{kind}s/{Escaped(name)}?{query}") is { } collection)
             {
-                foreach (JObject item in ItemsOf(kind, name, collection["value"]!))
+                foreach (JObject item in ItemsOf(kind, name, BodyJson.Of(collection.Value)))
                 {
-                    if (collection["entries"] is { } entries)
-                        item["entries"] = entries;
+                    if (collection.Entries is { } entries)
+                        item["entries"] = BodyJson.Of(entries);
                     yield return item;
                 }
             }
@@ -301,32 +301,38 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     {
         for (string? after = ""; after is not null;)
         {
-            JObject page = await node.GetAsync(
-                $"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}{BucketQuery(bucket)}", ("documents", JTokenType.Array));
-            if ((space, after) is ("shared", "") && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
-                CheckSucceeded(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
-            foreach (JObject listed in NodeJson.Objects(page["documents"]))
-                yield return (string)listed["name"]!;
-            after = NodeJson.Raw(page["next"]);
+            DocumentsBody page = await node.GetAsync<DocumentsBody>(
+                $"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}{BucketQuery(bucket)}");
+            if ((space, after) is ("shared", "") && page.Unreadable > 0)
+                CheckSucceeded($"{page.Unreadable} documents", "they are encrypted with a network key that this peer lacks");
+            foreach (DocumentInfoBody listed in page.Documents)
+                yield return listed.Name;
+            after = page.Next;
         }
     }
 
     // Also returns null for an item that was deleted after it was listed.
-    private async Task<JObject?> ReadAsync(string name, string path)
+    private async Task<T?> ReadAsync<T>(string name, string path)
+        where T : class
     {
-        JObject? read = null;
-        string? refusal = await RefusalOfAsync(async () => read = await node.GetAsync(path, ("name", JTokenType.String)));
-        CheckSucceeded(name, refusal?.EndsWith("(not_found)", StringComparison.Ordinal) == true ? null : refusal);
-        return read;
+        try
+        {
+            return await node.GetAsync<T>(path);
+        }
+        catch (CliException refused) when (refused.ErrorCode is { } code)
+        {
+            CheckSucceeded(name, code == MeshErrors.NotFound ? null : refused.Detail);
+            return null;
+        }
     }
 
-    private static JObject DocumentOf(JObject document, string label, string self)
+    private static JObject DocumentOf(DocumentBody document, string label, string self)
     {
-        JObject item = new() { ["kind"] = "document", ["name"] = label, ["space"] = document["space"], ["value"] = document["value"] };
-        if (document["expires"] is { } expires)
+        JObject item = new() { ["kind"] = "document", ["name"] = label, ["space"] = document.Space, ["value"] = BodyJson.Of(document.Value) };
+        if (document.Expires is { } expires)
             item["expires"] = expires;
-        if (document["readers"]?.Where(reader => (string?)reader != self).ToArray() is { Length: > 0 } readers)
-            item["readers"] = new JArray(readers);
+        if (document.Readers?.Where(reader => reader != self).ToArray() is { Length: > 0 } readers)
+            item["readers"] = BodyJson.Of(readers);
         return item;
     }
 
@@ -346,27 +352,27 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         switch (kind)
         {
             case "map":
-                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}{dated}{bucket}", value);
+                string field = Escaped(item["field"]);
+                await node.SendAsync<CollectionChangedBody>(new(HttpMethod.Put, $"api/maps/{name}?field={field}{dated}{bucket}", value));
                 break;
             case "set":
-                await node.PostAsync($"api/sets/{name}?{bucket}", value);
+                await node.SendAsync<CollectionChangedBody>(new(HttpMethod.Post, $"api/sets/{name}?{bucket}", value));
                 break;
             case "counter":
                 await WriteCounterAsync(item, $"api/counters/{name}?{bucket}");
                 break;
             default:
                 string ttl = SecondsLeft(item) is { } left ? string.Create(CultureInfo.InvariantCulture, $"&ttl={Math.Max(left, 1)}") : "";
-                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}{dated}{bucket}", value);
+                await node.SendAsync<DocumentBody>(new(HttpMethod.Put, $"api/storage/{name}?space={item["space"]}{ttl}{dated}{bucket}", value));
                 break;
         }
     }
 
     private async Task WriteCounterAsync(JObject item, string path)
     {
-        JObject result = await node.PutAsync(
-            path, new JObject { ["value"] = item["value"], ["entries"] = item["entries"] }, ("added", JTokenType.Integer));
-        long added = (long)result["added"]!;
-        string? cause = NodeJson.Number(result["unreadable"]) > 0 ? "its entries need a network key that the peer lacks"
+        JObject counter = new() { ["value"] = item["value"], ["entries"] = item["entries"] };
+        (long unreadable, long added) = await node.SendAsync<CounterImportedBody>(new(HttpMethod.Put, path, counter));
+        string? cause = unreadable > 0 ? "its entries need a network key that the peer lacks"
             : item["entries"] is JArray { Count: > 0 } ? null
             : "the file has only its total";
         if (cause is not null && added != 0)
@@ -383,7 +389,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         foreach (JToken reader in item["readers"] as JArray ?? [])
         {
             string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}{BucketQuery(NodeJson.Raw(item["bucket"]))}";
-            CheckSucceeded($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
+            CheckSucceeded($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.SendAsync<DocumentBody>(new(HttpMethod.Post, path))));
         }
     }
 }

@@ -85,21 +85,23 @@ internal static partial class StoreCommand
     private static string CollectionPath(string kind, ParseResult parsed, params (string Name, string? Value)[] query) =>
         PathOf($"api/{kind}s", parsed.GetValue(Collection)!, [.. query, BucketOf(parsed)]);
 
-    private static async Task GetCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind) => Show(
-        kind, await node.GetAsync(CollectionPath(kind, parsed, ("field", kind == "map" ? parsed.GetValue(OnlyField) : null)), ("name", JTokenType.String)),
-        parsed, env);
+    private static async Task GetCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind)
+    {
+        string path = CollectionPath(kind, parsed, ("field", kind == "map" ? parsed.GetValue(OnlyField) : null));
+        Show(kind, await node.GetAsync<CollectionBody>(path), parsed, env);
+    }
 
     private static async Task CountAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string path = CollectionPath("counter", parsed, ("amount", parsed.GetValue(Amount)?.ToString(CultureInfo.InvariantCulture)), CopiesOf(parsed));
-        Show("counter", await node.WriteAsync(HttpMethod.Post, path, body: null, ifVersion: null, ("value", JTokenType.Integer)), parsed, env);
+        Show("counter", await node.SendAsync<CollectionBody>(new(HttpMethod.Post, path)), parsed, env);
     }
 
     private static async Task WatchCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind)
     {
         await foreach (JObject value in await node.OpenAsync(CollectionPath(kind, parsed, ("watch", "true"))))
         {
-            Show(kind, value, parsed, env);
+            Show(kind, new(NodeJson.Raw(value["name"]) ?? "", new AnyJson(value["value"])), parsed, env);
             await env.Out.FlushAsync(node.Stopping);
         }
     }
@@ -108,20 +110,20 @@ internal static partial class StoreCommand
         NodeClient node, ParseResult parsed, CliEnvironment env, HttpMethod method, string path, JToken? body,
         (string Changed, string Unchanged) words)
     {
-        JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
+        CollectionChangedBody answer = await node.SendAsync<CollectionChangedBody>(new(method, path, body));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("changed", new JObject(new JProperty("name", parsed.GetValue(Collection)), answer.Properties()));
-        else if (answer["value"] is { } current)
-            ValueInput.Write(current, env);
+            env.WriteEvent("changed", new JObject(new JProperty("name", parsed.GetValue(Collection)), answer.ToJson().Properties()));
+        else if (answer.Value is { } current)
+            ValueInput.Write(current.Token, env);
         else
-            env.Out.WriteLine(NodeJson.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
+            env.Out.WriteLine(answer.Changed ? words.Changed : words.Unchanged);
     }
 
-    private static void Show(string kind, JObject answer, ParseResult parsed, CliEnvironment env)
+    private static void Show(string kind, CollectionBody answer, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent(kind, answer);
         else
-            ValueInput.Write(answer["value"] ?? JValue.CreateNull(), env);
+            ValueInput.Write(BodyJson.Of(answer.Value), env);
     }
 }

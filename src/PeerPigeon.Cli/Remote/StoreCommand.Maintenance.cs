@@ -4,6 +4,7 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
@@ -29,11 +30,11 @@ internal static partial class StoreCommand
     [
         NodeVerb.Sub(
             "store", "block", "Drop an owner's documents from this peer, and block new ones. Other members keep theirs.", env,
-            (node, parsed, _) => BlockAsync(node, parsed, env, HttpMethod.Put), [BlockedOwner], [],
+            (node, parsed, _) => BlockAsync(node, parsed, env, isBlocked: true), [BlockedOwner], [],
             ["pigeon store block 3fa1c0de9b7e4f6a8d2b5c7e9f1a3b5d7c9e1f20"], ["One blocked line: owner, blocked, dropped (documents)."]),
         NodeVerb.Sub(
             "store", "unblock", "Accept an owner's documents again.", env,
-            (node, parsed, _) => BlockAsync(node, parsed, env, HttpMethod.Delete), [BlockedOwner], [],
+            (node, parsed, _) => BlockAsync(node, parsed, env, isBlocked: false), [BlockedOwner], [],
             ["pigeon store unblock 3fa1c0de9b7e4f6a8d2b5c7e9f1a3b5d7c9e1f20"], ["One blocked line: owner, blocked (false), dropped (0)."]),
         NodeVerb.Sub(
             "store", "reencrypt", "Re-encrypt everything this peer can write with the newest network key, and list what remains.", env,
@@ -66,38 +67,36 @@ internal static partial class StoreCommand
                 ])),
     ];
 
-    private static async Task BlockAsync(NodeClient node, ParseResult parsed, CliEnvironment env, HttpMethod method)
+    private static async Task BlockAsync(NodeClient node, ParseResult parsed, CliEnvironment env, bool isBlocked)
     {
-        var owner = (await node.FindAsync(parsed.GetValue(BlockedOwner)!)).ToString();
-        JObject answer = await node.WriteAsync(method, $"api/store/blocked/{owner}", body: null, ifVersion: null, ("dropped", JTokenType.Integer));
-        bool isBlocked = method == HttpMethod.Put;
+        PeerId owner = await node.FindAsync(parsed.GetValue(BlockedOwner)!);
+        OwnerBlockedBody answer = await node.CallAsync(isBlocked ? StoreOperations.Block : StoreOperations.Unblock, new OwnerQuery(owner));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("blocked", ("owner", owner), ("blocked", isBlocked), ("dropped", answer["dropped"]));
+            env.WriteEvent("blocked", ("owner", owner.ToString()), ("blocked", isBlocked), ("dropped", answer.Dropped));
         else
-            env.Out.WriteLine(isBlocked ? $"{owner} is blocked; {Counted.Of((long)answer["dropped"]!, "document")} dropped" : $"{owner} is not blocked");
+            env.Out.WriteLine(isBlocked ? $"{owner} is blocked; {Counted.Of(answer.Dropped, "document")} dropped" : $"{owner} is not blocked");
     }
 
     private static async Task ReencryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         if (!StoreBackup.HasCompared(await StoreBackup.AwaitCatchUpAsync(node)))
             env.Error.WriteLine("pigeon store reencrypt: warning: this peer has compared with no other member; if there are any, run it again with them before you drop the key");
-        JObject result = await node.WriteAsync(
-            HttpMethod.Post, "api/store/reencrypt", body: null, ifVersion: null, ("rewritten", JTokenType.Integer), ("left", JTokenType.Array));
-        JObject[] left = [.. NodeJson.Objects(result["left"])];
+        ReencryptedBody result = await node.CallAsync(StoreOperations.Reencrypt);
+        StaleEntryBody[] left = result.Left;
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("reencrypted", result);
         else
         {
-            env.Out.WriteLine($"{result["rewritten"]} re-encrypted, {left.Length} left");
-            foreach (JObject entry in left)
-                env.Out.WriteLine($"{NodeJson.Text(entry["writer"])}  {NodeJson.Text(entry["kind"])} {NameOf(entry)}{InBucket(entry)}");
+            env.Out.WriteLine($"{result.Rewritten} re-encrypted, {left.Length} left");
+            foreach (StaleEntryBody entry in left)
+                env.Out.WriteLine($"{NodeText.Of(entry.Writer)}  {NodeText.Of(entry.Kind)} {NameOf(entry.Name)}{InBucket(entry)}");
         }
 
         if (left.Length > 0)
             throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some entries do not use this peer's current key; check that it has the newest key file, and run this command on the peers that wrote them before you drop the key");
     }
 
-    private static string InBucket(JObject entry) => NodeJson.Raw(entry["bucket"]) is null or "default" ? "" : $" in bucket {NodeJson.Text(entry["bucket"])}";
+    private static string InBucket(StaleEntryBody entry) => entry.Bucket == "default" ? "" : $" in bucket {NodeText.Of(entry.Bucket)}";
 
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -149,5 +148,5 @@ internal static partial class StoreCommand
             throw new CliException(ExitCodes.Failed, $"pigeon store: {Counted.Of(backup.Failed, "item")} could not be {what}; the lines above say why");
     }
 
-    private static string NameOf(JObject entry) => NodeJson.Raw(entry["name"]) is { } name ? Printable.Of(name) : "(name encrypted with a key that this peer lacks)";
+    private static string NameOf(string? name) => NodeText.Of(name ?? "(name encrypted with a key that this peer lacks)");
 }

@@ -18,40 +18,40 @@ internal static partial class StoreCommand
     {
         string path = PathOf(parsed, ("space", parsed.GetValue(Space)), ("ttl", NumberOf(parsed, Ttl)), CopiesOf(parsed), FlagOf("default", AsDefault, parsed));
         JToken value = await ValueInput.ReadAsync("store put", parsed, env, node.Stopping);
-        JObject document = await node.WriteAsync(
-            HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
-            ("name", JTokenType.String), ("space", JTokenType.String), ("version", JTokenType.String));
+        DocumentBody document = await node.SendAsync<DocumentBody>(new(HttpMethod.Put, path, value) { IfVersion = parsed.GetValue(IfVersion) });
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("stored", ("document", document));
+            env.WriteEvent("stored", ("document", document.ToJson()));
         else if (parsed.GetValue(AsDefault))
-            ValueInput.Write(document["value"] ?? JValue.CreateNull(), env);
+            ValueInput.Write(BodyJson.Of(document.Value), env);
         else
-            env.Out.WriteLine($"{NodeJson.Text(document["name"])} written, {NodeJson.Text(document["space"])}, version {NodeJson.Text(document["version"])}");
+            env.Out.WriteLine($"{NodeText.Of(document.Name)} written, {NodeText.Of(document.Space)}, version {NodeText.Of(document.Version)}");
     }
 
     private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject document = await node.GetAsync(
-            PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace))), ("name", JTokenType.String), ("version", JTokenType.String));
-        JToken value = document["value"] ?? JValue.CreateNull();
+        string path = PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace)));
+        DocumentBody document = await node.GetAsync<DocumentBody>(path);
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("document", ("document", document));
+            env.WriteEvent("document", ("document", document.ToJson()));
         else
-            ValueInput.Write(value, env);
-        if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
-            env.Error.WriteLine($"pigeon store get: this value was chosen over {Counted.Of(conflicts.Count, "concurrent write")}; use --json to see the conflicts");
+            ValueInput.Write(BodyJson.Of(document.Value), env);
+        if (!parsed.GetValue(NodeUrl.Json) && document.Conflicts is { } conflicts)
+        {
+            string writes = Counted.Of(conflicts.Length, "concurrent write");
+            env.Error.WriteLine($"pigeon store get: this value was chosen over {writes}; use --json to see the conflicts");
+        }
     }
 
     private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject answer = await node.WriteAsync(
-            HttpMethod.Delete, PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace)), CopiesOf(parsed)), null,
-            parsed.GetValue(IfVersion), ("deleted", JTokenType.Boolean));
+        string path = PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace)), CopiesOf(parsed));
+        NodeRequest request = new(HttpMethod.Delete, path) { IfVersion = parsed.GetValue(IfVersion) };
+        DocumentDeletedBody answer = await node.SendAsync<DocumentDeletedBody>(request);
         string name = parsed.GetValue(Name)!;
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("deleted", ("name", name), ("deleted", answer["deleted"]));
+            env.WriteEvent("deleted", ("name", name), ("deleted", answer.Deleted));
         else
-            env.Out.WriteLine(NodeJson.Flag(answer["deleted"]) ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
+            env.Out.WriteLine(answer.Deleted ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
     }
 
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -62,26 +62,25 @@ internal static partial class StoreCommand
         var isFirst = true;
         do
         {
-            JObject page = await node.GetAsync(
+            DocumentsBody page = await node.GetAsync<DocumentsBody>(
                 Path + Query(
                     ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", next), BucketOf(parsed),
-                    ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))),
-                ("documents", JTokenType.Array));
-            JObject[] documents = [.. NodeJson.Objects(page["documents"])];
-            if (isFirst && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
-                env.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
+                    ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))));
+            DocumentInfoBody[] documents = page.Documents;
+            if (isFirst && page.Unreadable > 0)
+                env.Error.WriteLine($"pigeon store list: {Unreadable(page.Unreadable)}");
             if (!json && isFirst)
                 env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Colors.Dim(DocumentRow.Header));
-            foreach (JObject document in documents)
+            foreach (DocumentInfoBody document in documents)
             {
                 if (json)
-                    env.WriteEvent("document-listed", ("document", document));
+                    env.WriteEvent("document-listed", ("document", document.ToJson()));
                 else
                     env.Out.WriteLine(DocumentRow.Of(document));
             }
 
             left -= documents.Length;
-            next = documents.Length > 0 ? NodeJson.Raw(page["next"]) : null;
+            next = documents.Length > 0 ? page.Next : null;
             isFirst = false;
         }
         while (next is not null && left > 0);
@@ -110,14 +109,14 @@ internal static partial class StoreCommand
     private static async Task ChangeReadersAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string change)
     {
         var reader = (await node.FindAsync(parsed.GetValue(Reader)!)).ToString();
-        JObject document = await node.WriteAsync(HttpMethod.Post, PathOf(parsed, (change, reader)), null, null, ("name", JTokenType.String));
+        DocumentBody document = await node.SendAsync<DocumentBody>(new(HttpMethod.Post, PathOf(parsed, (change, reader))));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("stored", ("document", document));
+            env.WriteEvent("stored", ("document", document.ToJson()));
         else
         {
             // The owner stays a reader, whatever is revoked.
-            bool reads = (document["readers"] as JArray ?? []).Any(id => NodeJson.Raw(id) == reader);
-            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can {(reads ? "" : "no longer ")}read it");
+            bool reads = document.Readers?.Contains(reader) == true;
+            env.Out.WriteLine($"{NodeText.Of(document.Name)}: {reader} can {(reads ? "" : "no longer ")}read it");
         }
     }
 

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Cli.Output;
@@ -66,7 +64,7 @@ internal static partial class StoreCommand
     private static async Task UsageAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string? only = parsed.GetValue(OnlyBucket);
-        JObject usage = await node.GetAsync("api/store" + (only is null ? "" : Query(("bucket", only))), ("shares", JTokenType.Array));
+        StoreBody usage = await node.CallAsync(StoreOperations.Usage, new StoreQuery(Bucket: only));
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("store-usage", usage);
@@ -74,84 +72,86 @@ internal static partial class StoreCommand
         }
 
         env.Out.WriteLine(
-            $"{Size(usage["bytes"])} of {Size(usage["maxBytes"])}, {Count(usage["entries"])} of {Count(usage["maxEntries"])} entries, "
-            + $"{Count(usage["pending"])} pending; catch-up: {NodeJson.Text(usage["catchUp"])}");
-        JObject[] buckets = [.. NodeJson.Objects(usage["buckets"]).Where(bucket => only is null || NodeJson.Raw(bucket["name"]) == only)];
-        bool isPlain = only is null && Array.TrueForAll(buckets, bucket => NodeJson.Raw(bucket["name"]) == "default" && NodeJson.Flag(bucket["kept"]));
-        foreach (JObject bucket in buckets.DefaultIfEmpty(usage))
+            $"{ProgressText.Bytes(usage.Bytes)} of {ProgressText.Bytes(usage.MaxBytes)}, {usage.Entries} of {usage.MaxEntries} entries, "
+            + $"{usage.Pending} pending; catch-up: {NodeText.Of(usage.CatchUp)}");
+        BucketBody[] buckets = [.. usage.Buckets.Where(bucket => only is null || bucket.Name == only)];
+        bool isPlain = only is null && Array.TrueForAll(buckets, bucket => bucket is { Name: "default", Kept: true });
+        foreach (BucketBody bucket in buckets)
         {
             if (!isPlain)
                 env.Out.WriteLine(Describe(bucket));
-            foreach (JObject share in NodeJson.Objects(bucket["shares"]))
+            foreach (StoreShareBody share in bucket.Shares)
                 env.Out.WriteLine(RowOf(share));
-            if (NodeJson.Flag(bucket["incomplete"]))
+            if (bucket.Incomplete)
                 env.Out.WriteLine("incomplete: this peer had no room for some entries, or has lost them; check its limits and its disk");
-            if (NodeJson.Number(bucket["unreadable"]) is > 0 and var unreadable)
-                env.Out.WriteLine($"unreadable entries: {unreadable}; check this peer's key file, or run pigeon store prune --unreadable");
+            if (bucket.Unreadable > 0)
+                env.Out.WriteLine($"unreadable entries: {bucket.Unreadable}; check this peer's key file, or run pigeon store prune --unreadable");
         }
 
-        foreach (JToken owner in usage["blocked"] as JArray ?? [])
-            env.Out.WriteLine($"blocked: {NodeJson.Text(owner)}");
+        foreach (string owner in usage.Blocked)
+            env.Out.WriteLine($"blocked: {NodeText.Of(owner)}");
     }
 
     private static async Task PruneAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         await StoreBackup.AwaitCatchUpAsync(node);
-        string query = Query(
-            ("bucket", parsed.GetValue(OnlyBucket)), FlagOf("dryRun", DryRun, parsed), ("olderThan", NumberOf(parsed, OlderThan)),
-            ("owner", parsed.GetValue(Departed) is { Length: > 0 } owners ? string.Join(',', owners) : null),
-            FlagOf("unreadable", OnlyUnreadable, parsed), FlagOf("dropped", OnlyDropped, parsed));
-        JObject result = await node.WriteAsync(HttpMethod.Post, $"api/store/prune{query}", body: null, ifVersion: null, ("removed", JTokenType.Array));
+        PruneQuery query = new()
+        {
+            DryRun = parsed.GetValue(DryRun),
+            Bucket = parsed.GetValue(OnlyBucket),
+            OlderThan = parsed.GetValue(OlderThan),
+            Owner = parsed.GetValue(Departed) is { Length: > 0 } owners ? string.Join(',', owners) : null,
+            Unreadable = parsed.GetValue(OnlyUnreadable),
+            Dropped = parsed.GetValue(OnlyDropped),
+        };
+        PrunedBody result = await node.CallAsync(StoreOperations.Prune, query);
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("pruned", result);
             return;
         }
 
-        JObject[] removed = [.. NodeJson.Objects(result["removed"])];
-        foreach (JObject share in removed)
-            env.Out.WriteLine($"{RowOf(share)} in bucket {NodeJson.Text(share["bucket"])}");
-        env.Out.WriteLine(
-            $"{ProgressText.Bytes(removed.Sum(share => NodeJson.Number(share["bytes"]) ?? 0))} "
-            + (parsed.GetValue(DryRun) ? "would be removed" : "removed") + " from this peer");
-        if (!parsed.GetValue(OnlyUnreadable) && !parsed.GetValue(OnlyDropped) && removed.Any(share => NodeJson.Raw(share["kind"]) == "counter"))
+        foreach (StoreShareBody share in result.Removed)
+            env.Out.WriteLine($"{RowOf(share)} in bucket {NodeText.Of(share.Bucket)}");
+        string size = ProgressText.Bytes(result.Removed.Sum(share => share.Bytes));
+        env.Out.WriteLine($"{size} {(query.DryRun ? "would be removed" : "removed")} from this peer");
+        if (query.Unreadable || query.Dropped)
+            return;
+        if (result.Removed.Any(share => share.Kind == "counter"))
             env.Out.WriteLine("shares of counters keep their space for 30 days, or a year if their writer had a state directory");
-        if (!NodeJson.Flag(result["operator"]) && !parsed.GetValue(OnlyUnreadable) && !parsed.GetValue(OnlyDropped))
+        if (!result.Operator)
             env.Error.WriteLine("pigeon store prune: other members keep the documents until they list this peer's id in peerpigeon.storage.operators");
     }
 
     private static async Task ClearLossesAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject answer = await node.DeleteAsync($"{MemberOption.ApiOf("store clear-losses", parsed)}/store/losses", ("cleared", JTokenType.Array));
+        string? member = MemberOption.Read("store clear-losses", parsed);
+        LossesClearedBody answer = await node.CallAsync(member is null ? StoreOperations.ClearLosses : FleetOperations.MemberClearLosses, member);
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("losses-cleared", answer);
             return;
         }
 
-        foreach (string line in answer["cleared"]!.Select(loss => $"cleared: {NodeJson.Text(loss)}").DefaultIfEmpty("no losses were reported"))
+        foreach (string line in answer.Cleared.Select(loss => $"cleared: {NodeText.Of(loss)}").DefaultIfEmpty("no losses were reported"))
             env.Out.WriteLine(line);
     }
 
-    private static string Describe(JObject bucket)
+    private static string Describe(BucketBody bucket)
     {
-        string[] keepers = [.. (bucket["keepers"] as JArray ?? []).Select(id => NodeJson.Peer(id)?.ToShortString()).OfType<string>()];
+        string[] keepers = [.. bucket.Keepers.Select(id => NodeText.PeerOf(id)?.ToShortString()).OfType<string>()];
         string more = keepers.Length > MaxKeepersShown ? $" and {keepers.Length - MaxKeepersShown} more" : "";
-        string name = NodeJson.Raw(bucket["name"]) is null ? $"#{NodeJson.Text(bucket["id"])}" : NodeJson.Text(bucket["name"]);
-        string quota = NodeJson.Number(bucket["quota"]) is null ? "" : $" of {Size(bucket["quota"])}";
-        return $"bucket {name}: {Size(bucket["bytes"])}{quota}, {Count(bucket["pending"])} pending; "
-            + (NodeJson.Flag(bucket["kept"]) ? $"catch-up: {NodeJson.Text(bucket["catchUp"])}; " : "not kept here; ")
+        string name = NodeText.Of(bucket.Name ?? $"#{bucket.Id}");
+        string quota = bucket.Quota is { } limit ? $" of {ProgressText.Bytes(limit)}" : "";
+        return $"bucket {name}: {ProgressText.Bytes(bucket.Bytes)}{quota}, {bucket.Pending} pending; "
+            + (bucket.Kept ? $"catch-up: {NodeText.Of(bucket.CatchUp)}; " : "not kept here; ")
             + (keepers.Length == 0 ? "no known keeper" : $"kept by {string.Join(", ", keepers.Take(MaxKeepersShown))}{more}");
     }
 
-    private static string RowOf(JObject share) => $"{Size(share["bytes"]),9}  {Count(share["entries"]),7}  " + NodeJson.Text(share["kind"]) switch
+    private static string RowOf(StoreShareBody share) => $"{ProgressText.Bytes(share.Bytes),9}  {share.Entries,7}  " + share.Kind switch
     {
         "removal" => "tombstones",
-        "document" => NodeJson.Raw(share["owner"]) is null ? "shared documents" : $"documents of {NodeJson.Text(share["owner"])}",
-        string kind => $"{kind} {NameOf(share)}",
+        "document" => share.Owner is null ? "shared documents" : $"documents of {NodeText.Of(share.Owner)}",
+        _ => $"{NodeText.Of(share.Kind)} {NameOf(share.Name)}",
     };
-
-    private static string Size(JToken? bytes) => ProgressText.Bytes(NodeJson.Number(bytes) ?? 0);
-
-    private static string Count(JToken? count) => (NodeJson.Number(count) ?? 0).ToString(CultureInfo.InvariantCulture);
 }

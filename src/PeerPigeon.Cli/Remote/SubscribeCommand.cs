@@ -59,7 +59,7 @@ internal static class SubscribeCommand
             $"api/subscribe?topic={Uri.EscapeDataString(topic)}{(group is null ? "" : $"&group={Uri.EscapeDataString(group)}")}"
             + isMonitor switch { true => "&monitor=true", false => "&monitor=false", null => "" });
         if (parsed.GetValue(Wait))
-            await node.PostAsync("api/wait-until-known", new WaitUntilKnownRequest(), ("known", JTokenType.Boolean));
+            await node.CallAsync(MessagingOperations.WaitUntilKnown, new WaitUntilKnownRequest());
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             env.WriteEvent("ready");
@@ -84,6 +84,7 @@ internal static class SubscribeCommand
         }
 
         string headers = message["headers"] is JObject { Count: > 0 } given ? $"  {JsonText.Of(given)}" : "";
-        env.Out.WriteLine($"{NodeJson.Text(message["topic"])}  {NodeJson.Sender(message)}  {JsonText.Of(NodeJson.Content(message))}{headers}");
+        string sender = NodeText.Label(NodeJson.Raw(message["from"]), NodeJson.Raw(message["fromName"]));
+        env.Out.WriteLine($"{NodeJson.Text(message["topic"])}  {sender}  {JsonText.Of(message["content"] ?? JValue.CreateNull())}{headers}");
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -72,7 +71,7 @@ internal static class InviteCommand
                 throw Usage.Error("invite", "--if-offline requires --replace");
             return NodeVerb.RunAsync("invite", parsed, env, node => isIssuing ? IssueAsync(node, parsed, env)
                 : lists ? ListAsync(node, parsed, env)
-                : MemberCommands.ChangeAsync(node, "withdraw", new WithdrawRequest(parsed.GetValue(Withdraw)!), "withdrawn", parsed, env));
+                : MemberCommands.ChangeAsync(node, RosterOperations.Withdraw, new(parsed.GetValue(Withdraw)!), "withdrawn", parsed, env));
         });
         return verb;
     }
@@ -90,13 +89,13 @@ internal static class InviteCommand
         await MemberCommands.WarnOfUnknownRolesAsync("invite", node, parsed, env);
         if (parsed.GetValue(Replace))
             await CheckReplacedAsync(node, parsed, env);
-        JObject invited = await node.PostAsync("api/roster/invite", request, ("invitation", JTokenType.String));
+        InvitedBody invited = await node.CallAsync(RosterOperations.Invite, request);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("invited", invited);
         else
-            env.Out.WriteLine(NodeJson.Text(invited["invitation"]));
-        if (NodeJson.Raw(invited["notice"]) is not null)
-            await env.Error.WriteLineAsync($"pigeon invite: {NodeJson.Text(invited["notice"])}");
+            env.Out.WriteLine(NodeText.Of(invited.Invitation));
+        if (invited.Notice is not null)
+            await env.Error.WriteLineAsync($"pigeon invite: {NodeText.Of(invited.Notice)}");
     }
 
     // A mistyped name would remove a healthy member for good.
@@ -119,13 +118,13 @@ internal static class InviteCommand
     {
         try
         {
-            await node.PostAsync("api/ping", new PingRequest(name));
+            await node.CallAsync(FleetOperations.Ping, new PingRequest(name));
             return "is online";
         }
         catch (CliException silent) when (silent.ErrorCode is MeshErrors.UnknownPeer or MeshErrors.PeerUnreachable)
         {
-            JObject status = await node.GetAsync("api/status");
-            bool lacksHub = NodeJson.Raw(status["signalingUrl"]) is not null && !NodeJson.Flag(status["connected"]);
+            StatusBody status = await node.CallAsync(PeerOperations.Status);
+            bool lacksHub = status.SignalingUrl is not null && !status.Connected;
             return lacksHub ? "may be online (this admin has no hub at which to find it)" : null;
         }
         catch (CliException unclear) when (unclear.ErrorCode is { } code and not MeshErrors.BadName)
@@ -136,13 +135,13 @@ internal static class InviteCommand
 
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject[] open = [.. NodeJson.Objects((await node.GetAsync("api/roster", ("invitations", JTokenType.Array)))["invitations"])];
+        InvitationBody[] open = (await MemberCommands.ReadRosterAsync(node)).Invitations;
         MemberCommands.WriteList(
             open, "invitation-listed", "no open invitations", ["id", "name", "roles", "issued by", "expires"],
             one =>
             [
-                NodeJson.Text(one["id"]), NodeJson.Text(one["name"]), MemberCommands.RolesOf(one), NodeJson.Text(one["issuedBy"]),
-                MemberCommands.Time(one["expiresAt"]),
+                NodeText.Of(one.Id), NodeText.Of(one.Name), MemberCommands.RolesOf(one.Roles), NodeText.Of(one.IssuedBy),
+                MemberCommands.Time(one.ExpiresAt),
             ],
             parsed, env);
     }

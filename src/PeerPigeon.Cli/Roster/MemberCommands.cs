@@ -49,7 +49,8 @@ internal static class MemberCommands
             ("With --json", ChangeOutput));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("remove", parsed, env, async node =>
         {
-            await ChangeAsync(node, "remove", new RemoveRequest(parsed.GetValue(Member)!, parsed.GetValue(Force)), "removed", parsed, env);
+            RemoveRequest request = new(parsed.GetValue(Member)!, parsed.GetValue(Force));
+            await ChangeAsync(node, RosterOperations.Remove, request, "removed", parsed, env);
             await env.Error.WriteLineAsync(
                 "pigeon remove: other members hold the durable messages that they have stored from it, until pigeon queue release or discard");
         }));
@@ -72,7 +73,7 @@ internal static class MemberCommands
             return NodeVerb.RunAsync("roles", parsed, env, async node =>
             {
                 await WarnOfUnknownRolesAsync("roles", node, parsed, env);
-                await ChangeAsync(node, "roles", request, "roles set", parsed, env);
+                await ChangeAsync(node, RosterOperations.Roles, request, "roles set", parsed, env);
             });
         });
         return verb;
@@ -94,17 +95,21 @@ internal static class MemberCommands
         });
         verb.SetAction((parsed, _) => parsed.GetValue(State) is { } state
             ? Task.FromResult(InitCommand.Guard(
-                "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(ToJson)], parsed, env)))
+                "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(StatementBody.Of)], parsed, env)))
             : NodeVerb.RunAsync("roster", parsed, env, async node => WriteHistory(
-                [.. NodeJson.Objects((await node.GetAsync("api/roster?history=true", ("history", JTokenType.Array)))["history"])], parsed, env)));
+                (await node.CallAsync(RosterOperations.Roster, new RosterQuery(History: true))).History ?? [], parsed, env)));
         return verb;
     }
 
+    public static Task<RosterBody> ReadRosterAsync(NodeClient node) => node.CallAsync(RosterOperations.Roster, new RosterQuery());
+
     /// <summary>Sends a change to an admin, and reports that it is done.</summary>
-    public static async Task<JObject> ChangeAsync(
-        NodeClient node, string command, IBody request, string done, ParseResult parsed, CliEnvironment env)
+    public static async Task<TResponse> ChangeAsync<TRequest, TResponse>(
+        NodeClient node, Operation<TRequest, TResponse> change, TRequest request, string done, ParseResult parsed, CliEnvironment env)
+        where TRequest : IBody
+        where TResponse : IBody
     {
-        JObject result = await node.PostAsync($"api/roster/{command}", request, ("revision", JTokenType.Integer));
+        TResponse result = await node.CallAsync(change, request);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("roster-changed", result);
         else
@@ -115,8 +120,9 @@ internal static class MemberCommands
     /// <summary>Warns of each <c>--role</c> that the policy lacks. It is no error, because a role may only serve to select members.</summary>
     public static async Task WarnOfUnknownRolesAsync(string verb, NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        if (parsed.GetValue(Roles) is not { Length: > 0 } roles
-            || (await node.GetAsync("api/roster", ("members", JTokenType.Array)))["policy"] is not JObject policy)
+        if (parsed.GetValue(Roles) is not { Length: > 0 } roles)
+            return;
+        if ((await ReadRosterAsync(node)).Policy?.Token is not JObject policy)
             return;
         string[] known = ["admin", .. (policy["roles"] as JObject ?? []).Properties().Select(role => role.Name).Where(name => name != "admin")];
         foreach (string role in roles.Except(known, StringComparer.Ordinal))
@@ -128,33 +134,34 @@ internal static class MemberCommands
     }
 
     /// <summary>Writes one event for each item with <c>--json</c>, and otherwise a table.</summary>
-    public static void WriteList(
-        JObject[] items, string eventName, string empty, string[] columns, Func<JObject, string[]> row, ParseResult parsed, CliEnvironment env)
+    public static void WriteList<T>(
+        T[] items, string eventName, string empty, string[] columns, Func<T, string[]> row, ParseResult parsed, CliEnvironment env)
+        where T : IBody
     {
         if (parsed.GetValue(NodeUrl.Json))
-        {
             Array.ForEach(items, item => env.WriteEvent(eventName, item));
-            return;
-        }
+        else
+            WriteTable(columns, [.. items.Select(row)], empty, env);
+    }
 
-        string[] lines = TextTable.Lines([columns, .. items.Select(row)]);
-        env.Out.WriteLine(items.Length == 0 ? empty : env.Colors.Dim(lines[0]));
+    public static void WriteTable(string[] columns, string[][] rows, string empty, CliEnvironment env)
+    {
+        string[] lines = TextTable.Lines([columns, .. rows]);
+        env.Out.WriteLine(rows.Length == 0 ? empty : env.Colors.Dim(lines[0]));
         Array.ForEach(lines[1..], env.Out.WriteLine);
     }
 
-    public static string RolesOf(JObject item) => item["roles"] is JArray { Count: > 0 } roles ? string.Join(",", roles.Select(NodeJson.Text)) : "-";
+    public static string RolesOf(string[] roles) => NodeText.Join(roles, ",") ?? "-";
 
-    public static string Time(JToken? milliseconds) => NodeJson.Number(milliseconds) is { } time and >= 0 and <= 253_402_300_799_999
-        ? DateTimeOffset.FromUnixTimeMilliseconds(time).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)
+    public static string Time(long milliseconds) => milliseconds is >= 0 and <= 253_402_300_799_999
+        ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)
         : "-";
 
-    public static void WriteStatements(JObject[] statements, string empty, ParseResult parsed, CliEnvironment env) => WriteList(
+    public static void WriteStatements(StatementBody[] statements, string empty, ParseResult parsed, CliEnvironment env) => WriteList(
         statements, "statement", empty, ["statement", "time", "change"],
-        one => [NodeJson.Text(one["id"]), Time(one["time"]), NodeJson.Text(one["description"]) + (NodeJson.Flag(one["void"]) ? " (void)" : "")],
+        one => [NodeText.Of(one.Id), Time(one.Time), NodeText.Of(one.Description) + (one.Void ? " (void)" : "")],
         parsed, env);
 
-    private static void WriteHistory(JObject[] statements, ParseResult parsed, CliEnvironment env) =>
+    private static void WriteHistory(StatementBody[] statements, ParseResult parsed, CliEnvironment env) =>
         WriteStatements(statements, "the roster has not arrived yet", parsed, env);
-
-    private static JObject ToJson(MeshRoster.Statement statement) => StatementBody.Of(statement).ToJson();
 }

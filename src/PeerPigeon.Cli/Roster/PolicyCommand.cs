@@ -68,7 +68,7 @@ internal static class PolicyCommand
     private static async Task ChangeAsync(NodeClient node, PolicyRequest request, string done, ParseResult parsed, CliEnvironment env)
     {
         bool isDryRun = parsed.GetValue(DryRun);
-        JObject result = await node.PostAsync("api/roster/policy", request with { DryRun = isDryRun }, ("revision", JTokenType.Integer));
+        PolicyChangedBody result = await node.CallAsync(RosterOperations.Policy, request with { DryRun = isDryRun });
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent(isDryRun ? "policy-preview" : "roster-changed", result);
@@ -76,18 +76,18 @@ internal static class PolicyCommand
         }
 
         env.Out.WriteLine(isDryRun ? "nothing was changed" : done);
-        JObject[] losses = [.. NodeJson.Objects(result["losses"])];
-        foreach (JObject loss in losses)
+        LostRightBody[] losses = result.Losses;
+        foreach (LostRightBody loss in losses)
         {
-            string[] names = [.. (loss["members"] as JArray ?? []).Select(NodeJson.Text)];
+            string[] names = [.. loss.Members.Select(NodeText.Of)];
             env.Out.WriteLine(
-                $"{NodeJson.Text(loss["action"])} {NodeJson.Text(loss["subject"])} {(isDryRun ? "would be" : "is")} lost by "
+                $"{NodeText.Of(loss.Action)} {NodeText.Of(loss.Subject)} {(isDryRun ? "would be" : "is")} lost by "
                 + $"{string.Join(", ", names.Take(MaxNames))}{(names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "")}");
         }
 
         if (losses.Length > 0 && !isDryRun)
             env.Out.WriteLine("pigeon policy revert undoes this");
-        else if (request.Revert && result["policy"] is not JObject)
+        else if (request.Revert && result.Policy?.Token is not JObject)
             env.Out.WriteLine("there was no policy before, so every member may do everything except administer");
         else if (isDryRun && losses.Length == 0)
             env.Out.WriteLine("no member would lose a right");
@@ -95,7 +95,7 @@ internal static class PolicyCommand
 
     private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JToken? policy = (await node.GetAsync("api/roster", ("members", JTokenType.Array)))["policy"];
+        JToken policy = BodyJson.Of((await MemberCommands.ReadRosterAsync(node)).Policy);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("policy", new JObject { ["policy"] = policy });
         else if (policy is JObject)
@@ -106,14 +106,13 @@ internal static class PolicyCommand
 
     private static async Task CheckAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        string query = string.Join('&', new[] { ("member", MemberCommands.Member), ("action", Action), ("subject", Subject) }
-            .Select(field => $"{field.Item1}={Uri.EscapeDataString(parsed.GetValue(field.Item2)!)}"));
-        JObject decision = await node.GetAsync($"api/roster/check?{query}", ("allowed", JTokenType.Boolean));
+        DecisionQuery query = new(parsed.GetValue(MemberCommands.Member)!, parsed.GetValue(Action)!, parsed.GetValue(Subject)!);
+        DecisionBody decision = await node.CallAsync(RosterOperations.Check, query);
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("decision", decision);
         else
-            env.Out.WriteLine(NodeJson.Text(decision["reason"]));
-        if (!NodeJson.Flag(decision["allowed"]))
+            env.Out.WriteLine(NodeText.Of(decision.Reason));
+        if (!decision.Allowed)
             throw new CliException(ExitCodes.Failed, "");
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Remote;
@@ -39,10 +38,9 @@ internal static class RepairCommand
             return NodeVerb.RunAsync("repair", parsed, env, async node =>
             {
                 bool lists = !isAll && ids.Length == 0;
-                JToken? found = lists
-                    ? (await node.GetAsync("api/roster", ("voided", JTokenType.Array)))["voided"]
-                    : (await node.PostAsync("api/roster/repair", request, ("statements", JTokenType.Array)))["statements"];
-                JObject[] statements = [.. NodeJson.Objects(found)];
+                StatementBody[] statements = lists
+                    ? (await MemberCommands.ReadRosterAsync(node)).Voided
+                    : (await node.CallAsync(RosterOperations.Repair, request)).Statements;
                 MemberCommands.WriteStatements(statements, "no void statement awaits a decision", parsed, env);
                 if (!lists && statements.Length > 0 && !parsed.GetValue(NodeUrl.Json))
                     env.Out.WriteLine($"{Counted.Of(statements.Length, "statement")} {(dismisses ? "dismissed" : "signed again")}");

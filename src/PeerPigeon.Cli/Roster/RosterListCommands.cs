@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Remote;
@@ -51,8 +50,8 @@ internal static class RosterListCommands
                 ])),
             NodeVerb.Sub(
                 "hubs", "clear", "End the signed list, so that each member uses its own hubs again.", env,
-                (node, parsed, _) => ChangeAsync("hubs", new HubsRequest([]), isSet: false, node, parsed, env), [], [], ["pigeon hubs clear"],
-                ChangeOutput),
+                (node, parsed, _) => ChangeAsync(RosterOperations.Hubs, new HubsRequest([]), isSet: false, node, parsed, env), [], [],
+                ["pigeon hubs clear"], ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon hubs --node http://127.0.0.1:8080"],
@@ -64,15 +63,15 @@ internal static class RosterListCommands
             ("With --json", ["One hubs line: hubs (the signed ones) and ownHubs."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("hubs", parsed, env, async node =>
         {
-            JObject roster = await ReadAsync("hubs", node);
+            RosterBody roster = await MemberCommands.ReadRosterAsync(node);
             if (parsed.GetValue(NodeUrl.Json))
             {
-                env.WriteEvent("hubs", ("hubs", roster["hubs"]), ("ownHubs", roster["ownHubs"]));
+                env.WriteEvent("hubs", ("hubs", BodyJson.Of(roster.Hubs)), ("ownHubs", BodyJson.Of(roster.OwnHubs)));
                 return;
             }
 
-            env.Out.WriteLine($"{env.Colors.Dim("signed   ")}  {Join(roster["hubs"]) ?? "none; each member uses its own hubs"}");
-            env.Out.WriteLine($"{env.Colors.Dim("this peer")}  {Join(roster["ownHubs"]) ?? "none"}");
+            env.Out.WriteLine($"{env.Colors.Dim("signed   ")}  {NodeText.Join(roster.Hubs) ?? "none; each member uses its own hubs"}");
+            env.Out.WriteLine($"{env.Colors.Dim("this peer")}  {NodeText.Join(roster.OwnHubs) ?? "none"}");
         }));
         return verb;
     }
@@ -86,26 +85,24 @@ internal static class RosterListCommands
             NodeUrl.Json,
             NodeVerb.Sub(
                 "servers", "set", "Name the servers. Each also needs --node-type server, and no other member can make itself one.", env,
-                (node, parsed, _) => ChangeAsync("servers", new ServersRequest(parsed.GetValue(Names)!), isSet: true, node, parsed, env),
+                (node, parsed, _) => ChangeAsync(RosterOperations.Servers, new(parsed.GetValue(Names)!), isSet: true, node, parsed, env),
                 [Names], [], ["pigeon servers set office-1 office-2"], ChangeOutput),
             NodeVerb.Sub(
                 "servers", "clear", "End the list, so that every member may be a server again.", env,
-                (node, parsed, _) => ChangeAsync("servers", new ServersRequest([]), isSet: false, node, parsed, env), [], [],
+                (node, parsed, _) => ChangeAsync(RosterOperations.Servers, new ServersRequest([]), isSet: false, node, parsed, env), [], [],
                 ["pigeon servers clear"], ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(["pigeon servers --node http://127.0.0.1:8080"], ("With --json", ["One servers line: servers, their names."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("servers", parsed, env, async node =>
         {
-            JObject roster = await ReadAsync("servers", node);
+            RosterBody roster = await MemberCommands.ReadRosterAsync(node);
             if (parsed.GetValue(NodeUrl.Json))
-                env.WriteEvent("servers", ("servers", roster["servers"]));
+                env.WriteEvent("servers", ("servers", BodyJson.Of(roster.Servers)));
             else
-                env.Out.WriteLine(Join(roster["servers"]) ?? "no servers are named, so every member may be one");
+                env.Out.WriteLine(NodeText.Join(roster.Servers) ?? "no servers are named, so every member may be one");
         }));
         return verb;
     }
-
-    private static Task<JObject> ReadAsync(string list, NodeClient node) => node.GetAsync("api/roster", (list, JTokenType.Array));
 
     private static async Task SetHubsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -121,19 +118,19 @@ internal static class RosterListCommands
         }
 
         HubsRequest request = new([.. urls], parsed.GetValue(IncludeHubToken));
-        await ChangeAsync("hubs", request, isSet: true, node, parsed, env);
+        await ChangeAsync(RosterOperations.Hubs, request, isSet: true, node, parsed, env);
         foreach (HubProbe.Failure failure in failures)
             env.Error.WriteLine($"pigeon hubs set: warning: {failure.Message}. If the URL is mistyped, set the hubs again");
     }
 
-    private static async Task ChangeAsync(string list, IBody request, bool isSet, NodeClient node, ParseResult parsed, CliEnvironment env)
+    private static async Task ChangeAsync<TRequest>(
+        Operation<TRequest, ListChangedBody> list, TRequest request, bool isSet, NodeClient node, ParseResult parsed, CliEnvironment env)
+        where TRequest : IBody
     {
-        JObject result = await MemberCommands.ChangeAsync(node, list, request, $"{list} {(isSet ? "set" : "cleared")}", parsed, env);
+        ListChangedBody result = await MemberCommands.ChangeAsync(node, list, request, $"{list.Command} {(isSet ? "set" : "cleared")}", parsed, env);
         if (parsed.GetValue(NodeUrl.Json))
             return;
-        if (Join(result["offline"]) is { } offline)
+        if (NodeText.Join(result.Offline) is { } offline)
             env.Out.WriteLine($"these members are offline, and will follow when they return: {offline}");
     }
-
-    private static string? Join(JToken? list) => list is JArray { Count: > 0 } items ? string.Join(", ", items.Select(NodeJson.Text)) : null;
 }

@@ -38,11 +38,8 @@ public sealed class NatFindingsTests
     [Fact]
     public void Links_with_the_same_path_fault_share_a_warning()
     {
-        var peers = Newtonsoft.Json.Linq.JArray.Parse(
-            """
-            [{"peerId":"a","pathFault":"small MTU","pathRemedy":"raise it"}, {"peerId":"b","pathFault":null}, {"peerId":"old"},
-             {"peerId":"c","pathFault":"small MTU","pathRemedy":"raise it"}]
-            """);
+        PeerBody faulty = Remote.SampleBodies.Peer with { PeerId = "a", PathFault = "small MTU", PathRemedy = "raise it" };
+        PeerBody[] peers = [faulty, Remote.SampleBodies.Peer, faulty with { PeerId = "c" }];
 
         Assert.Equal(Finding.Warning("node", "link to a and 1 more: small MTU", "raise it"), Assert.Single(NodeChecks.PathFaults(peers)));
     }

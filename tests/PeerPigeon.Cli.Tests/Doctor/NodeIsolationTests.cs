@@ -1,16 +1,24 @@
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Doctor;
+using PeerPigeon.Cli.Tests.Remote;
 
 namespace PeerPigeon.Cli.Tests.Doctor;
 
 public sealed class NodeIsolationTests
 {
     [Theory]
-    [InlineData("{ signalingUrl: 'ws://hub', connected: false, connectedCount: 0, problems: [] }", 1)]
-    [InlineData("{ signalingUrl: 'ws://hub', connected: false, connectedCount: 0, problems: [{ code: 'no_hub' }] }", 0)]
-    [InlineData("{ signalingUrl: 'ws://hub', connected: false, connectedCount: 1 }", 0)]
-    [InlineData("{ signalingUrl: 'ws://hub', connected: true, connectedCount: 0 }", 0)]
-    [InlineData("{ signalingUrl: null, connected: false, connectedCount: 0 }", 0)]
-    public void Peer_without_its_hub_and_links_gets_a_warning_until_it_lists_the_problem_itself(string status, int warnings) =>
-        Assert.Equal(warnings, NodeChecks.Isolation(JObject.Parse(status)).Count());
+    [InlineData("ws://hub", false, 0, false, 1)]
+    [InlineData("ws://hub", false, 0, true, 0)]
+    [InlineData("ws://hub", false, 1, false, 0)]
+    [InlineData("ws://hub", true, 0, false, 0)]
+    [InlineData(null, false, 0, false, 0)]
+    public void Peer_without_its_hub_and_links_gets_a_warning_until_it_lists_the_problem_itself(
+        string? hub, bool isConnected, int links, bool isListed, int warnings)
+    {
+        StatusBody status = SampleBodies.Status with
+        {
+            SignalingUrl = hub, Connected = isConnected, ConnectedCount = links, Problems = isListed ? [new("no_hub", "", "")] : [],
+        };
+
+        Assert.Equal(warnings, NodeChecks.Isolation(status).Count());
+    }
 }

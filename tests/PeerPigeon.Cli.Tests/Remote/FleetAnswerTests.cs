@@ -9,21 +9,13 @@ namespace PeerPigeon.Cli.Tests.Remote;
 /// <summary>The fleet verbs against prepared answers, which real members take too long to produce.</summary>
 public sealed class FleetAnswerTests : IAsyncLifetime
 {
-    private const string Status = """
-        {"peerId":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa","networkName":"chain","originalNetworkName":"chain","connected":true,"privacy":"open",
-         "isInFallbackMode":false,"allowGlobalFallback":false,"connectedCount":0,"fallback":{"state":"home"},"storageLosses":["a file was lost"]
-        """;
+    private static readonly StatusBody Status = SampleBodies.Status with { StorageLosses = ["a file was lost"] };
 
-    private readonly Dictionary<string, string> _answers = new(StringComparer.Ordinal)
+    private readonly Dictionary<string, object> _answers = new(StringComparer.Ordinal)
     {
-        ["/api/status"] = Status + "}",
-        ["/api/peers"] = "[]",
-        ["/api/members"] = $$"""{"networkName":"chain","members":[{"peerId":"{{new string('b', 40)}}","name":"edge","path":"direct"}]}""",
-        ["/api/roster"] = """{"members":[]}""",
-        ["/api/queue"] = """{"outgoing":[],"maxBytes":1}""",
-        ["/api/queue/retry"] = """{"retried":1}""",
-        ["/api/queue/purge"] = """{"purged":1}""",
-        ["/api/ask/all"] = $$"""{"replies":[{"from":"{{new string('b', 40)}}","fromName":"edge","content":7}]}""",
+        ["/api/status"] = Status,
+        ["/api/peers"] = Array.Empty<PeerBody>(),
+        ["/api/members"] = new MembersBody("chain", Estimate: 2, [SampleBodies.Member], Managed: false),
     };
 
     private ApiHost _node = null!;
@@ -34,11 +26,11 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Theory]
-    [InlineData("""{"messageId":"1","mayLackAddressees":true}""", true)]
-    [InlineData("""{"messageId":"1"}""", false)]
-    public async Task Message_to_all_warns_if_members_may_be_missing(string answer, bool warns)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Message_to_all_warns_if_members_may_be_missing(bool warns)
     {
-        _answers["/api/enqueue/all"] = answer;
+        _answers["/api/enqueue/all"] = new EnqueuedBody("1", To: null, ExpiresAt: null, Duplicate: false, MayLackAddressees: warns ? true : null);
 
         Assert.Equal(["1"], await RunAsync(0, "queue add work 1 --to-all"));
 
@@ -60,10 +52,10 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     [Fact]
     public async Task Each_problem_is_shown_once_and_escaped()
     {
-        _answers["/api/status"] = Status + """
-            ,"problems":[{"code":"damaged_state","detail":"a file was lost","remedy":"restore it"},
-                         {"code":"no_server","detail":"no \u001b[2Jserver","remedy":"start one"}]}
-            """;
+        _answers["/api/status"] = Status with
+        {
+            Problems = [new("damaged_state", "a file was lost", "restore it"), new("no_server", "no \e[2Jserver", "start one")],
+        };
 
         Assert.Equal(["loss", "problem"], (await RunAsync(0, "status")).Select(line => line.Split(' ')[0]).TakeLast(2));
         JObject[] findings = [.. (await RunAsync(exit: null, "doctor --json")).Select(Screen.Parse)];
@@ -76,19 +68,47 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     public async Task Server_of_an_unmanaged_network_lists_a_member_that_left_long_ago(int days, string age)
     {
         long lastSeen = (TimeProvider.System.GetUtcNow() - TimeSpan.FromDays(days)).ToUnixTimeMilliseconds();
-        _answers["/api/fleet"] = $$"""
-            {"members":[{"peerId":"{{new string('c', 40)}}","name":"barn","tags":{"site":"north"},"nodeType":"leaf","agent":"ours/1",
-                         "online":false,"lastSeen":{{lastSeen}},"offlineReason":"it \u001bleft","path":null,"problems":[]}]}
-            """;
+        FleetMemberBody barn = new(
+            new('c', 40), "barn", Roles: [], new() { ["site"] = "north" }, "leaf", "ours/1", Online: false, lastSeen, "it \eleft", Path: null,
+            Problems: []);
+        _answers["/api/fleet"] = new FleetBody(Managed: false, [barn]);
 
         Assert.Equal(["name", "barn", "edge"], (await RunAsync(0, "members")).Select(line => line.Split(' ')[0]));
         Assert.Matches($"^barn +c+ +leaf +offline +{age} +site=north +ours/1 +it ", Assert.Single((await RunAsync(0, "members north")).Skip(1)));
     }
 
+    [Fact]
+    public async Task Text_of_other_members_is_escaped_in_every_list()
+    {
+        const string Text = "a\e[2J\ud83d";
+        QueuedBody message = QueuedBody.Of(new(Text, Text, Text, QueueState.Dead) { Reason = Text });
+        _answers["/api/queue/messages"] = new QueuePageBody([message], Next: null);
+        _answers["/api/queue"] = new QueueUsageBody(
+            [], [new(Text, Text, 1, 1, 1)], [], MaxBytes: 1, Scheduled: 0, [new(Text, Text, 1, 1, Text)], [new(Text, Text, 1, 1)],
+            [new(Text, [Text], [new(Text, Text)], 1, 1, 1, 1)]);
+        _answers["/api/peers"] = new[] { SampleBodies.Peer with { Name = Text, Agent = Text, PathFault = Text, PathRemedy = Text } };
+        _answers["/api/members"] = new MembersBody(
+            "global", Estimate: 2, [SampleBodies.Member with { Name = Text, Agent = Text, Tags = new() { [Text] = Text } }], Managed: false);
+
+        foreach (string line in (string[])["queue", "queue list", "peers", "members"])
+            Assert.Contains(await RunAsync(0, line), shown => shown.Contains("[2J", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Answer_that_lacks_a_field_is_refused_by_its_path()
+    {
+        JObject status = Status.ToJson();
+        status["fallback"]!["state"]!.Parent!.Remove();
+        _answers["/api/status"] = new AnyJson(status);
+
+        Assert.Empty(await RunAsync(1, "status"));
+        Assert.Contains("it answered no field fallback.state for /api/status", _error, StringComparison.Ordinal);
+    }
+
     private async Task AnswerAsync(HttpContext http)
     {
-        if (_answers.TryGetValue(http.Request.Path.Value!, out string? answer))
-            await http.Response.WriteAsync(answer, http.RequestAborted);
+        if (_answers.TryGetValue(http.Request.Path.Value!, out object? answer))
+            await http.Response.WriteAsync(JsonText.Of(BodyJson.Of(answer)), http.RequestAborted);
         else
             await Problems.WriteProblemAsync(http, MeshErrors.NotFound, "no API route matches this path");
     }
