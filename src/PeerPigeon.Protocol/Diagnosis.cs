@@ -8,8 +8,7 @@ internal sealed record Diagnosis(string Detail, string? Remedy = null)
     /// <summary>Whether a store is short of memory, and not of disk space.</summary>
     public bool IsAboutMemory { get; init; }
 
-    /// <summary>The same, with text that precedes the detail.</summary>
-    public Diagnosis After(string context) => this with { Detail = context + Detail };
+    public Diagnosis WithPrefix(string prefix) => this with { Detail = prefix + Detail };
 
     public override string ToString() => Remedy is null ? Detail : $"{Detail}; {Remedy}";
 }

@@ -38,7 +38,8 @@ internal sealed class DiskReserve(string path)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw SqliteFaults.Failure(new($"the 8 MiB reserve for deletions cannot be allocated ({error.Message})", "free some disk space"));
+            string detail = $"the 8 MiB reserve for deletions cannot be allocated ({error.Message})";
+            throw SqliteFaults.Failure(new(detail, "free some disk space"), error);
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
             {
                 _shortage = FindShortage(file);
                 return RefuseIndex?.Invoke(file.Count(network)) is { } reason
-                    ? throw new RecordStorageException(reason.After($"'{_path}' is not loaded, because "))
+                    ? throw new RecordStorageException(reason.WithPrefix($"'{_path}' is not loaded, because "))
                     : file.LoadIndex(network);
             }));
             _loadFault = null;

@@ -25,7 +25,7 @@ internal static class SqliteFaults
     // Some systems report a full disk, or an exceeded quota, as a failed write.
     public static bool IsOutOfSpace(SqliteException error) => error.SqliteErrorCode is Full or InputOutput;
 
-    public static RecordStorageException Unusable(string file, Exception error) => new(Reason(error).After($"'{file}' cannot be used: "), error);
+    public static RecordStorageException Unusable(string file, Exception error) => new(Reason(error).WithPrefix($"'{file}' cannot be used: "), error);
 
     public static Diagnosis NotWritten(string file, Exception error)
     {
@@ -34,7 +34,7 @@ internal static class SqliteFaults
         return refused with { Remedy = refused.Remedy is null ? Retry : $"{refused.Remedy}; {Retry}" };
     }
 
-    public static Diagnosis Refused(string file, Exception error) => Reason(error).After($"'{file}' cannot be written: ");
+    public static Diagnosis Refused(string file, Exception error) => Reason(error).WithPrefix($"'{file}' cannot be written: ");
 
     // SQLite falls back to read-only mode when it cannot open a file for writing.
     private static bool LacksDescriptors(Exception error) =>
@@ -57,5 +57,6 @@ internal static class SqliteFaults
     };
 
     /// <summary>A failed write, whose remedy <see cref="Refused"/> keeps apart.</summary>
-    public static IOException Failure(Diagnosis diagnosis) => new(diagnosis.ToString(), new RecordStorageException(diagnosis));
+    public static IOException Failure(Diagnosis diagnosis, Exception? cause = null) =>
+        new(diagnosis.ToString(), new RecordStorageException(diagnosis, cause));
 }

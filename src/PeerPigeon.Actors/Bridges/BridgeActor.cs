@@ -49,7 +49,7 @@ internal sealed class BridgeActor : UntypedActor
     {
         _a = a;
         _b = b;
-        _clock = new(Context.System.Scheduler, a.View.WallClock);
+        _clock = new(Context.System.Scheduler, a.View.Runtime.WallClock);
         _toA = new(a);
         _toB = new(b);
         _counters = counters;
@@ -91,15 +91,15 @@ internal sealed class BridgeActor : UntypedActor
             Interlocked.Decrement(ref _queued);
             _counters.Count(BridgeVerdict.Busy);
         };
-        _a.View.Delivered += _onDelivered;
-        _b.View.Delivered += _onDelivered;
+        _a.View.Events.Delivered += _onDelivered;
+        _b.View.Events.Delivered += _onDelivered;
     }
 
     /// <inheritdoc />
     protected override void PostStop()
     {
-        _a.View.Delivered -= _onDelivered;
-        _b.View.Delivered -= _onDelivered;
+        _a.View.Events.Delivered -= _onDelivered;
+        _b.View.Events.Delivered -= _onDelivered;
         if (_toA.Pending + _toB.Pending is > 0 and var pending)
             MeshLog.BridgeDrops.To(_log, _a.End.Network, _b.End.Network, $"it stopped while {pending} were waiting to be sent");
     }

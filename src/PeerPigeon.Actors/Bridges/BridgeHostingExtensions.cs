@@ -25,7 +25,7 @@ public static class BridgeHostingExtensions
         {
             BridgeSettings settings = BridgeSettings.Parse(system.Settings.Config);
             BridgeSide a = await SideAsync(meshes, meshA), b = await SideAsync(meshes, meshB);
-            settings.For(a.End, b.End, new MeshClock(system.Scheduler, a.View.WallClock).UtcNow);
+            settings.For(a.End, b.End, new MeshClock(system.Scheduler, a.View.Runtime.WallClock).UtcNow);
             BridgeCounters counters = new();
             system.RegisterOnTermination(MeshMeters.Add(counters).Dispose);
             IActorRef bridge = system.ActorOf(BridgeActor.Props(a, b, settings, counters), $"pigeon-bridge-{a.End.Self}-{b.End.Self}");

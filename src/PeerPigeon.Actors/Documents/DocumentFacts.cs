@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors.Documents;
 /// <param name="QueueChanges">Counts the changes of the documents with a <see cref="QueueKey"/> from or to this peer.</param>
 internal sealed record DocumentFacts(NetworkName Network, bool IsLoaded, bool AwaitsKeys, ImmutableArray<PeerId> Blocked, long QueueChanges)
 {
-    /// <summary>To the durable actor: <see cref="DocumentsView.Facts"/> has changed.</summary>
+    /// <summary>To the durable actor: <see cref="DocumentsSnapshot.Facts"/> has changed.</summary>
     /// <param name="Answer">The reply to the call that has caused the change, if any. The sender gets it once the change applies.</param>
     public sealed record Changed(object? Answer = null) : IAwaitsReply, IDeadLetterSuppression
     {

@@ -40,10 +40,11 @@ internal sealed class HomeDocuments
         Network = network;
         DocumentSettings settings = context.Mesh.Settings.Documents;
         _run = new(context.Clock, context.Random);
-        context.Documents.Former = context.Documents.Former.MoveTo(network, context.Mesh.Ports.Documents);
+        FormerNetworks former = context.Documents.Snapshot.Former.MoveTo(network, context.Mesh.Ports.Documents);
+        context.Documents.Publish(store => store with { Former = former });
         RoomMemory? room = context.Mesh.Ports.Memory;
-        DocumentMemory? memory = room is null ? null : new(room, context.Mesh.HasState, context.Documents.Former);
-        _capacity = new(settings.Store, context.Mesh.Self) { Former = context.Documents.Former, Memory = memory };
+        DocumentMemory? memory = room is null ? null : new(room, context.Mesh.HasState, former);
+        _capacity = new(settings.Store, context.Mesh.Self) { Former = former, Memory = memory };
         SharedByBuckets shared = new(_run, _capacity, new CacheBudget(settings.CacheBytes, room), PublishCounts, () => _areCountsCurrent = false);
         Buckets = new(context, network, shared);
         _keepers = new(context with { Clock = _clock }, network);
@@ -177,13 +178,17 @@ internal sealed class HomeDocuments
         CatchUpState state = Default.Bucket.State.CatchUp;
         bool awaitsBucketLists = state == CatchUpState.Compared && !KnowsAllBuckets;
         _hasCaughtUp |= !isCatchingUp && !awaitsBucketLists;
-        _context.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
-        _context.Documents.IsShortOfMemory =
-            _context.Mesh.Settings.Memory.LimitsDocuments && (_context.Mesh.HasState ? _capacity.HasFewEntriesLeft : _capacity.IsNearlyFull);
-        _context.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
+        bool hasState = _context.Mesh.HasState;
+        bool isNearMemoryLimit = hasState ? _capacity.HasFewEntriesLeft : _capacity.IsNearlyFull;
         _context.Mesh.Counters.Documents.Update(entries, pending, _capacity.Bytes);
-        _context.Documents.OnlyInMemory = _context.Mesh.HasState ? 0 : pending;
-        _context.Documents.HasEntriesInMemory = !_context.Mesh.HasState && entries > 0;
+        _context.Documents.Publish(store => store with
+        {
+            IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending,
+            IsShortOfMemory = _context.Mesh.Settings.Memory.LimitsDocuments && isNearMemoryLimit,
+            Shortage = DocumentUsage.Shortage(_capacity, nearlyFull),
+            OnlyInMemory = hasState ? 0 : pending,
+            HasEntriesInMemory = !hasState && entries > 0,
+        });
         if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
 

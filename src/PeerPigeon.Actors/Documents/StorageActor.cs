@@ -120,11 +120,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         {
             MeshException ended = MeshShutdown.HasEnded();
             RefuseStashed(new MeshProtocol.Refused(ended.Code, ended.Message));
-            UnansweredCalls.Refuse(message, Sender, ended.Code, ended.Message);
+            UnansweredCalls.Refuse(message, Sender, new MeshException(ended.Code, ended.Message));
             return;
         }
 
-        bool hadUnshared = _view.Documents.OnlyInMemory > 0;
+        bool hadUnshared = _view.Documents.Snapshot.OnlyInMemory > 0;
         switch (message)
         {
             case ActorClock.Due m: m.Call(); break;
@@ -161,7 +161,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         Documents.PublishCounts();
         PublishFacts();
         _problems.Review();
-        if (hadUnshared && _view.Documents.OnlyInMemory == 0 && _view.Endpoints.IsStopping)
+        if (hadUnshared && _view.Documents.Snapshot.OnlyInMemory == 0 && _view.Endpoints.IsStopping)
             _view.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
     }
 
@@ -436,9 +436,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void PublishFacts()
     {
         DocumentFacts facts = new(Documents.Network, IsLoaded, _context.Memory.AwaitsKeys, Documents.Default.Blocked.Owners, _queueChanges);
-        if (facts == _view.Documents.Facts)
+        if (facts == _view.Documents.Snapshot.Facts)
             return;
-        Interlocked.Exchange(ref _view.Documents.Facts, facts);
+        _view.Documents.Publish(store => store with { Facts = facts });
         TellDurable(new DocumentFacts.Changed());
     }
 

@@ -173,7 +173,7 @@ internal sealed class DurableActor : GuardedActor, IWithTimers, IWithUnboundedSt
         MeshProtocol.Refused refused = new(MeshErrors.StoreFull, fault);
         _phase = Phase.Unusable;
         Unload(refused);
-        _view.Queue.Snapshot = _view.Queue.Snapshot with { Warnings = _context.Mesh.Ports.Key is null ? [] : [new(fault)] };
+        _view.Queue.Publish(queues => queues with { Warnings = _context.Mesh.Ports.Key is null ? [] : [new(fault)] });
         RefuseStashed(refused);
         if (_loggedFault != fault)
             MeshLog.DocumentsUnusable.To(_context.Log, fault);

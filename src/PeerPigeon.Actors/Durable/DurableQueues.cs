@@ -67,8 +67,11 @@ internal sealed class DurableQueues
         InboxCommands incoming = new(context, _inbox, _held);
         BlockedTopics blockedTopics = new(_inbox, _runner, _receivers);
         QueueStalls stalls = new(context, _outbox.Table, _dispatcher.Backlog, Describe);
-        _monitor = new(
-            context, _outbox, _reports, _inbox, incoming, _held, blockedTopics, (_log, jobs, _dispatcher.Warnings), stalls, _former, _events.Reports);
+        QueueMeter meter = new(context, _reports, jobs, _inbox, incoming, _held, blockedTopics, _events.Reports);
+        QueueWarnings warnings = new(context, _outbox, _inbox, _held, _log, _former);
+        _monitor = new(context, meter, warnings, incoming, blockedTopics, _dispatcher.Warnings, stalls, _events.Reports);
+        context.Journal.Committed += _monitor.PublishSoon;
+        context.Members.Changed += _monitor.OnMembersChanged;
         _dispatcher.Matched += stalls.OnMatched;
         _events.Changed += _monitor.PublishSoon;
         _addresses.Temporary.Changed += _monitor.PublishSoon;
@@ -129,7 +132,7 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
-        if (_context.Mesh.HasState || _context.Queue.HasRoomOutbox)
+        if (_context.Mesh.HasState || _context.Queue.Host.HasRoomOutbox)
             _addresses.Observe();
         _context.Members.Update();
         _events.Review();
@@ -210,7 +213,7 @@ internal sealed class DurableQueues
     private void ReadDocumentFacts()
     {
         // The two actors switch networks independently.
-        if (_context.Actor.Documents.Facts is not { } facts || facts.Network != _context.Network)
+        if (_context.Actor.Documents.Snapshot.Facts is not { } facts || facts.Network != _context.Network)
             return;
         _context.Documents = facts;
         if (facts.IsLoaded)

@@ -69,7 +69,7 @@ internal sealed class QueueContext
     public required EndpointRegistry Endpoints { get; init; }
 
     /// <summary>The endpoints that get the messages: this peer's own, unless it only drains its directory for a replica.</summary>
-    public EndpointRegistry ReceivingEndpoints => Queue.Replica?.Endpoints ?? Endpoints;
+    public EndpointRegistry ReceivingEndpoints => Queue.Host.Replica?.Endpoints ?? Endpoints;
 
     public ILoggingAdapter Log => Actor.Log;
 
@@ -118,7 +118,7 @@ internal sealed class QueueContext
         ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
         : Clock.Now - _createdAt < Mesh.Settings.Documents.CatchUpTimeout;
 
-    private bool SendsFromMemory => Queue.HasRoomOutbox && !Mesh.HasState;
+    private bool SendsFromMemory => Queue.Host.HasRoomOutbox && !Mesh.HasState;
 
     /// <summary>When the deduplication key of a finished message ends, unless the message has content.</summary>
     public long KeyEndOf(long finishedAt) => finishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);

@@ -36,11 +36,11 @@ internal sealed class QueueLoader(DurableQueues queues, Action<string?> then)
 
     private void CountOtherNetworks(StoredNotes notes, IReadOnlyList<QueueRow> rows)
     {
-        _context.Await(_context.Queue.OtherNetworks.ReloadAsync(Storage, _context.Network, _context.Log), OnCounted, then);
+        _context.Await(_context.Queue.Snapshot.OtherNetworks.ReloadAsync(Storage, _context.Network, _context.Log), OnCounted, then);
 
         void OnCounted(OtherNetworkQueues others)
         {
-            _context.Queue.OtherNetworks = others;
+            _context.Queue.Publish(queues => queues with { OtherNetworks = others });
             if (notes.HasQueueDocuments)
                 _context.ReadDocuments(QueueDocuments.List, documents => Start(notes, rows, documents), OnUnreadable);
             else

@@ -20,8 +20,8 @@ internal static class ManagedSetup
     /// <summary>Opens the managed network of a peer, and returns the options with the additions from its profile.</summary>
     /// <returns>A null network, and the same options, if the peer is in none.</returns>
     /// <exception cref="ValidationException">An option contradicts the profile.</exception>
-    public static (ManagedNetwork? Network, MeshOptions Options) Open(
-        MeshOptions options, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
+    public static (ManagedNetwork? Network, PeerOptions Options) Open(
+        PeerOptions options, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
     {
         SavedProfile? saved = store.ReadProfile() is { } text ? SavedProfile.Parse(text) : null;
         Invitation? given = string.IsNullOrWhiteSpace(options.Invitation) ? null : ParseInvitation(options.Invitation);
@@ -37,13 +37,12 @@ internal static class ManagedSetup
         // The options of a new machine may be older than the last move of the hubs, and its invitation is not.
         IEnumerable<Uri> reserve = hasRoster ? saved!.Reserve : (given ?? saved?.Invitation)?.Profile.Hubs ?? [];
         profile = options.Hubs.IsEmpty || addsHubs ? profile : profile with { Hubs = options.Hubs };
-        MeshOptions effective = Apply(profile, options);
+        PeerOptions effective = Apply(profile, options);
         ManagedNetwork network = new(profile, store, key, verifier, random) { HubToken = options.HubToken };
         network.Hubs.HasTokenOption = options.HubToken is not null || options.HubTokenProvider is not null;
         network.Hubs.Additional = addsHubs ? options.Hubs : [];
         network.Hubs.Reserve = [.. reserve];
-        effective.SignalingUrl = network.Hubs.All.FirstOrDefault();
-        effective.SignalingUrls = network.Hubs.All;
+        effective = effective with { SignalingUrl = network.Hubs.All.FirstOrDefault(), SignalingUrls = [.. network.Hubs.All] };
 
         Invitation? invitation = given ?? saved?.Invitation;
         bool isPending = invitation is not null && !network.HasUsed(key.Id, invitation.Statement);
@@ -57,7 +56,7 @@ internal static class ManagedSetup
 
     /// <summary>Enforces <see cref="MeshOptions.RequireManagedNetwork"/>.</summary>
     /// <exception cref="ValidationException">It is set, and the peer has neither a roster nor an invitation.</exception>
-    public static void CheckRequirement(MeshOptions options, bool isManaged)
+    public static void CheckRequirement(PeerOptions options, bool isManaged)
     {
         if (options.RequireManagedNetwork && !isManaged)
             throw new ValidationException($"RequireManagedNetwork: {DescribeMissingState(options.StatePath)}");
@@ -74,12 +73,12 @@ internal static class ManagedSetup
     /// <param name="keys">This peer's key, the recovery key and their verifier.</param>
     /// <param name="random">A cryptographically secure source.</param>
     public static void Create(
-        MeshOptions options, IRosterStore store, (IPeerKey Own, IPeerKey Recovery, ISignatureVerifier Verifier) keys, Random random,
+        PeerOptions options, IRosterStore store, (IPeerKey Own, IPeerKey Recovery, ISignatureVerifier Verifier) keys, Random random,
         DateTimeOffset now)
     {
         NetworkKey? adopted = options.NetworkKey is null ? null : EffectiveMeshOptions.KeyOf(options);
         NetworkProfile profile = new(
-            NetworkName.Parse(options.NetworkName), keys.Recovery.Id, (adopted ?? NetworkKey.Create(random)).Meeting, options.Hubs,
+            NetworkName.Parse(options.NetworkNameOrDefault), keys.Recovery.Id, (adopted ?? NetworkKey.Create(random)).Meeting, options.Hubs,
             Labels.NormalizeName(options.Name!));
         ManagedNetwork network = new(profile, store, keys.Own, keys.Verifier, random);
         new RosterAdministration(network, now.ToUnixTimeMilliseconds).Promote(keys.Recovery);
@@ -92,12 +91,12 @@ internal static class ManagedSetup
 
     /// <summary>Checks the options of <see cref="Create"/>.</summary>
     /// <exception cref="ValidationException">One is missing or invalid.</exception>
-    public static void ValidateFounder(MeshOptions options)
+    public static void ValidateFounder(PeerOptions options)
     {
-        options.Validate();
+        OptionRules.Validate(options);
         if (options.StatePath is null)
             throw new ValidationException("StatePath: a managed network needs a state directory for its roster");
-        if (options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal)
+        if (options.NetworkName is null || NetworkName.Parse(options.NetworkNameOrDefault).IsGlobal)
             throw new ValidationException("NetworkName: the network 'global' is public; give the managed network a name of its own");
         if (RosterNames.ValidateName(options.Name) is { } badName)
             throw new ValidationException($"Name: {badName}");
@@ -108,7 +107,7 @@ internal static class ManagedSetup
     }
 
     /// <inheritdoc cref="MeshRoster.CreateNetwork" />
-    public static string CreateIn(MeshOptions options, string? recoveryKeyPath)
+    public static string CreateIn(PeerOptions options, string? recoveryKeyPath)
     {
         ValidateFounder(options);
         string directory = Path.GetFullPath(UserPath.ExpandHome(options.StatePath!));
@@ -144,7 +143,7 @@ internal static class ManagedSetup
             throw new IOException($"'{directory}' is not the state directory of a managed network's member; check the path");
         using PeerState state = PeerState.Open(directory);
         RosterFiles files = new(directory);
-        ManagedNetwork network = Open(new MeshOptions(), files, state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
+        ManagedNetwork network = Open(PeerOptions.Unset, files, state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
         T result = use(network);
         return network.Fault is { } fault ? throw new IOException(fault) : result;
     }
@@ -202,11 +201,11 @@ internal static class ManagedSetup
     public static string? ValidateInvitation(string text) => Invitation.TryParse(text, out _, out string? error) ? null : error;
 
     // With a forgotten or wrong key, or a misspelt name, the new network would not see the documents that the operator means to keep.
-    private static void RequireOwnDocuments(string directory, MeshOptions options)
+    private static void RequireOwnDocuments(string directory, PeerOptions options)
     {
         IReadOnlyList<NetworkName> stored = SqliteDocumentStorage.ListNetworksIn(Path.Combine(directory, SqliteDocumentStorage.FileName));
         NetworkName? adopted = options.NetworkKey is null ? default(NetworkName?)
-            : EffectiveMeshOptions.KeyOf(options).NameOf(NetworkName.Parse(options.NetworkName));
+            : EffectiveMeshOptions.KeyOf(options).NameOf(NetworkName.Parse(options.NetworkNameOrDefault));
         if (stored.Count > 0 && !stored.Any(network => network == adopted))
         {
             throw new IOException(
@@ -228,11 +227,11 @@ internal static class ManagedSetup
             + $"in {(isSameNetwork ? "that" : "another")} managed network; use a new state directory");
     }
 
-    private static void RequireNoContradiction(NetworkProfile profile, MeshOptions options)
+    private static void RequireNoContradiction(NetworkProfile profile, PeerOptions options)
     {
         if (options.PeerId is not null)
             throw new ValidationException("PeerId: members of a managed network must prove their ids; omit it");
-        if (options.GivenNetworkName is { } network && NetworkName.Parse(network) != profile.Network)
+        if (options.NetworkName is { } network && NetworkName.Parse(network) != profile.Network)
             throw new ValidationException($"NetworkName: this peer belongs to the managed network '{profile.Network}', not to '{network}'; omit it");
         if (options.Name is { } name && Labels.NormalizeName(name) != profile.Name)
             throw new ValidationException($"Name: this peer is '{profile.Name}' in its managed network, not '{name}'; omit it");
@@ -240,14 +239,15 @@ internal static class ManagedSetup
             throw new ValidationException("NetworkKey: a managed network has keys of its own; omit it");
     }
 
-    private static MeshOptions Apply(NetworkProfile profile, MeshOptions options)
+    private static PeerOptions Apply(NetworkProfile profile, PeerOptions options)
     {
         RequireNoContradiction(profile, options);
-        MeshOptions effective = options.Copy();
-        effective.NetworkName = profile.Network.Value;
-        effective.Name = profile.Name;
-        effective.NetworkKey = NetworkKey.ForRoster(profile.Meeting).ToText();
-        effective.LanDiscovery ??= profile.Hubs.IsEmpty ? true : null;
-        return effective;
+        return options with
+        {
+            NetworkName = profile.Network.Value,
+            Name = profile.Name,
+            NetworkKey = NetworkKey.ForRoster(profile.Meeting).ToText(),
+            LanDiscovery = options.LanDiscovery ?? (profile.Hubs.IsEmpty ? true : null),
+        };
     }
 }

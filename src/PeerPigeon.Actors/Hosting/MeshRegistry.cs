@@ -14,7 +14,7 @@ public sealed partial class MeshRegistry
     // Akka.Hosting passes only the builder to an extension method, so the registry is keyed by the builder.
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, MeshRegistry> Registries = [];
 
-    private readonly ConcurrentDictionary<string, MeshOptions> _options = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PeerOptions> _options = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, IPeerPigeonMesh> _meshes = new(StringComparer.Ordinal);
 
     /// <summary>The name that <c>WithPeerPigeon</c> uses when none is given.</summary>
@@ -46,7 +46,7 @@ public sealed partial class MeshRegistry
         : Get(name);
 
     /// <summary>The options with which each declared mesh was created.</summary>
-    internal IReadOnlyDictionary<string, MeshOptions> Options => _options;
+    internal IReadOnlyDictionary<string, PeerOptions> Options => _options;
 
     /// <summary>The services of the host, once a mesh has been created or resolved through them.</summary>
     internal IServiceProvider? Services { get; set; }
@@ -64,7 +64,7 @@ public sealed partial class MeshRegistry
         return meshes;
     }
 
-    internal void Add(string name, MeshOptions options, IPeerPigeonMesh mesh)
+    internal void Add(string name, PeerOptions options, IPeerPigeonMesh mesh)
     {
         bool isNew = _options.TryAdd(name, options);
         if (!isNew)

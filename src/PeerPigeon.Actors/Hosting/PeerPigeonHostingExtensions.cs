@@ -45,16 +45,17 @@ public static class PeerPigeonHostingExtensions
         ArgumentNullException.ThrowIfNull(configure);
 
         IServiceProvider? provider = BuilderScope.Services;
-        MeshOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
+        PeerOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
         if (options is null)
         {
-            options = new MeshOptions();
-            configure(options);
+            MeshOptions configured = new();
+            configure(configured);
+            options = configured.Freeze();
         }
 
         MeshHost host = MeshHost.Create(options, provider);
         provider?.GetRequiredService<OwnedMeshes>().Add(host);
-        MeshRegistry.Of(akka).Add(name, options, host.Mesh);
+        MeshRegistry.Of(akka).Add(name, host.GivenOptions, host.Mesh);
         MeshRegistry.Of(akka).Services ??= provider;
         MeshStarter starter = new(name, host, MeshRegistry.Of(akka));
         host.Mesh.View.EarlyStart.Enable(() => _ = starter.StartEarlyAsync());
@@ -134,7 +135,7 @@ public static class PeerPigeonHostingExtensions
         defaults.Validate();
         if (defaults.NetworkKey is null && BuilderScope.Services is { } services)
         {
-            string[] warnings = MisspeltOptions.Check(services, AnyRoom, defaults, usedSecrets: []);
+            string[] warnings = MisspeltOptions.Check(services, AnyRoom, defaults.Freeze(), usedSecrets: []);
             akka.WithActors((system, _) => MisspeltOptions.Warn(system, warnings));
         }
 

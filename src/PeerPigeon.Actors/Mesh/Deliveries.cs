@@ -45,7 +45,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             message.Json.Bind(view.Serializer);
             mesh.Counters.CountDelivered();
             Dispatch(message, deliver.Inbound);
-            view.RaiseDelivered(frame, deliver.Opened.IsAbsent ? frame.Content : deliver.Opened, verified, trail);
+            view.Events.RaiseDelivered(frame, deliver.Opened.IsAbsent ? frame.Content : deliver.Opened, verified, trail);
             return;
         }
 
@@ -56,7 +56,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     public void Deliver(NetworkProtocol.BinaryArrived arrived)
     {
         if (MayUse(arrived.Peer, arrived.Network, PolicyFeatures.Direct))
-            Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
+            Raise(() => view.Events.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
         else
             arrived.Frame.Release();
     }
@@ -67,10 +67,10 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         stream.Shutdown = view.Ending;
         if (!MayUse(stream.From, stream.NetworkName, PolicyFeatures.Files))
             stream.Abort("the policy does not allow the sender to use files");
-        else if (!view.HasStreamReader)
+        else if (!view.Events.HasStreamReader)
             stream.Abort("this peer does not accept streams");
         else
-            Raise(() => view.Raise(stream));
+            Raise(() => view.Events.Raise(stream));
     }
 
     private MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail)
@@ -98,15 +98,15 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
 
     private void Dispatch(MeshMessage message, InboundFrame frame)
     {
-        ImmutableArray<MessageFeed> feeds = view.Feeds;
+        ImmutableArray<MessageFeed> feeds = view.Events.Feeds;
         var claim = new FrameClaim(frame, feeds.Length + 1);
         foreach (MessageFeed feed in feeds)
             feed.Add(message, claim);
-        Raise(() => view.Raise(message), claim.Release);
+        Raise(() => view.Events.Raise(message), claim.Release);
     }
 
     // The handler queue needs no limit here: the receive windows of the links bound it.
-    private void Raise(Action raise, Action? release = null) => view.Handlers.Run(() =>
+    private void Raise(Action raise, Action? release = null) => view.Events.Handlers.Run(() =>
     {
         try
         {

@@ -19,7 +19,7 @@ internal sealed class MeshActorContext
         Log = mesh.LogOf(actor);
         Clock = mesh.ClockOf(actor);
         Random = mesh.Ports.NewRandom();
-        Handlers = new(mesh, view.Handlers, Log);
+        Handlers = new(mesh, view.Events.Handlers, Log);
         Report = new(view, Handlers, Log, mesh.Settings.Fallback.Rules.HubWarmup);
         PrepareView(mesh, actor.System.Scheduler);
         Children = new(mesh, view, Home, retained, actor);
@@ -55,10 +55,9 @@ internal sealed class MeshActorContext
 
     private void PrepareView(MeshContext mesh, IScheduler scheduler)
     {
-        View.SetCounters(mesh.Counters);
+        View.ChangeRuntime(runtime => runtime with { Counters = mesh.Counters, MemberTable = new(mesh, View, Clock) });
         View.Documents.Settings = mesh.Settings.Documents;
         View.Serializer.Log.WriteTo(Log);
         View.Streams.TrySetResult(new StreamContext(mesh, Clock, scheduler, Log));
-        View.MemberTable = new(mesh, View, Clock);
     }
 }

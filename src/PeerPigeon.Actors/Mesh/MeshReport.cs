@@ -47,8 +47,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         };
         view.Overlay.Publish(Status);
         var changed = new MeshStatusChanged(change, message, view.WithCounters(Status), errorCode);
-        view.RaiseInline(changed);
-        handlers.Enqueue(() => view.Raise(changed));
+        view.Events.RaiseInline(changed);
+        handlers.Enqueue(() => view.Events.Raise(changed));
     }
 
     public void On(SignalingProtocol.HubConnecting connecting) =>
@@ -200,13 +200,13 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             while (place < before.Length && before[place].Position < member.Position)
                 place++;
             if (place == before.Length || before[place].Id != member.Id)
-                handlers.Enqueue(() => view.Raise(new MemberJoined(OverlayView.Describe(member, changed.Network))));
+                handlers.Enqueue(() => view.Events.Raise(new MemberJoined(OverlayView.Describe(member, changed.Network))));
         }
 
         foreach (PeerId gone in changed.Gone)
         {
             if (before.FirstOrDefault(member => member.Id == gone) is { } left)
-                handlers.Enqueue(() => view.Raise(new MemberLeft(gone, changed.Network) { Name = left.Profile?.Name }));
+                handlers.Enqueue(() => view.Events.Raise(new MemberLeft(gone, changed.Network) { Name = left.Profile?.Name }));
         }
     }
 
@@ -234,13 +234,13 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private void OnLinked(PeerLinked linked)
     {
         Change(MeshStatusChange.Peers, $"linked with {linked.PeerId.ToShortString()}", Status);
-        view.RaiseInline(linked);
-        handlers.Enqueue(() => view.Raise(linked));
+        view.Events.RaiseInline(linked);
+        handlers.Enqueue(() => view.Events.Raise(linked));
     }
 
     private void OnUnlinked(PeerUnlinked unlinked)
     {
         Change(MeshStatusChange.Peers, $"no longer linked with {unlinked.PeerId.ToShortString()}: {unlinked.Reason}", Status);
-        handlers.Enqueue(() => view.Raise(unlinked));
+        handlers.Enqueue(() => view.Events.Raise(unlinked));
     }
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Records;
 
 namespace PeerPigeon.Actors;
 
@@ -24,8 +25,10 @@ internal sealed class MeshSupervisor : UntypedActor
     private void OnStart(StartMesh start)
     {
         string name = start.Mesh.Self.ToString();
-        start.View.WallClock = start.Mesh.Ports.WallClock;
-        start.View.Readers ??= new(start.Mesh, start.Mesh.ClockOf(Context));      // calls may arrive before the actor has started
+
+        // Calls may arrive before the actor has started.
+        RecordReaders readers = start.View.Runtime.Readers ?? new(start.Mesh, start.Mesh.ClockOf(Context));
+        start.View.ChangeRuntime(runtime => runtime with { WallClock = start.Mesh.Ports.WallClock, Readers = readers });
         Sender.Tell(
             Context.Child(name).IsNobody()
                 ? new MeshStarted(Context.ActorOf(MeshActor.Props(start.Mesh, start.View, start.Unlisted), name))

@@ -91,6 +91,6 @@ internal sealed class NetworkEvents(MeshActorContext context, MeshConnection con
     {
         context.Mesh.Counters.Gossip.CountMissed(missed.Count);
         MeshLog.MessagesMissed.To(context.Log, missed.Count, _overlay.LabelOf(missed.Origin), missed.NetworkName);
-        context.Handlers.Enqueue(() => context.View.Raise(missed));
+        context.Handlers.Enqueue(() => context.View.Events.Raise(missed));
     }
 }

@@ -35,7 +35,7 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         if (topic is not null && selectsOnlyAbsent && directory.Absent.Find(to, topic) is [var first, ..] offline)
         {
             string absence = $"no {to} in '{network.Name}' handles '{topic}' now, and {offline.Length} that may are absent; for example, ";
-            return new(MeshErrors.NoHandler, directory.Absent.Explain(first, MeshErrors.NoHandler).Diagnosis.After(absence));
+            return new(MeshErrors.NoHandler, directory.Absent.Explain(first, MeshErrors.NoHandler).Diagnosis.WithPrefix(absence));
         }
 
         if (topic is not null && (isMember || !to.IsSingle))

@@ -212,7 +212,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         });
     }
 
-    private long Progress() => _networks.Sum(network => network.FlushProgress) - _view.Documents.OnlyInMemory;
+    private long Progress() => _networks.Sum(network => network.FlushProgress) - _view.Documents.Snapshot.OnlyInMemory;
 
     private void FailEarlyCalls()
     {
@@ -221,7 +221,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         foreach (Publication publication in dropped)
             _view.Endpoints.JournalOf(publication.Network, _random).Add(publication.Payload.Topic, _context.Now);
         foreach (INetworkCall call in _early)
-            call.Fail(new MeshException(MeshErrors.NotConnected, $"the mesh is not in network '{call.Network}'; connect first"));
+            call.Fail(new MeshException(MeshErrors.NotConnected, $"the mesh is not in network '{call.Network}'", "connect first"));
         _early.Clear();
     }
 

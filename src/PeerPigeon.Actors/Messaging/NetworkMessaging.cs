@@ -87,7 +87,7 @@ internal sealed class NetworkMessaging
         }
     }
 
-    private bool LosesDocuments => _view.Endpoints.IsStopping && _view.Documents.OnlyInMemory > 0 && !_network.IsFallback;
+    private bool LosesDocuments => _view.Endpoints.IsStopping && _view.Documents.Snapshot.OnlyInMemory > 0 && !_network.IsFallback;
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     /// <remarks>Durable sessions are excluded, or a steady sender would prolong the stop. Senders retry unacknowledged messages.</remarks>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Messaging;
@@ -11,14 +12,14 @@ internal sealed record ServiceSettings(int StreamsPerMember, int Streams, long B
     // Keep-alives must come before a server drops an idle session.
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(30);
 
-    public static ServiceSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(read => Read(read, new MeshOptions()));
+    public static ServiceSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(read => Read(read, PeerOptions.Unset));
 
     public ImmutableArray<ExposeRule> Expose { get; private init; } = [];
 
     public ImmutableArray<ForwardRule> Forward { get; private init; } = [];
 
     /// <exception cref="ConfigurationException">A value is invalid, or the network is too open for it.</exception>
-    public static ServiceSettings Read(SettingsReader read, MeshOptions options)
+    public static ServiceSettings Read(SettingsReader read, PeerOptions options)
     {
         ServiceSettings settings = new(
             read.Count("services.streams-per-member", 1, 8192), read.Count("services.streams", 1, 1_000_000),

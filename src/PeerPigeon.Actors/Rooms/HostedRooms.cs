@@ -32,7 +32,7 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     /// <summary>The actor system in which the rooms of a host run.</summary>
     public static ActorSystem SystemOf(IServiceProvider services) => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services);
 
-    public async Task<MeshHost> StartAsync(string name, MeshOptions options)
+    public async Task<MeshHost> StartAsync(string name, PeerOptions options)
     {
         if (IsStopping())
             throw new InvalidOperationException($"the room '{name}' cannot open, because its host or actor system is stopping");
@@ -69,13 +69,13 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
         }
     }
 
-    public bool DeleteState(string name, MeshOptions options)
+    public bool DeleteState(string name, PeerOptions options)
     {
-        MeshOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
-        StateLocation.Resolve(effective, services);
-        if (string.IsNullOrWhiteSpace(effective.StatePath))
+        PeerOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
+        string? path = StateLocation.Resolve(effective.StatePath, services).Used;
+        if (string.IsNullOrWhiteSpace(path))
             return false;
-        return effective.HasSharedStatePath ? new SharedStatePath(effective.StatePath).DeleteUnused() : StateDeletion.Delete(effective.StatePath);
+        return effective.HasSharedStatePath ? new SharedStatePath(path).DeleteUnused() : StateDeletion.Delete(path);
     }
 
     // The runtime needs descriptors to start a thread or load an assembly, and without one it ends the process.

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Hosting;
+
 namespace PeerPigeon.Actors.Rooms;
 
 /// <summary>Where the rooms of a registry run: in a real actor system, or in a simulation.</summary>
@@ -10,12 +12,12 @@ internal interface IRoomEnvironment
     IServiceProvider? Services { get; }
 
     /// <summary>Starts a mesh without connecting it. If that fails, it releases what it has acquired.</summary>
-    Task<MeshHost> StartAsync(string name, MeshOptions options);
+    Task<MeshHost> StartAsync(string name, PeerOptions options);
 
     /// <summary>Drains, leaves and releases a started mesh, as far as its host has not done so. It is called once.</summary>
     Task CloseAsync(string name, MeshHost mesh);
 
     /// <summary>Deletes the state directory that a room of this name and these options would open.</summary>
     /// <returns>False if there is none.</returns>
-    bool DeleteState(string name, MeshOptions options);
+    bool DeleteState(string name, PeerOptions options);
 }

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Rooms;
@@ -6,22 +7,22 @@ namespace PeerPigeon.Actors.Rooms;
 internal static class ListedNetwork
 {
     /// <summary>Whether the options have the same network name and the same key text.</summary>
-    public static bool IsUnchanged(MeshOptions former, MeshOptions listed) =>
-        former.GivenNetworkName == listed.GivenNetworkName && former.NetworkKey == listed.NetworkKey;
+    public static bool IsUnchanged(PeerOptions former, PeerOptions listed) =>
+        former.NetworkName == listed.NetworkName && former.NetworkKey == listed.NetworkKey;
 
     /// <returns>Null if the listed options select the network of the former ones, with the same key or a rotated one.</returns>
-    public static MeshRegistry.Problem? FindProblem(string room, MeshOptions former, MeshOptions listed)
+    public static MeshRegistry.Problem? FindProblem(string room, PeerOptions former, PeerOptions listed)
     {
         if (IsUnchanged(former, listed))
             return null;
         if (FindInvalidKey(room, listed) is { } invalid)
             return invalid;
 
-        bool hasSameName = (former.GivenNetworkName ?? room) == (listed.GivenNetworkName ?? room);
+        bool hasSameName = (former.NetworkName ?? room) == (listed.NetworkName ?? room);
         return hasSameName && HaveSameNetworks(KeyOf(former), KeyOf(listed)) ? null : OtherNetwork(room);
     }
 
-    public static MeshRegistry.Problem? FindInvalidKey(string room, MeshOptions listed) =>
+    public static MeshRegistry.Problem? FindInvalidKey(string room, PeerOptions listed) =>
         listed.NetworkKey is null || NetworkKey.TryParse(listed.NetworkKey, out _, out string? error)
             ? null
             : new MeshRegistry.Problem(room, MeshRegistry.Problem.InvalidKey, $"the listed key is invalid: {error}", "correct it in the source");
@@ -31,7 +32,7 @@ internal static class ListedNetwork
         "restore them in the source, or call MeshRegistry.ReopenAsync on each replica to move the room");
 
     /// <returns>Null unless the options have a valid key.</returns>
-    public static NetworkKey? KeyOf(MeshOptions options) => NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out _) ? key : null;
+    public static NetworkKey? KeyOf(PeerOptions options) => NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out _) ? key : null;
 
     private static bool HaveSameNetworks(NetworkKey? one, NetworkKey? other) =>
         one is null || other is null ? one == other : one.HasSameNetworks(other);

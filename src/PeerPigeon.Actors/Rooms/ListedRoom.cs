@@ -27,8 +27,8 @@ internal sealed class ListedRoom
     private readonly CancellationTokenSource _ended = new();
     private readonly WakeSignal _wake = new();
     private readonly Lock _gate = new();
-    private MeshOptions _listed;
-    private MeshOptions? _accepted;      // the latest listed options of the network in which the room has been open
+    private PeerOptions _listed;
+    private PeerOptions? _accepted;      // the latest listed options of the network in which the room has been open
     private MeshHandle? _handle;
     private long? _openingSince;
     private TaskCompletionSource _attempted = NewSignal();      // by an attempt that has used the listed network and key
@@ -38,7 +38,7 @@ internal sealed class ListedRoom
     private MeshRegistry.Problem? _conflict;
     private bool _isRemoved;
 
-    private ListedRoom(string name, MeshOptions listed, RoomOpener opener)
+    private ListedRoom(string name, PeerOptions listed, RoomOpener opener)
     {
         Name = name;
         _listed = listed;
@@ -67,7 +67,7 @@ internal sealed class ListedRoom
     // An invalid name may have line breaks.
     private ILoggingAdapter Log => RoomLog.Wrap(_opener.Log, Name.Any(char.IsControl) ? Uri.EscapeDataString(Name) : Name);
 
-    public static ListedRoom Start(string name, MeshOptions listed, RoomOpener opener, CancellationToken hostStopping)
+    public static ListedRoom Start(string name, PeerOptions listed, RoomOpener opener, CancellationToken hostStopping)
     {
         ListedRoom room = new(name, listed, opener);
         _ = Detached.Run(() => room.RunAsync(hostStopping), TaskScheduler.Default);
@@ -76,7 +76,7 @@ internal sealed class ListedRoom
 
     /// <summary>Takes the options from a new read of the list.</summary>
     /// <returns>A task that completes when the room is open, or has failed to open with this network and key.</returns>
-    public Task Follow(MeshOptions listed)
+    public Task Follow(PeerOptions listed)
     {
         lock (_gate)
         {
@@ -178,10 +178,9 @@ internal sealed class ListedRoom
             TaskCompletionSource<Exception?>? reopening = _reopening;
             _reopening = null;
 
-            MeshOptions options = (reopening is null ? _accepted ?? _listed : _listed).Copy();
+            PeerOptions options = reopening is null ? _accepted ?? _listed : _listed;
             bool isNetworkChosen = reopening is not null || _accepted is not null;
-            options.NetworkPin = isNetworkChosen ? NetworkPin.Replace : NetworkPin.Keep;
-            return new Attempt(options, _listed, reopening);
+            return new Attempt(options with { NetworkPin = isNetworkChosen ? NetworkPin.Replace : NetworkPin.Keep }, _listed, reopening);
         }
     }
 
@@ -301,5 +300,5 @@ internal sealed class ListedRoom
     /// <param name="Options">What the room is opened with.</param>
     /// <param name="Listed">What the list had when the attempt began.</param>
     /// <param name="Reopening">The callers of <see cref="ReopenAsync"/> that wait for it, if any.</param>
-    private sealed record Attempt(MeshOptions Options, MeshOptions Listed, TaskCompletionSource<Exception?>? Reopening);
+    private sealed record Attempt(PeerOptions Options, PeerOptions Listed, TaskCompletionSource<Exception?>? Reopening);
 }

@@ -92,10 +92,9 @@ public sealed partial class MeshRegistry
     /// <inheritdoc cref="OpenAsync(string, MeshOptions, Action{MeshHandle}, CancellationToken)" />
     public Task<MeshHandle> OpenAsync(string name, MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken = default)
     {
-        ValidateName(name);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(setUp);
-        return CreateRoom(name).OpenAsync(options, defaultNetwork: name, setUp, cancellationToken);
+        return OpenRoomAsync(name, options.Freeze(), setUp, cancellationToken);
     }
 
     /// <summary>Creates a service scope that works for a room, as a background job needs it. See <see cref="CurrentRoom"/>.</summary>
@@ -122,8 +121,15 @@ public sealed partial class MeshRegistry
     /// <summary>Opens a room under its network's name and a number, because one actor system may have several peers in a network.</summary>
     internal Task<MeshHandle> OpenUnnamedAsync(MeshOptions options, CancellationToken cancellationToken)
     {
-        string name = $"{options.GivenNetworkName ?? "mesh"}#{Interlocked.Increment(ref _lastNumber)}";
-        return CreateRoom(name).OpenAsync(options, defaultNetwork: null, static _ => Task.CompletedTask, cancellationToken);
+        PeerOptions given = options.Freeze();
+        string name = $"{given.NetworkName ?? "mesh"}#{Interlocked.Increment(ref _lastNumber)}";
+        return CreateRoom(name).OpenAsync(given, defaultNetwork: null, static _ => Task.CompletedTask, cancellationToken);
+    }
+
+    internal Task<MeshHandle> OpenRoomAsync(string name, PeerOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    {
+        ValidateName(name);
+        return CreateRoom(name).OpenAsync(options, defaultNetwork: name, setUp, cancellationToken);
     }
 
     /// <summary>Gives a room its name, unless another room has it.</summary>

@@ -53,7 +53,7 @@ public sealed partial class MeshRegistry
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
         ValidateName(name);
-        return DeleteAsync(name, _rooms.GetValueOrDefault(name)?.Options ?? new MeshOptions(), cancellationToken);
+        return DeleteAsync(name, _rooms.GetValueOrDefault(name)?.Options?.ToMeshOptions() ?? new MeshOptions(), cancellationToken);
     }
 
     /// <summary>Deletes a closed room whose options have their own <see cref="MeshOptions.StatePath"/>.</summary>
@@ -73,7 +73,7 @@ public sealed partial class MeshRegistry
                 throw new InvalidOperationException($"the source still lists the room '{name}', which would open again; remove it there first");
         }
 
-        return await CreateRoom(name).DeleteAsync(options, cancellationToken);
+        return await CreateRoom(name).DeleteAsync(options.Freeze(), cancellationToken);
     }
 
     /// <summary>Creates a scope that has the name of a closed room, but no handle.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Durable;
+using PeerPigeon.Actors.Hosting;
 
 namespace PeerPigeon.Actors.Rooms;
 
@@ -26,7 +27,7 @@ internal sealed class Room
     public string Name { get; }
 
     /// <summary>The options that it was opened with; null before that.</summary>
-    public MeshOptions? Options { get; private set; }
+    public PeerOptions? Options { get; private set; }
 
     /// <summary>Null until the mesh has started.</summary>
     public MeshHandle? Handle { get; private set; }
@@ -43,17 +44,16 @@ internal sealed class Room
 
     private IEnumerable<IRoomParticipant> Participants => _environment.Services?.GetServices<IRoomParticipant>() ?? [];
 
-    public Task<MeshHandle> OpenAsync(MeshOptions options, string? defaultNetwork, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    public Task<MeshHandle> OpenAsync(PeerOptions options, string? defaultNetwork, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
     {
-        MeshOptions copy = new() { RoomNetworkName = defaultNetwork };
-        RoomOptions.Apply(options, copy);
-        Options = copy;
-        return Detached.Run(() => StartAsync(copy, setUp, cancellationToken), _environment.Scheduler);
+        PeerOptions ofRoom = options with { RoomNetworkName = defaultNetwork, IsRoom = true };
+        Options = ofRoom;
+        return Detached.Run(() => StartAsync(ofRoom, setUp, cancellationToken), _environment.Scheduler);
     }
 
     /// <summary>Instead of opening, closes the room that has the name, and holds the name until everything that it has stored is deleted.</summary>
     /// <returns>Whether it had a state directory.</returns>
-    public Task<bool> DeleteAsync(MeshOptions options, CancellationToken cancellationToken)
+    public Task<bool> DeleteAsync(PeerOptions options, CancellationToken cancellationToken)
     {
         _closing.SetResult();      // an opening waits for a room that is closing
         return Detached.Run(() => DeleteStoredAsync(options, cancellationToken), _environment.Scheduler);
@@ -65,7 +65,7 @@ internal sealed class Room
         return _closed.Value;
     }
 
-    private async Task<MeshHandle> StartAsync(MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    private async Task<MeshHandle> StartAsync(PeerOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
     {
         try
         {
@@ -73,9 +73,13 @@ internal sealed class Room
             {
                 await ReserveNameAsync(cancellationToken);
                 _mesh = await _environment.StartAsync(Name, options);
+
+                // Without a host, a relative path starts at the current directory, which may change before the room is deleted.
+                if (_environment.Services is null)
+                    Options = _mesh.GivenOptions;
                 Handle = new(this, _mesh, _environment.Services);
                 _mesh.Mesh.View.Messaging.LogScope = RoomLogScope.Create(_environment.Services, Name);
-                _mesh.Mesh.QueueView.OtherRooms = () => _registry.Queues.Where(other => other != Queue);
+                _mesh.Mesh.QueueView.ChangeHost(host => host with { OtherRooms = ListOtherRooms() });
                 _mesh.Mesh.View.Ending.Ended.UnsafeRegister(static room => _ = ((Room)room!).CloseAsync(), this);
                 ThrowIfClosing(cancellationToken);
 
@@ -100,6 +104,13 @@ internal sealed class Room
         }
     }
 
+    // An iterator, so that each enumeration finds the rooms that are open then.
+    private IEnumerable<QueueSnapshot> ListOtherRooms()
+    {
+        foreach (QueueView other in _registry.Queues.Where(other => other != Queue))
+            yield return other.Snapshot;
+    }
+
     // A restarting actor closes its room in PostStop, which cannot wait, and opens it again in PreStart.
     private async Task ReserveNameAsync(CancellationToken cancellationToken)
     {
@@ -112,7 +123,7 @@ internal sealed class Room
         }
     }
 
-    private async Task<bool> DeleteStoredAsync(MeshOptions options, CancellationToken cancellationToken)
+    private async Task<bool> DeleteStoredAsync(PeerOptions options, CancellationToken cancellationToken)
     {
         try
         {

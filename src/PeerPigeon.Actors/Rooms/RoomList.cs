@@ -117,7 +117,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
             TimeSpan delay = _pollInterval;
             try
             {
-                IReadOnlyDictionary<string, MeshOptions> listed = await ReadAsync();
+                IReadOnlyDictionary<string, PeerOptions> listed = await ReadAsync();
                 _ = CompleteAsync(read, Apply(listed));
                 retries.Reset();
             }
@@ -146,7 +146,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
         }
     }
 
-    private async Task<IReadOnlyDictionary<string, MeshOptions>> ReadAsync()
+    private async Task<IReadOnlyDictionary<string, PeerOptions>> ReadAsync()
     {
         using CancellationTokenSource timeout = new(ReadTimeout, Timers);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
@@ -164,20 +164,20 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
         }
     }
 
-    private async Task<IReadOnlyDictionary<string, MeshOptions>> ListAsync(CancellationToken token)
+    private async Task<IReadOnlyDictionary<string, PeerOptions>> ListAsync(CancellationToken token)
     {
         await using AsyncServiceScope scope = _services.CreateAsyncScope();
         IReadOnlyDictionary<string, MeshOptions> listed = await _resolveSource(scope.ServiceProvider).ListAsync(token)
             ?? throw new InvalidOperationException("ListAsync returned null; return an empty dictionary if there are no rooms");
 
         // Copied, because the application may change its instances before the next read compares with them.
-        return listed.ToDictionary(room => room.Key, room => room.Value?.Copy() ?? throw WithoutOptions(room.Key), StringComparer.Ordinal);
+        return listed.ToDictionary(room => room.Key, room => room.Value?.Freeze() ?? throw WithoutOptions(room.Key), StringComparer.Ordinal);
 
         static InvalidOperationException WithoutOptions(string room) => new($"ListAsync returned null as the options of '{room}'");
     }
 
     /// <returns>The openings that this list has caused.</returns>
-    private List<Task> Apply(IReadOnlyDictionary<string, MeshOptions> listed)
+    private List<Task> Apply(IReadOnlyDictionary<string, PeerOptions> listed)
     {
         List<Task> openings = [];
         ListedRoom[] removed;
@@ -186,7 +186,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
             removed = [.. _rooms.Values.Where(room => !listed.ContainsKey(room.Name))];
             foreach (ListedRoom room in removed)
                 _rooms.Remove(room.Name);
-            foreach ((string name, MeshOptions options) in listed)
+            foreach ((string name, PeerOptions options) in listed)
             {
                 if (!_rooms.ContainsKey(name))
                     _rooms[name] = ListedRoom.Start(name, options, _opener, _stopping.Token);

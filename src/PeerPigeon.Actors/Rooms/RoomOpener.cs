@@ -31,7 +31,7 @@ internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvide
     public static InvalidOperationException HostIsStopping() => new("the rooms cannot change, because the host is stopping");
 
     /// <param name="onTurn">Called when the room no longer waits for others.</param>
-    public async Task<MeshHandle> OpenAsync(string name, MeshOptions options, Action onTurn, CancellationToken cancel)
+    public async Task<MeshHandle> OpenAsync(string name, PeerOptions options, Action onTurn, CancellationToken cancel)
     {
         await _slots.WaitAsync(cancel);
         Task<MeshHandle> opening = BeginAsync();
@@ -41,7 +41,7 @@ internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvide
         async Task<MeshHandle> BeginAsync()
         {
             onTurn();
-            return await Registry.OpenAsync(name, options, room => SetUpAsync(room, cancel), cancel);
+            return await Registry.OpenRoomAsync(name, options, room => SetUpAsync(room, cancel), cancel);
         }
     }
 

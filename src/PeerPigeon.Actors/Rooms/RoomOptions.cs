@@ -11,41 +11,43 @@ internal static class RoomOptions
 {
     private const int MaxFolderLetters = 64, HashDigits = 32;
 
-    /// <summary>Copies the options that were set. The target shares no collection with the source.</summary>
-    public static void Apply(MeshOptions given, MeshOptions target)
+    /// <summary>The options that were set, and the defaults for the others.</summary>
+    public static PeerOptions Combine(PeerOptions given, PeerOptions defaults) => WithHubsOf(given, defaults) with
     {
-        ApplyHubs(given, target);
-        if (given.GivenNetworkName is { } network)
-            target.NetworkName = network;
-        target.WasNetworkNameNull |= given.WasNetworkNameNull;
-        target.TakeChoicesOf(given);
-        target.SetSecrets(given.NetworkKey, given.NetworkSecret, given.Invitation);
-        target.NullSecrets = target.NullSecrets.Union(given.NullSecrets);
-        target.RequireManagedNetwork |= given.RequireManagedNetwork;
-        target.Unlisted = given.Unlisted ?? target.Unlisted;
-        target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
-        target.PeerId = given.PeerId ?? target.PeerId;
-        target.StatePath = given.StatePath ?? target.StatePath;
-        target.ShareStatePath = given.ShareStatePath ?? target.ShareStatePath;
-        target.Name = given.Name ?? target.Name;
-        target.Serializer = given.Serializer ?? target.Serializer;
-        target.EnableDetailedErrors = given.EnableDetailedErrors ?? target.EnableDetailedErrors;
-        target.NodeType = given.NodeType ?? target.NodeType;
-        target.IsTemporary |= given.IsTemporary;
-        target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
-        target.RoomNetworkName = given.RoomNetworkName ?? target.RoomNetworkName;
-        target.NetworkPin = given.NetworkPin;
-        target.IsRoom = true;
-        foreach ((string key, string value) in given.Tags)
-            target.Tags[key] = value;
-    }
+        NetworkName = given.NetworkName ?? defaults.NetworkName,
+        WasNetworkNameNull = given.WasNetworkNameNull || defaults.WasNetworkNameNull,
+        AllowGlobalFallback = given.AllowGlobalFallback ?? defaults.AllowGlobalFallback,
+        NetworkKey = given.NetworkKey ?? defaults.NetworkKey,
+        NetworkSecret = given.NetworkSecret ?? defaults.NetworkSecret,
+        Invitation = given.Invitation ?? defaults.Invitation,
+        Unlisted = given.Unlisted ?? defaults.Unlisted,
+        LanDiscovery = given.LanDiscovery ?? defaults.LanDiscovery,
+        AutoConnect = given.AutoConnect ?? defaults.AutoConnect,
+        PeerId = given.PeerId ?? defaults.PeerId,
+        StatePath = given.StatePath ?? defaults.StatePath,
+        ShareStatePath = given.ShareStatePath ?? defaults.ShareStatePath,
+        Name = given.Name ?? defaults.Name,
+        Serializer = given.Serializer ?? defaults.Serializer,
+        EnableDetailedErrors = given.EnableDetailedErrors ?? defaults.EnableDetailedErrors,
+        NodeType = given.NodeType ?? defaults.NodeType,
+        Buckets = given.Buckets ?? defaults.Buckets,
+        MaxPeers = given.MaxPeers ?? defaults.MaxPeers,
+        MinPeers = given.MinPeers ?? defaults.MinPeers,
+        RoomNetworkName = given.RoomNetworkName ?? defaults.RoomNetworkName,
+        NullSecrets = defaults.NullSecrets.Union(given.NullSecrets),
+        Tags = defaults.Tags.SetItems(given.Tags),
+        RequireManagedNetwork = given.RequireManagedNetwork || defaults.RequireManagedNetwork,
+        IsTemporary = given.IsTemporary || defaults.IsTemporary,
+        NetworkPin = given.NetworkPin,
+        IsRoom = true,
+    };
 
     /// <summary>For a room outside a managed network: uses its name, unless the options choose the network.</summary>
     /// <exception cref="ValidationException">The room's name is needed, and no network can have it.</exception>
-    public static void ChooseNetwork(MeshOptions options)
+    public static PeerOptions WithNetwork(PeerOptions options)
     {
-        if (options is not { RoomNetworkName: { } name, GivenNetworkName: null })
-            return;
+        if (options is not { RoomNetworkName: { } name, NetworkName: null })
+            return options;
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw CannotNameNetwork(name, error);
         if (string.IsNullOrWhiteSpace(name))
@@ -55,7 +57,7 @@ internal static class RoomOptions
         if (network.IsGlobal)
             throw CannotNameNetwork(name, "it selects the public network");
 
-        options.NetworkName = name;
+        return options with { NetworkName = name };
     }
 
     /// <summary>Reads the defaults of a room from a section that all rooms share.</summary>
@@ -89,20 +91,19 @@ internal static class RoomOptions
     private static ValidationException CannotNameNetwork(string room, string reason) => new(
         $"the room '{room}' has no NetworkName, and its own name cannot be a network's: {reason}; set MeshOptions.NetworkName, or rename the room");
 
-    private static void ApplyHubs(MeshOptions given, MeshOptions target)
+    private static PeerOptions WithHubsOf(PeerOptions given, PeerOptions defaults)
     {
         // The token of the default hubs must not go to another one.
-        bool namesOtherHub = !target.Hubs.IsEmpty && given.Hubs.Except(target.Hubs).Any();
+        bool namesOtherHub = !defaults.Hubs.IsEmpty && given.Hubs.Except(defaults.Hubs).Any();
         bool hasToken = given.HubToken is not null || given.HubTokenProvider is not null;
-        if (namesOtherHub || hasToken)
+        PeerOptions token = namesOtherHub || hasToken ? given : defaults;
+        PeerOptions hubs = given.Hubs.IsEmpty ? defaults : given;
+        return defaults with
         {
-            target.HubToken = given.HubToken;
-            target.HubTokenProvider = given.HubTokenProvider;
-        }
-
-        if (given.Hubs.IsEmpty)
-            return;
-        target.SignalingUrl = given.SignalingUrl;
-        target.SignalingUrls = [.. given.SignalingUrls];
+            HubToken = token.HubToken,
+            HubTokenProvider = token.HubTokenProvider,
+            SignalingUrl = hubs.SignalingUrl,
+            SignalingUrls = hubs.SignalingUrls,
+        };
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Hosting;
 
 namespace PeerPigeon.Actors.Rooms;
 
@@ -11,9 +12,9 @@ internal sealed class StandaloneRooms : IRoomEnvironment
 
     public IServiceProvider? Services => null;
 
-    public async Task<MeshHost> StartAsync(string name, MeshOptions options)
+    public async Task<MeshHost> StartAsync(string name, PeerOptions options)
     {
-        options.Validate();
+        OptionRules.Validate(options);
         ActorSystem system = OwnActorSystem.Create(loggers: null);
         try
         {
@@ -39,5 +40,5 @@ internal sealed class StandaloneRooms : IRoomEnvironment
         }
     }
 
-    public bool DeleteState(string name, MeshOptions options) => throw new NotSupportedException("no registry has these rooms");
+    public bool DeleteState(string name, PeerOptions options) => throw new NotSupportedException("no registry has these rooms");
 }

@@ -34,7 +34,7 @@ internal static class MeshProbe
         string network = $"networks/{Uri.EscapeDataString(mesh.NetworkName.Value)}";
         bool isInNetwork = mesh.GetStatus().IsActive;
         string[] paths = isInNetwork ? ["", .. Parts, network, $"{network}/router", $"{network}/members", $"{network}/dht"] : ["", .. Parts];
-        Task<bool> handling = concrete.View.Handlers.FlushAsync(bound);
+        Task<bool> handling = concrete.View.Events.Handlers.FlushAsync(bound);
         bool[] answers = await Task.WhenAll(paths.Select(path => AnswersAsync(actor, path, bound, cancellationToken)));
         List<string> unresponsive = [
             .. paths.Where((_, i) => !answers[i])

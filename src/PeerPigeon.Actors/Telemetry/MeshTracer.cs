@@ -19,8 +19,8 @@ internal sealed class MeshTracer : IDisposable
     private MeshTracer(MeshView view)
     {
         _view = view;
-        view.StatusNoted += OnStatus;
-        view.LinkNoted += OnLinked;
+        view.Events.StatusNoted += OnStatus;
+        view.Events.LinkNoted += OnLinked;
     }
 
     /// <summary>Traces a mesh until the returned object is disposed.</summary>
@@ -28,8 +28,8 @@ internal sealed class MeshTracer : IDisposable
 
     public void Dispose()
     {
-        _view.StatusNoted -= OnStatus;
-        _view.LinkNoted -= OnLinked;
+        _view.Events.StatusNoted -= OnStatus;
+        _view.Events.LinkNoted -= OnLinked;
         End(ref _join, "ended");
         End(ref _hub, "ended");
         End(ref _fallback, "ended");

@@ -18,7 +18,7 @@ internal sealed class MeteredMesh : IDisposable
         _view = view;
         _isStorageFailing = isStorageFailing;
         Counters = counters;
-        view.StatusNoted += OnStatus;
+        view.Events.StatusNoted += OnStatus;
     }
 
     public MeshCounters Counters { get; }
@@ -49,17 +49,17 @@ internal sealed class MeteredMesh : IDisposable
 
     public bool IsStorageFailing => _isStorageFailing();
 
-    public int StorageLosses => _view.Stores?.Losses.Length ?? 0;
+    public int StorageLosses => _view.Runtime.Stores?.Losses.Length ?? 0;
 
-    public bool AreQueuesLoaded => _view.Queue.Usage is not null;
+    public bool AreQueuesLoaded => _view.Queue.Snapshot.Usage is not null;
 
-    public QueueUsage Queues => _view.Queue.Usage?.Invoke() ?? new([], [], [], 0);
+    public QueueUsage Queues => _view.Queue.Snapshot.Usage?.Read() ?? new([], [], [], 0);
 
-    public ImmutableArray<MeshStatus.Problem> Problems => _view.Problems?.Read() ?? [];
+    public ImmutableArray<MeshStatus.Problem> Problems => _view.Runtime.Problems?.Read() ?? [];
 
     /// <summary>Empty except at servers and admins. A leaf would report the members that it does not use as offline.</summary>
     public ImmutableArray<MeshMembers.Entry> MemberTable =>
-        Status.NodeType == NodeType.Server || _view.Managed?.Roster.IsAdmin(Status.PeerId) == true ? _view.MemberTable?.Read() ?? [] : [];
+        Status.NodeType == NodeType.Server || _view.Managed?.Roster.IsAdmin(Status.PeerId) == true ? _view.Runtime.MemberTable?.Read() ?? [] : [];
 
     /// <summary>The tag of an addressee's metrics. It never changes, because a counter must not move between time series.</summary>
     public string TagOf(string addressee)
@@ -72,7 +72,7 @@ internal sealed class MeteredMesh : IDisposable
         }
     }
 
-    public void Dispose() => _view.StatusNoted -= OnStatus;
+    public void Dispose() => _view.Events.StatusNoted -= OnStatus;
 
     private void OnStatus(MeshStatusChanged change)
     {

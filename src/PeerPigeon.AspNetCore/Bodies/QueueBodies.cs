@@ -313,7 +313,7 @@ internal sealed record QueueHealthBody(
     public static QueueHealthBody Of(IPeerPigeonMesh mesh)
     {
         QueueSnapshot? snapshot = MeshProbe.QueueOf(mesh)?.Snapshot;
-        QueueUsage? loaded = snapshot?.Usage?.Invoke();
+        QueueUsage? loaded = snapshot?.Usage?.Read();
         QueueUsage usage = loaded ?? new([], [], [], 0);
         bool isUnknown = snapshot is not null && loaded is null;
         string? warning = isUnknown ? "the durable messages are not loaded, so their numbers are unknown" : snapshot?.Warning;

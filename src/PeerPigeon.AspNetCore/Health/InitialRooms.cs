@@ -74,7 +74,7 @@ internal sealed class InitialRooms(IServiceProvider services)
     // A hub that has just restarted reports every network as empty, also one whose only copies are at a replica that has not reconnected yet.
     private bool AwaitsReturningMembers(MeshHandle room)
     {
-        if (room.Mesh is not PeerPigeonMesh { View: { Stores: null, Overlay.HubWarmupLeft: > 0 and var left } view })
+        if (room.Mesh is not PeerPigeonMesh { View: { Runtime.Stores: null, Overlay.HubWarmupLeft: > 0 and var left } view })
             return false;
         if (room.Mesh.Storage.CatchUp != CatchUpState.Alone)
             return false;

@@ -1,6 +1,5 @@
 using System.CommandLine;
-using System.ComponentModel.DataAnnotations;
-using PeerPigeon.Actors;
+using PeerPigeon.Actors.Documents;
 
 namespace PeerPigeon.Cli.CommandLine;
 
@@ -16,7 +15,7 @@ internal static class BucketOption
         CustomParser = static result =>
         {
             string[] names = result.Tokens is [{ Value: "" }] ? [] : [.. result.Tokens.SelectMany(token => token.Value.Split(','))];
-            if (Validate(names) is { } error)
+            if (BucketSettings.Validate(names) is { } error)
                 result.AddError($"--bucket: {error}");
             return names;
         },
@@ -30,22 +29,9 @@ internal static class BucketOption
         CustomParser = static result =>
         {
             string name = result.Tokens[^1].Value;
-            if ((name == "*" ? "'*' is not the name of a bucket; name one" : Validate([name])) is { } error)
+            if ((name == "*" ? "'*' is not the name of a bucket; name one" : BucketSettings.Validate([name])) is { } error)
                 result.AddError($"--bucket: {error}");
             return name;
         },
     };
-
-    private static string? Validate(string[] names)
-    {
-        try
-        {
-            new MeshOptions { Buckets = names }.Validate();
-            return null;
-        }
-        catch (ValidationException invalid)
-        {
-            return invalid.Message.Split(": ", 2)[^1];
-        }
-    }
 }

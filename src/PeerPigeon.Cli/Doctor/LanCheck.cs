@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using PeerPigeon.Cli.Output;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Doctor;
@@ -20,7 +21,7 @@ internal sealed class LanCheck : ILanReceiver
 
     private readonly TaskCompletionSource<ImmutableArray<LanInterface>> _interfaces = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<string, ImmutableArray<IPEndPoint>> _listeners = new(StringComparer.OrdinalIgnoreCase);
-    private readonly ConcurrentQueue<string> _troubles = [];
+    private readonly ConcurrentQueue<Diagnosis> _troubles = [];
 
     public static async Task<IReadOnlyList<Finding>> RunAsync(TimeProvider time, CancellationToken stop)
     {
@@ -40,8 +41,7 @@ internal sealed class LanCheck : ILanReceiver
         bool[] answers = await Task.WhenAll(listeners.Select(addresses => AnswersAsync(sockets, addresses, time, stop)));
         return
         [
-            .. check._troubles.Distinct(StringComparer.Ordinal)
-                .Select(trouble => trouble.Split("; ", 2)).Select(parts => Finding.Warning(Name, parts[0], parts[^1])),
+            .. check._troubles.Distinct().Select(trouble => Finding.Warning(Name, trouble.Detail, trouble.Remedy!)),
             .. Describe(interfaces, listeners.Length, [.. listeners.Where((_, i) => !answers[i])]),
         ];
     }
@@ -78,7 +78,7 @@ internal sealed class LanCheck : ILanReceiver
 
     void ILanReceiver.OnAccepted(LanConnection connection) => connection.Messages.Close("");
 
-    void ILanReceiver.OnTrouble(string text) => _troubles.Enqueue(text);
+    void ILanReceiver.OnTrouble(Diagnosis trouble) => _troubles.Enqueue(trouble);
 
     private static async Task<bool> AnswersAsync(
         ILanEndpoint sockets, ImmutableArray<IPEndPoint> addresses, TimeProvider time, CancellationToken stop)

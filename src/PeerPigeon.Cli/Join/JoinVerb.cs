@@ -27,13 +27,13 @@ internal static class JoinVerb
             if (arguments.Network is { } network)
                 mesh.NetworkName = network.Value;
             mesh.RequireManagedNetwork = arguments.RequiresManaged;
-            mesh.Expose = arguments.Expose;
-            mesh.Forward = arguments.Forward;
-            mesh.ProgramConnects = true;
+            mesh.Change(options => options with
+            {
+                Expose = [.. arguments.Expose], Forward = [.. arguments.Forward], ProgramConnects = true, AddsToSavedHubs = true,
+            });
             mesh.SignalingUrl = arguments.Hub;
             mesh.LanDiscovery = arguments.Lan;
             mesh.SignalingUrls = arguments.OtherHubs;
-            mesh.AddsToSavedHubs = true;
             if (arguments.HubToken is not null)
                 mesh.HubTokenProvider = arguments.HubToken;
             if (!arguments.AllowFallback)

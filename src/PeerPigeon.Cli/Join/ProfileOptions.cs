@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -25,32 +25,30 @@ internal static class ProfileOptions
     /// <exception cref="CliException">The name or a tag is invalid.</exception>
     public static (string? Name, IReadOnlyDictionary<string, string> Tags) Read(ParseResult parsed, bool hasExplicitId)
     {
-        MeshOptions profile = new() { Name = parsed.GetValue(Name) };
+        string? name = parsed.GetValue(Name);
+        Dictionary<string, string> tags = new(StringComparer.Ordinal);
+        foreach ((string key, string value) in (parsed.GetValue(Tag) ?? []).Select(SplitTag))
+        {
+            if (!tags.TryAdd(key, value))
+                throw Usage.Error("join", $"--tag '{CliOptions.Shown(key)}' is given twice; give each key one value");
+        }
+
+        if (hasExplicitId && (name is not null || tags.Count > 0))
+            throw Usage.Error("join", "--name and --tag are signed, and a peer with --peer-id has no key; use --state to keep an id");
+        if (name is not null && Labels.ValidateName(name) is { } badName)
+            throw Usage.Error("join", $"--name: {badName}");
+        return Labels.ValidateTags([.. tags]) is { } badTags ? throw Usage.Error("join", $"--tag: {badTags}") : (name, tags);
+    }
+
+    private static (string Key, string Value) SplitTag(string tag)
+    {
         try
         {
-            foreach ((string key, string value) in (parsed.GetValue(Tag) ?? []).Select(MessagingFields.SplitTag))
-            {
-                if (!profile.Tags.TryAdd(key, value))
-                    throw Usage.Error("join", $"--tag '{CliOptions.Shown(key)}' is given twice; give each key one value");
-            }
-
-            if (profile.Name is not null || profile.Tags.Count > 0)
-            {
-                if (hasExplicitId)
-                    throw Usage.Error("join", "--name and --tag are signed, and a peer with --peer-id has no key; use --state to keep an id");
-                profile.Validate();
-            }
+            return MessagingFields.SplitTag(tag);
         }
-        catch (Exception invalid) when (invalid is MeshException or ValidationException)
+        catch (MeshException invalid)
         {
-            throw Usage.Error("join", invalid.Message.Split(": ", 2) switch
-            {
-                [nameof(MeshOptions.Name), var reason] => $"--name: {reason}",
-                [nameof(MeshOptions.Tags), var reason] => $"--tag: {reason}",
-                _ => $"--tag: {invalid.Message}",
-            });
+            throw Usage.Error("join", $"--tag: {invalid.Message}");
         }
-
-        return (profile.Name, profile.Tags.AsReadOnly());
     }
 }

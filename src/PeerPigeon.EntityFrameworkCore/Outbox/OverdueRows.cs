@@ -51,7 +51,7 @@ internal sealed class OverdueRows(PeerPigeonMesh mesh, OutboxEnvironment environ
     }
 
     private static Diagnosis Describe(Lane lane, TimeSpan age, Diagnosis cause) =>
-        cause.After($"the outbox is stalled: a message on '{lane.Topic}' for '{lane.Addressee}' has waited {age.TotalSeconds:0} s, and ");
+        cause.WithPrefix($"the outbox is stalled: a message on '{lane.Topic}' for '{lane.Addressee}' has waited {age.TotalSeconds:0} s, and ");
 
     private static async Task<List<Backlog>> ReadBacklogsAsync(IQueryable<OutboxMessage> due, CancellationToken cancel)
     {

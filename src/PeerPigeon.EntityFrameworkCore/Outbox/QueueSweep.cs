@@ -17,7 +17,7 @@ internal sealed class QueueSweep(IPeerPigeonMesh mesh, MeshView view)
     private QueueQuery? _nextPage;
 
     /// <summary>Whether the queue has anything that could be withdrawn. Only then is the signal worth a query. Any thread may ask.</summary>
-    public bool HasCandidates => view.Queue.Usage?.Invoke().Outgoing.Any(queue => queue.Waiting > 0 || queue.Failed > 0) == true;
+    public bool HasCandidates => view.Queue.Snapshot.Usage?.Read().Outgoing.Any(queue => queue.Waiting > 0 || queue.Failed > 0) == true;
 
     /// <summary>Takes the current signal of the home network. Any thread may call it.</summary>
     /// <returns>Whether it has changed, so that a sweep is due.</returns>

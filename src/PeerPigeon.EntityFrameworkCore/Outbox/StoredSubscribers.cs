@@ -25,9 +25,15 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
     private int _storedDismissals;
 
     /// <summary>Whether the registry or the database may have something that the other lacks. Without subscribers, no query is made.</summary>
-    public bool IsDue => Queue.Registry.Digest != 0 && !IsStored;
-
-    private bool IsStored => Queue.HasRestoredRegistry && Queue.Registry.Digest == _storedDigest && Queue.Dismissals == _storedDismissals;
+    public bool IsDue
+    {
+        get
+        {
+            QueueSnapshot queues = Queue.Snapshot;
+            bool isStored = queues.HasRestoredRegistry && queues.Registry.Digest == _storedDigest && queues.Dismissals == _storedDismissals;
+            return queues.Registry.Digest != 0 && !isStored;
+        }
+    }
 
     private QueueView Queue => mesh.QueueView;
 
@@ -37,7 +43,7 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
     /// <param name="wake">Called whenever that is due.</param>
     public void Start(Action wake)
     {
-        Queue.HasOutbox = true;
+        Queue.ChangeHost(host => host with { HasOutbox = true });
         Queue.RegistryChanged += () =>
         {
             if (IsDue)
@@ -51,11 +57,11 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
         List<LeaseRow> rows = await RowsOf(db, prefix).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
         Dictionary<SubscriberTopic, long> versions = rows.Select(Parse).OfType<Registration>().GroupBy(entry => entry.Topic)
             .ToDictionary(topic => topic.Key, topic => topic.Max(entry => entry.Version));
-        int dismissals = Queue.Dismissals;
+        int dismissals = Queue.Snapshot.Dismissals;
         SubscriberTopic[] expected = expectations is null ? [] : await expectations.SyncAsync(db, network, Queue, isNew: rows.Count == 0, cancel);
         await mesh.RestoreRegistryAsync(home, new(versions, expected), cancel);
 
-        RegistrationSet registry = Queue.Registry;
+        RegistrationSet registry = Queue.Snapshot.Registry;
         if (mesh.OriginalNetworkName != home)
             return;
         mesh.ReportOutbox(typeof(StoredSubscribers), []);
@@ -95,7 +101,7 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
         if (!OutboxColumns.HasRoom<LeaseRow>(db, nameof(LeaseRow.Holder), text))
         {
             Diagnosis problem = new(
-                    $"the outbox cannot remember the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}'",
+                $"the outbox cannot remember the subscriber '{entry.Topic.Subscriber}' of '{entry.Topic.Pattern}'",
                 $"widen the column PeerPigeonOutboxLease.Holder to {text.Length} characters");
             mesh.ReportOutbox(typeof(StoredSubscribers), [problem]);
             return;

@@ -28,7 +28,7 @@ internal sealed class ManagedFleet
         _key = NetworkKey.Create(world.Random).ToText();
         Office = Add("office", NodeType.Member, invitation: null);
         Office.IsAdmin = true;
-        ManagedSetup.Create(Office.Peer.Options, Office.Peer.Roster, (Office.Peer.Key, RecoveryKey, Office.Peer.Host.Verifier), world.Random,
+        ManagedSetup.Create(Office.Peer.Options.Freeze(), Office.Peer.Roster, (Office.Peer.Key, RecoveryKey, Office.Peer.Host.Verifier), world.Random,
             world.Now);
         Office.Peer.Join();
     }

@@ -34,7 +34,7 @@ internal sealed class SimulatedPeerEnvironment(SimulatedPeer peer) : VirtualEnvi
     public override Random NewRandom() => _storageRandom is not null && IsInStorageActor ? _storageRandom.Fork() : _newRandom();
 
     // The links belong to the world, which may run on another thread, so they are released by the crash that ends every run.
-    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
+    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings)
     {
         _links = peer.World.Links.CreateTransport(peer.Id);
         ISignalingConnector hubs = peer.Host.Adapt(new TappedSignaling(peer.World, peer));

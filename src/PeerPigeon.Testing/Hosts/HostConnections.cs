@@ -21,7 +21,7 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
 
     public override ProcessMemory? SharedMemory => null;
 
-    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
+    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings)
     {
         PeerId self = mesh.PeerId;
         lock (_gate)

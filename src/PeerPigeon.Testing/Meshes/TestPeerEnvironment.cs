@@ -39,7 +39,7 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
 
     public override MeshPorts Adapt(MeshPorts ports) => ports with { Tap = Messages };
 
-    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
+    public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings)
     {
         // No other running mesh has this id, or the start would have failed by now.
         world.Runtime.AssignProcess(world.Hosts.PathOf(mesh.PeerId), Process);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.TestKit;
@@ -110,12 +111,12 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
             await closed;
     }
 
-    async Task<MeshHost> IRoomEnvironment.StartAsync(string name, MeshOptions options)
+    async Task<MeshHost> IRoomEnvironment.StartAsync(string name, PeerOptions options)
     {
         TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
         RequireUnused(options.StatePath, earlier);
 
-        TestPeer peer = _world.AddRoom(this, name, options, earlier?.State);
+        TestPeer peer = _world.AddRoom(this, name, options.ToMeshOptions(), earlier?.State);
         _peers.Add(peer);
         if (options.StatePath is not null)
             _directories[options.StatePath] = peer;
@@ -134,7 +135,7 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
         _world.RemoveRoom(peer);
     }
 
-    bool IRoomEnvironment.DeleteState(string name, MeshOptions options)
+    bool IRoomEnvironment.DeleteState(string name, PeerOptions options)
     {
         if (options.StatePath is null || !_directories.TryGetValue(options.StatePath, out TestPeer? owner))
             return false;

@@ -219,8 +219,8 @@ public sealed class TestWorld : IDisposable
         {
             options.SignalingUrl = hub.Address;
             options.RequireManagedNetwork = true;
-            ManagedSetup.ValidateFounder(options);
-            ManagedSetup.Create(options, state!.Roster, (key, recoveryKey, _keys), NewRandom(), Time.GetUtcNow());
+            ManagedSetup.ValidateFounder(options.Freeze());
+            ManagedSetup.Create(options.Freeze(), state!.Roster, (key, recoveryKey, _keys), NewRandom(), Time.GetUtcNow());
         }
 
         TestPeer peer = Start(new TestPeer(this, Names.Reserve(options.Name ?? "peer"), options, key, hub)
@@ -286,7 +286,7 @@ public sealed class TestWorld : IDisposable
     {
         if (options.SignalingUrl is { } url && FindHub(url) is null)
             throw new ValidationException($"SignalingUrl: this test has no hub at {url}; use one of {ListHubs()}");
-        return options.Hubs.Select(FindHub).FirstOrDefault(hub => hub is not null) ?? Hub;
+        return options.Freeze().Hubs.Select(FindHub).FirstOrDefault(hub => hub is not null) ?? Hub;
     }
 
     /// <summary>Cuts the links between the given peers and all others, also those added later. Hub connections are not affected.</summary>

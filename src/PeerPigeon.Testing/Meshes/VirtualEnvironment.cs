@@ -1,6 +1,5 @@
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Transport;
@@ -35,6 +34,6 @@ internal abstract class VirtualEnvironment(DeterministicRuntime runtime, IPeerKe
 
     public sealed override bool HasRoster(string statePath) => state?.Roster.Profile is not null;
 
-    public sealed override IStateDirectory? OpenState(MeshOptions options, bool isRoom) =>
+    public sealed override IStateDirectory? OpenState(PeerOptions options, bool isRoom) =>
         options.StatePath is null ? null : state?.Open(runtime.Tasks, NewRandom);
 }

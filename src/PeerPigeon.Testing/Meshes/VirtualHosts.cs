@@ -22,14 +22,9 @@ internal sealed class VirtualHosts(ActorSystem system)
     public DeterministicRuntime Runtime { get; } = DeterministicRuntime.Of(system)!;
 
     /// <summary>Creates a mesh that does not connect during its start, so that a test can first add its handlers.</summary>
-    /// <param name="options">The options, which stay unchanged for the peer's next run.</param>
     /// <param name="room">The name of a mesh that is opened at run time.</param>
-    public static MeshHost Create(VirtualEnvironment environment, MeshOptions options, string? room = null)
-    {
-        MeshOptions ofRun = options.Copy();
-        ofRun.ProgramConnects = true;
-        return MeshHost.CreateIn(environment, ofRun, room);
-    }
+    public static MeshHost Create(VirtualEnvironment environment, MeshOptions options, string? room = null) =>
+        MeshHost.CreateIn(environment, options.Freeze() with { ProgramConnects = true }, room);
 
     /// <summary>The path of a peer's mesh actor.</summary>
     public ActorPath PathOf(PeerId peer) => _supervisor.Path / peer.ToString();

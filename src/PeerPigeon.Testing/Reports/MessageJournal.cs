@@ -14,8 +14,8 @@ internal sealed class MessageJournal(RunJournal journal, string peer, Action onR
     public void Watch(PeerPigeonMesh mesh)
     {
         mesh.View.Messaging.Tap = this;
-        mesh.View.MessageReceived += OnMessage;
-        mesh.View.StatusNoted += OnStatus;
+        mesh.View.Events.MessageReceived += OnMessage;
+        mesh.View.Events.StatusNoted += OnStatus;
         journal.AddPresence(peer, mesh.GetStatus().NetworkName.Value);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
@@ -41,7 +42,7 @@ internal interface ILanReceiver
     void OnAccepted(LanConnection connection);
 
     /// <summary>Discovery is impaired; the text names the cause and the remedy.</summary>
-    void OnTrouble(string text);
+    void OnTrouble(Diagnosis trouble);
 }
 
 /// <summary>A connection that carries binary messages, and the address of its other end.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using PeerPigeon.Protocol;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
@@ -116,12 +117,18 @@ internal sealed class LanMulticast : IDisposable
             if (before is not null && before.Length == now.Length && now.All(link => before.Any(old => old.IsSame(link))))
                 return;
             if (network.Failure is { } failure)
-                _receiver.OnTrouble($"the interfaces cannot be listed: {failure}; in a systemd unit, add AF_NETLINK to RestrictAddressFamilies");
+                _receiver.OnTrouble(ExplainUnlisted(failure));
             else if (now.Length == 0)
-                _receiver.OnTrouble($"none of the interfaces in lan.interfaces is up; name one of {string.Join(", ", network.Interfaces.Select(nic => nic.Name))}");
+                _receiver.OnTrouble(ExplainNoneUp(network));
             _receiver.OnInterfaces([.. now.Select(link => link.Interface)]);
         }
     }
+
+    private static Diagnosis ExplainUnlisted(string failure) =>
+        new($"the interfaces cannot be listed: {failure}", "in a systemd unit, add AF_NETLINK to RestrictAddressFamilies");
+
+    private static Diagnosis ExplainNoneUp(LocalNetwork network) =>
+        new("none of the interfaces in lan.interfaces is up", $"name one of {string.Join(", ", network.Interfaces.Select(nic => nic.Name))}");
 
     private static LanInterface Describe(LocalInterface nic) =>
         new(nic.Name, [.. nic.Addresses.Select(own => (own.Address, own.PrefixLength))]) { IsVirtual = nic.Rank >= InterfaceRank.Virtual };
@@ -144,8 +151,9 @@ internal sealed class LanMulticast : IDisposable
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
             {
-                _receiver.OnTrouble($"UDP port {MdnsSocket.Port} cannot be used on '{nic.Name}': {e.Message}; "
-                    + "let the machine's mDNS responder share it (in Avahi, disallow-other-stacks=no)");
+                _receiver.OnTrouble(new(
+                    $"UDP port {MdnsSocket.Port} cannot be used on '{nic.Name}': {e.Message}",
+                    "let the machine's mDNS responder share it (in Avahi, disallow-other-stacks=no)"));
             }
             catch (SocketException e)
             {
@@ -161,8 +169,9 @@ internal sealed class LanMulticast : IDisposable
         // Loopback and many bridges have an IPv6 address, but no route for its multicast.
         if (family == AddressFamily.InterNetworkV6 && nic.IsVirtual)
             return;
-        _receiver.OnTrouble($"mDNS cannot {action} over {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")} on '{nic.Name}': {fault.Message}; "
-            + "allow this program to use multicast (in the firewall, and under Local Network on macOS), or name other interfaces in lan.interfaces");
+        _receiver.OnTrouble(new(
+            $"mDNS cannot {action} over {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")} on '{nic.Name}': {fault.Message}",
+            "allow this program to use multicast (in the firewall, and under Local Network on macOS), or name other interfaces in lan.interfaces"));
     }
 
     private sealed record Link(LanInterface Interface, int? Index, ImmutableArray<MdnsSocket> Sockets)

@@ -35,7 +35,7 @@ internal sealed class SocketLan(int port, ImmutableArray<string> interfaceNames,
         IEnumerable<int> wanted = port == 0 ? [lastPort] : Enumerable.Range(port, Math.Min(PortRange, IPEndPoint.MaxPort + 1 - port));
         Socket? listener = wanted.OrderByDescending(one => one == lastPort).Select(TryListen).FirstOrDefault(socket => socket is not null);
         if (listener is null && port != 0)
-            receiver.OnTrouble($"the {PortRange} TCP ports from {port} are not available, so a random one is used; choose another lan.port");
+            receiver.OnTrouble(new($"the {PortRange} TCP ports from {port} are not available, so a random one is used", "choose another lan.port"));
         LanMulticast mdns = new(interfaceNames, monitor, time, receiver, LocalNetwork.List) { FailedSendsUntilWarning = FailedSendsUntilWarning };
         return new Endpoint(listener ?? TryListen(0), mdns, time, receiver);
     }
@@ -76,7 +76,7 @@ internal sealed class SocketLan(int port, ImmutableArray<string> interfaceNames,
             _time = time;
             Port = (listener?.LocalEndPoint as IPEndPoint)?.Port ?? 0;
             if (listener is null)
-                receiver.OnTrouble("no TCP port can be opened, so this peer can call other members but cannot be called; allow it to listen");
+                receiver.OnTrouble(new("no TCP port can be opened, so this peer can call other members but cannot be called", "allow it to listen"));
             else
                 _ = AcceptAsync(listener, receiver);
         }

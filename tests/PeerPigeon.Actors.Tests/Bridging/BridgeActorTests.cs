@@ -165,7 +165,7 @@ public sealed class BridgeActorTests : IDisposable
     private void Hear(MeshView view, NetworkName network, string content = "\"hello\"", string id = "frame")
     {
         GossipFrame frame = Frames.Read(Frames.Json(Peer(9), content, id: id, network: network.Value));
-        view.RaiseDelivered(frame, frame.Content, verified: true, trail: null);
+        view.Events.RaiseDelivered(frame, frame.Content, verified: true, trail: null);
         _actors.Time.RunUntilIdle();
     }
 }

@@ -12,16 +12,16 @@ public sealed class PublishedCountsTests : MessagingSpec
         TestPeer peer = Add("first");
         Pass(15);
         DocumentsView view = ((PeerPigeonMesh)peer.Mesh).View.Documents;
-        view.OnlyInMemory = Marker;
+        view.Publish(store => store with { OnlyInMemory = Marker });
 
         World.Run(() => peer.Mesh.Storage.GetUsageAsync());
         Pass(1);
-        Assert.Equal(Marker, view.OnlyInMemory);
+        Assert.Equal(Marker, view.Snapshot.OnlyInMemory);
 
         World.Run(() => peer.Mesh.Storage.StoreAsync("note", 1, new StoreOptions { Space = DocumentSpace.Shared }));
-        Assert.Equal(1, view.OnlyInMemory);
+        Assert.Equal(1, view.Snapshot.OnlyInMemory);
 
         Add("second");
-        World.WaitUntil(() => view.OnlyInMemory == 0);
+        World.WaitUntil(() => view.Snapshot.OnlyInMemory == 0);
     }
 }

@@ -129,6 +129,6 @@ public sealed class DurableActorTests : DurableSpec
         ((IInternalActorRef)documents.Actor!).Suspend();
         Pass(2);
         peer.State.Disk.Latency = TimeSpan.Zero;
-        Assert.False(documents.Facts!.IsLoaded);
+        Assert.False(documents.Snapshot.Facts!.IsLoaded);
     }
 }

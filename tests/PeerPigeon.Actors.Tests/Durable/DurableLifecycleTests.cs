@@ -396,7 +396,7 @@ public sealed class DurableLifecycleTests : DurableSpec
         Pass(10);
         Assert.Equal(
             [("broken", BlockedReason.Failing), ("later", BlockedReason.Postponed), ("nobody", BlockedReason.NoReceiver)],
-            MeshProbe.QueueOf(Edge.Mesh)!.Usage!().Blocked.Select(one => (one.Topic, one.Reason)).Order());
+            MeshProbe.QueueOf(Edge.Mesh)!.Snapshot.Usage!.Read().Blocked.Select(one => (one.Topic, one.Reason)).Order());
     }
 
     private static To ToOf(bool isWork) => isWork ? To.Any : To.Name("edge");

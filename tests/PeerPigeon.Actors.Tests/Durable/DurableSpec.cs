@@ -66,7 +66,8 @@ public abstract class DurableSpec : MessagingSpec
 
     protected QueueUsage UsageOf(TestPeer peer) => World.Run(() => peer.Mesh.Queue.GetUsageAsync());
 
-    protected static IEnumerable<string> WarningsOf(TestPeer peer) => ((PeerPigeonMesh)peer.Mesh).View.Queue.Warnings.Select(one => $"{one}");
+    protected static IEnumerable<string> WarningsOf(TestPeer peer) =>
+        ((PeerPigeonMesh)peer.Mesh).View.Queue.Snapshot.Warnings.Select(one => $"{one}");
 
     protected void AwaitCopies(int members) => World.Run(() => Office.Mesh.Storage.WaitForCopiesAsync(members, TimeSpan.FromSeconds(30)));
 

@@ -15,7 +15,7 @@ public sealed class DurableThreadTests : IAsyncLifetime
 
     public Task InitializeAsync()
     {
-        _host = MeshHost.Create(new MeshOptions { StatePath = _directory });
+        _host = MeshHost.Create(new() { StatePath = _directory });
         return _host.StartAsync(_system, _system.ActorOf(MeshSupervisor.Props()), new());
     }
 

@@ -36,7 +36,7 @@ internal sealed class VirtualActors : IDisposable
             NewRandom = new Core.SeededRandom(1).Fork,
             WallClock = () => Time.Now + ClockSkew,
         };
-        Mesh = new(_key.Id, ports, MeshSettings.Parse(config, options ?? new()), new());
+        Mesh = new(_key.Id, ports, MeshSettings.Parse(config, options?.Freeze() ?? new()), new());
     }
 
     public static NetworkName Team { get; } = NetworkName.Parse("team");

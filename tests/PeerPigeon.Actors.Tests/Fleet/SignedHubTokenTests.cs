@@ -22,7 +22,7 @@ public sealed class SignedHubTokenTests
         EcdsaSignatureVerifier verifier = new();
         VirtualRosterStore store = new();
         MeshOptions options = new() { NetworkName = "chain", Name = "office", SignalingUrl = new Uri(own), HubToken = "secret" };
-        ManagedSetup.Create(options, store, (key, recovery, verifier), new Random(1), DateTimeOffset.UnixEpoch);
+        ManagedSetup.Create(options.Freeze(), store, (key, recovery, verifier), new Random(1), DateTimeOffset.UnixEpoch);
         ManagedNetwork running = Start();
         RosterAdministration admin = new(running, static () => 0);
         if (joined is not null)
@@ -39,6 +39,6 @@ public sealed class SignedHubTokenTests
         Assert.Equal(isSent, running.Hubs.ForNewcomers.Contains(hub));
         Assert.False(running.Hubs.MayReceiveToken(new Uri("wss://unsigned.example")));
 
-        ManagedNetwork Start() => ManagedSetup.Open(options, store, key, verifier, new Random(1)).Network!;
+        ManagedNetwork Start() => ManagedSetup.Open(options.Freeze(), store, key, verifier, new Random(1)).Network!;
     }
 }

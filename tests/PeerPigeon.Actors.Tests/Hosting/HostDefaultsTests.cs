@@ -32,7 +32,7 @@ public sealed class HostDefaultsTests
     {
         using IHost host = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment }).Build();
 
-        var mesh = MeshHost.Create(new MeshOptions { EnableDetailedErrors = option }, host.Services);
+        var mesh = MeshHost.Create(new() { EnableDetailedErrors = option }, host.Services);
 
         Assert.Equal(isDetailed, mesh.Mesh.View.Messaging.Errors.AreDetailed);
     }

@@ -26,7 +26,7 @@ public sealed class OptionsBindingTests
 
         Assert.All([bound, keyAssignedLater, withKey.Get<MeshOptions>()!], options =>
         {
-            Assert.Equal(expected, EffectiveMeshOptions.Of(options, PeerPreferences.Empty).AllowGlobalFallback);
+            Assert.Equal(expected, EffectiveMeshOptions.Of(options.Freeze(), PeerPreferences.Empty).AllowGlobalFallback);
             Assert.Equal(expected, options.AllowGlobalFallback);
         });
     }
@@ -38,7 +38,7 @@ public sealed class OptionsBindingTests
         Configuration([("MaxPeers", "5")]).Bind(options);
         Configuration([("MinPeers", "1")]).Bind(options);
 
-        EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options, Remembered());
+        EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options.Freeze(), Remembered());
 
         Assert.Equal(("remembered", false), (choices.Network.Value, choices.AllowGlobalFallback));
     }
@@ -50,7 +50,8 @@ public sealed class OptionsBindingTests
         Configuration([("MaxPeers", "5")]).Bind(bound);
         Configuration([("NetworkName", "global"), ("AllowGlobalFallback", "true")]).Bind(bound);
 
-        Assert.All([bound, assigned], options => Assert.Equal(new(NetworkName.Global, true, null), EffectiveMeshOptions.Of(options, Remembered())));
+        Assert.All(
+            [bound, assigned], options => Assert.Equal(new(NetworkName.Global, true, null), EffectiveMeshOptions.Of(options.Freeze(), Remembered())));
     }
 
     [Fact]

@@ -196,7 +196,7 @@ public sealed class OptionsPatternTests
 
         await host.StartAsync();
 
-        string[] warnings = MisspeltOptions.Check(host.Services, "", OptionsOf(host.Services), usedSecrets: []);
+        string[] warnings = MisspeltOptions.Check(host.Services, "", OptionsOf(host.Services).Freeze(), usedSecrets: []);
         Assert.Single(warnings, warning => warning.StartsWith($"Mesh:{key} is not an option", StringComparison.Ordinal));
         await host.StopAsync();
     }

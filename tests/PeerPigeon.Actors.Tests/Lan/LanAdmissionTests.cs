@@ -89,7 +89,8 @@ public sealed class LanAdmissionTests
             MeshOptions options = new() { NetworkName = "chain" };
             addToken(options);
             Assert.Contains("hub's token", Assert.Throws<ConfigurationException>(
-                () => MeshSettings.Parse(ConfigurationFactory.ParseString("peerpigeon.lan.enabled = on"), options)).Message, StringComparison.Ordinal);
+                () => MeshSettings.Parse(ConfigurationFactory.ParseString("peerpigeon.lan.enabled = on"), options.Freeze())).Message,
+            StringComparison.Ordinal);
             options.LanDiscovery = true;
             Assert.Contains("NetworkKey", Assert.Throws<ValidationException>(options.Validate).Message, StringComparison.Ordinal);
             options.NetworkSecret = "secret";

@@ -105,7 +105,8 @@ public sealed class AdoptionTests : MessagingSpec
         (MeshOptions office, MeshOptions shop) = (_options["office"], _options["shop"]);
         office.SignalingUrl = World.Hub.Address;
         office.RequireManagedNetwork = true;
-        ManagedSetup.Create(office, _office.State!.Roster, (_office.Key!, World.RecoveryKey, World.Verifier), new Random(2), World.Time.GetUtcNow());
+        ManagedSetup.Create(
+            office.Freeze(), _office.State!.Roster, (_office.Key!, World.RecoveryKey, World.Verifier), new Random(2), World.Time.GetUtcNow());
         office.NetworkKey = shop.NetworkKey = null;
         _office.Start();
         shop.Invitation = World.Run(() => _office.Mesh.Roster.InviteAsync("shop", ["shop"]));

@@ -19,7 +19,8 @@ public sealed class ManagedSubscriberTests : ManagedSpec
         Pass(60);
         Assert.Empty(SubscribersAt(Office));
         Assert.True(((PeerPigeonMesh)billing.Mesh).IsSyncing);
-        Assert.Contains(ViewOf(billing).Queue.Warnings, warning => warning.Detail.Contains("cannot be registered", StringComparison.Ordinal));
+        Assert.Contains(
+            ViewOf(billing).Queue.Snapshot.Warnings, warning => warning.Detail.Contains("cannot be registered", StringComparison.Ordinal));
 
         SetPolicy(billing: "order.>");
         World.Run(() => billing.Mesh.Queue.WaitUntilSubscribedAsync());

@@ -89,7 +89,7 @@ public sealed class FaultTests : IDisposable
         Assert.Equal((0, 0), (metered.Fallbacks, metered.Returns));
 
         _bench.DeliverFromHub(Connected);
-        _bench.View.RaiseInline(new MeshStatusChanged(MeshStatusChange.Network, "", _bench.Mesh.GetStatus() with { IsInFallbackMode = true }));
+        _bench.View.Events.RaiseInline(new MeshStatusChanged(MeshStatusChange.Network, "", _bench.Mesh.GetStatus() with { IsInFallbackMode = true }));
         Assert.Equal((1, 0), (metered.Fallbacks, metered.Returns));
 
         _bench.Actors.Fail("/user/*");

@@ -9,7 +9,7 @@ public sealed class PublishWindowTests : MessagingSpec
     public void Unsent_bytes_of_a_topic_still_count_after_many_other_topics()
     {
         var mesh = (PeerPigeonMesh)Add("sender").Mesh;
-        PublishWindow window = new(() => mesh.View.Budget);
+        PublishWindow window = new(() => mesh.View.Runtime.Budget);
         TopicPayload large = new("busy", new byte[200_000]);
         Publication first = new(large, window);
 

@@ -152,7 +152,7 @@ public sealed class RemotingTests : RemotingFixture
     public async Task Host_does_not_start_without_a_key_or_a_choice_of_members()
     {
         ValidationException open = await Assert.ThrowsAsync<ValidationException>(
-            () => StartAsync(mesh => (mesh.NetworkKey, mesh.NullSecrets) = (null, [])));
+            () => StartAsync(mesh => mesh.Change(options => options with { NetworkKey = null })));
         ValidationException undecided = await Assert.ThrowsAsync<ValidationException>(() => StartAsync(remoting: _ => { }));
 
         Assert.Contains("NetworkKey", open.Message, StringComparison.Ordinal);

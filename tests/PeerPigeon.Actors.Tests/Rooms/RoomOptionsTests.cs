@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Rooms;
 using PeerPigeon.Transport;
 
@@ -23,9 +24,8 @@ public sealed class RoomOptionsTests
             NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8, RequireManagedNetwork = true, EnableDetailedErrors = true,
             ShareStatePath = true,
         };
-        MeshOptions copy = new();
 
-        RoomOptions.Apply(given, copy);
+        MeshOptions copy = RoomOptions.Combine(given.Freeze(), PeerOptions.Unset).ToMeshOptions();
 
         foreach (PropertyInfo option in typeof(MeshOptions).GetProperties())
         {
@@ -37,11 +37,36 @@ public sealed class RoomOptionsTests
     [Theory, InlineData(true, "secret"), InlineData(false, null)]
     public void Default_token_goes_only_to_the_default_hub(bool isDefaultHub, string? token)
     {
-        MeshOptions defaults = new() { SignalingUrl = Hub, HubToken = "secret" };
+        PeerOptions defaults = new() { SignalingUrl = Hub, HubToken = "secret" };
 
-        RoomOptions.Apply(new MeshOptions { SignalingUrl = isDefaultHub ? Hub : OtherHub }, defaults);
+        PeerOptions room = RoomOptions.Combine(new PeerOptions { SignalingUrl = isDefaultHub ? Hub : OtherHub }, defaults);
 
-        Assert.Equal(token, defaults.HubToken);
+        Assert.Equal(token, room.HubToken);
+    }
+
+    [Fact]
+    public void Default_value_counts_if_it_is_assigned_after_a_validation()
+    {
+        MeshOptions given = new();
+        given.Validate();
+        given.MaxPeers = 3;
+
+        Assert.Equal(3, RoomOptions.Combine(given.Freeze(), new PeerOptions { MaxPeers = 9 }).MaxPeers);
+    }
+
+    [Fact]
+    public void Resolved_options_do_not_follow_later_changes_and_hide_their_secrets()
+    {
+        List<Uri> hubs = [Hub];
+        MeshOptions given = new() { NetworkSecret = "hush", SignalingUrls = hubs, Tags = { ["site"] = "north" } };
+
+        PeerOptions resolved = given.Freeze();
+        hubs.Add(OtherHub);
+        given.Tags["site"] = "south";
+
+        Assert.Equal([Hub], resolved.SignalingUrls);
+        Assert.Equal("north", resolved.Tags["site"]);
+        Assert.DoesNotContain("hush", resolved.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
@@ -34,9 +35,9 @@ public sealed class FailoverHubTests : IDisposable
         Assert.Equal([Saved, Spare], EffectiveMeshOptions.WithSavedHub(OptionsOf(first: null, [Spare]), saved).Hubs.ToArray());
     }
 
-    private MeshOptions OptionsOf(Uri? first, Uri[] others) => new()
+    private PeerOptions OptionsOf(Uri? first, Uri[] others) => new()
     {
-        StatePath = _state.FullName, SignalingUrl = first, SignalingUrls = others, AddsToSavedHubs = true,
+        StatePath = _state.FullName, SignalingUrl = first, SignalingUrls = [.. others], AddsToSavedHubs = true,
         RequireManagedNetwork = RosterFiles.ExistIn(_state.FullName),
     };
 

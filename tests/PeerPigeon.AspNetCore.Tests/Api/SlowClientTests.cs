@@ -118,7 +118,12 @@ public sealed class SlowClientTests : IAsyncLifetime
         return await reader.ReadToEndAsync().WaitAsync(Hang);
     }
 
-    private HeapGuard LimitMemory() => ((PeerPigeonMesh)_peers.First).View.Heap = new(new SmallHeap(this), _time) { MayAlwaysCollect = true };
+    private HeapGuard LimitMemory()
+    {
+        HeapGuard heap = new(new SmallHeap(this), _time) { MayAlwaysCollect = true };
+        ((PeerPigeonMesh)_peers.First).View.ChangeRuntime(runtime => runtime with { Heap = heap });
+        return heap;
+    }
 
     // Returns when the request holds the only slot.
     private async Task<TcpClient> RequestAsync(HeapGuard heap, string head, string body = "")

@@ -49,7 +49,7 @@ public sealed class SubscriberReadinessTests : IAsyncLifetime
         TenantReplica replica = await StartRoomsAsync("billing", tenants);
         await UntilReadyAsync(replica.Host.Services);
 
-        Assert.Equal([true, true], replica.Registry.Rooms.Select(room => MeshProbe.QueueOf(room.Mesh)!.HasSubscribed));
+        Assert.Equal([true, true], replica.Registry.Rooms.Select(room => MeshProbe.QueueOf(room.Mesh)!.Snapshot.HasSubscribed));
         foreach (MeshHandle room in publisher.Registry.Rooms)
             Assert.Single((await room.Mesh.Queue.GetUsageAsync()).Subscribers);
     }

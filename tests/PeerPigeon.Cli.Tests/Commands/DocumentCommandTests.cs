@@ -115,7 +115,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     [Fact]
     public async Task Watch_with_little_memory_pauses_for_a_stalled_reader_and_then_prints_the_latest_version()
     {
-        ((PeerPigeonMesh)_peers.First).View.Heap = new(new EmptyHeap(), TimeProvider.System);
+        ((PeerPigeonMesh)_peers.First).View.ChangeRuntime(runtime => runtime with { Heap = new(new EmptyHeap(), TimeProvider.System) });
         using Screen printed = new();
         using StallingWriter reader = new(printed);
         await using LineWriter output = new(reader);

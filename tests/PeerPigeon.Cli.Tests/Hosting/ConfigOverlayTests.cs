@@ -17,7 +17,7 @@ public class ConfigOverlayTests
     {
         Config settings = ConfigOverlay.Read("demo", new FileInfo(Path.Combine(AppContext.BaseDirectory, "hocon", name)), verbose: false, TextWriter.Null);
 
-        Assert.NotNull(MeshSettings.Parse(settings, new MeshOptions()));
+        Assert.NotNull(MeshSettings.Parse(settings, new()));
         Assert.NotNull(HubSettings.From(settings));
     }
 
@@ -27,10 +27,10 @@ public class ConfigOverlayTests
         string sample = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "bridge.conf"));
         string filled = sample.Replace("= \"\"", "= \"a secret for this test\"", StringComparison.Ordinal);
 
-        var refused = Assert.Throws<ConfigurationException>(() => MeshSettings.Parse(HoconConfig.Parse(sample), new MeshOptions()));
+        var refused = Assert.Throws<ConfigurationException>(() => MeshSettings.Parse(HoconConfig.Parse(sample), new()));
 
         Assert.Contains("secrets has 0 characters", refused.Message, StringComparison.Ordinal);
-        Assert.NotNull(MeshSettings.Parse(HoconConfig.Parse(filled), new MeshOptions()));
+        Assert.NotNull(MeshSettings.Parse(HoconConfig.Parse(filled), new()));
     }
 
     [Fact]

@@ -377,7 +377,7 @@ public sealed class BackupVerbTests : IDisposable
                 .WithPeerPigeon(mesh =>
                 {
                     (mesh.NetworkName, mesh.StatePath, mesh.AutoConnect) = ("gaming", state, false);
-                    mesh.RequireManagedNetwork = mesh.IsManaged;
+                    mesh.RequireManagedNetwork = mesh.Freeze().IsManaged;
                 })),
             endpoints => endpoints.MapPeerPigeonApi(new() { Token = token }));
         host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using PeerPigeon.Protocol;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport.Tests;
@@ -64,7 +65,7 @@ public sealed class LanMulticastTests : ILanReceiver, IDisposable
 
     void ILanReceiver.OnAccepted(LanConnection connection) => Assert.Fail("there is no listener");
 
-    void ILanReceiver.OnTrouble(string text) => _troubles.Add(text);
+    void ILanReceiver.OnTrouble(Diagnosis trouble) => _troubles.Add(trouble.ToString());
 
     private static LocalInterface Interface(string name, params string[] addresses) =>
         new(name, InterfaceRank.Other, [.. addresses.Select(text => new LocalAddress(IPAddress.Parse(text), 16))]) { SupportsMulticast = true };

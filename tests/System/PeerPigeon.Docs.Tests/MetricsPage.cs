@@ -42,9 +42,10 @@ internal static class MetricsPage
         });
         await Polling.UntilAsync(
             () => Task.FromResult(peers.Second.GetMemberTable() is [var self, ..] ? self : null), TimeSpan.FromMinutes(1), "member table");
-        await Polling.UntilAsync(() => MeshProbe.QueueOf(peers.Second)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues");
+        await Polling.UntilAsync(() => MeshProbe.QueueOf(peers.Second)!.Snapshot.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues");
         await using MeshHandle room = await PeerPigeonMesh.OpenAsync(new MeshOptions { NetworkName = "room" });
-        await Polling.UntilAsync(() => MeshProbe.QueueOf(room.Mesh)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues of the room");
+        await Polling.UntilAsync(
+            () => MeshProbe.QueueOf(room.Mesh)!.Snapshot.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues of the room");
         ConcurrentBag<Metric> metrics = [];
         using MeterListener listener = new();
         listener.InstrumentPublished = (instrument, _) =>

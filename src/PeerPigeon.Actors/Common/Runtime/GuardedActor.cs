@@ -26,9 +26,8 @@ public abstract class GuardedActor : UntypedActor
         {
             HasFailed = true;
             OnFault();
-            UnansweredCalls.Refuse(
-                message, Sender, MeshErrors.Internal,
-                $"an internal error ended this call ({error.GetType().Name}: {error.Message}); the operation may have taken effect; try again");
+            string detail = $"an internal error ended this call ({error.GetType().Name}: {error.Message})";
+            UnansweredCalls.Refuse(message, Sender, new MeshException(MeshErrors.Internal, detail, "the operation may have taken effect; try again"));
             throw;
         }
     }

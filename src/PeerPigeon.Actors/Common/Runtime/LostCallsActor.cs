@@ -17,8 +17,9 @@ internal sealed class LostCallsActor : UntypedActor
     {
         // A suppressed letter does not name its recipient, so calls are recognized by their types.
         if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter))
-            UnansweredCalls.Refuse(
-                lost.Message, lost.Sender, MeshErrors.NotConnected,
-                "the network was left, or failed, before this call was processed; try again in the current network");
+        {
+            const string Detail = "the network was left, or failed, before this call was processed";
+            UnansweredCalls.Refuse(lost.Message, lost.Sender, new MeshException(MeshErrors.NotConnected, Detail, "try again in the current network"));
+        }
     }
 }

@@ -24,14 +24,14 @@ internal static class UnansweredCalls
     public static void RefuseAll(IStash stash, MeshProtocol.Refused refused)
     {
         foreach (Envelope call in stash.ClearStash())
-            Refuse(call.Message, call.Sender, refused.Code, refused.Message);
+            Refuse(call.Message, call.Sender, new MeshException(refused.Code, refused.Message));
     }
 
-    public static void Refuse(object message, IActorRef asker, string code, string reason)
+    public static void Refuse(object message, IActorRef asker, MeshException error)
     {
         if (message is IHasPromise call)
-            call.Fail(new MeshException(code, reason));
+            call.Fail(error);
         else if (message is (MeshProtocol.ICommand and not INotification) or IAwaitsReply { IsCall: true })
-            asker.Tell(new MeshProtocol.Refused(code, reason), ActorRefs.NoSender);
+            asker.Tell(new MeshProtocol.Refused(error.Code, error.Message), ActorRefs.NoSender);
     }
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -10,9 +11,9 @@ namespace PeerPigeon.Actors.Common;
 internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGlobalFallback, Uri? Hub)
 {
     /// <exception cref="ValidationException">An option is invalid.</exception>
-    public static EffectiveMeshOptions Of(MeshOptions options, PeerPreferences saved)
+    public static EffectiveMeshOptions Of(PeerOptions options, PeerPreferences saved)
     {
-        if (!NetworkName.TryParse(options.NetworkName, out NetworkName network, out string? error))
+        if (!NetworkName.TryParse(options.NetworkNameOrDefault, out NetworkName network, out string? error))
             throw new ValidationException($"NetworkName: {error}");
         if (network == NetworkName.HubMesh)
             throw new ValidationException($"NetworkName: '{network}' is reserved for hubs; choose another");
@@ -20,36 +21,36 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
             throw new ValidationException($"SignalingUrl: {PeerPreferences.DescribeInvalidHub(url)}");
         if (options.SignalingUrls.FirstOrDefault(other => !PeerPreferences.IsHub(other)) is { } unusable)
             throw new ValidationException($"SignalingUrls: {PeerPreferences.DescribeInvalidHub(unusable)}");
-        if (options.GivenNetworkName is null && saved.Networks is [var last, ..])
+        if (options.NetworkName is null && saved.Networks is [var last, ..])
             network = last.Name;
 
         Uri? hub = options.Hubs.FirstOrDefault() ?? saved.Hubs.FirstOrDefault();
         bool allowsUnlessPrivate = saved.AllowGlobalFallback ?? options.RoomNetworkName is null;
         bool allowsByDefault = options.NetworkKey is null && allowsUnlessPrivate;
-        bool allowsFallback = options.GivenAllowGlobalFallback ?? allowsByDefault;
+        bool allowsFallback = options.AllowGlobalFallback ?? allowsByDefault;
         if (options.NetworkKey is not null)
             network = KeyOf(options).NameOf(network);
         return new EffectiveMeshOptions(network, allowsFallback, hub);
     }
 
-    /// <summary>The options with the saved hub ahead of the failover hubs, if <see cref="MeshOptions.AddsToSavedHubs"/> asks for that.</summary>
-    public static MeshOptions WithSavedHub(MeshOptions options, PeerPreferences saved)
+    /// <summary>The options with the saved hub ahead of the failover hubs, if <see cref="PeerOptions.AddsToSavedHubs"/> asks for that.</summary>
+    public static PeerOptions WithSavedHub(PeerOptions options, PeerPreferences saved)
     {
         bool addsFailoverHubs = options is { AddsToSavedHubs: true, SignalingUrl: null, SignalingUrls.Count: > 0 };
-        return addsFailoverHubs && saved.Hubs is [var hub, ..] ? WithPreferredHub(options, hub) : options;
+        return addsFailoverHubs && saved.Hubs is [var hub, ..] ? options with { SignalingUrl = hub } : options;
     }
 
     /// <summary>The options with the environment's default hub, if they name no hub.</summary>
-    public static MeshOptions WithDefaultHub(MeshOptions options, Uri? hub) =>
-        hub is not null && options.Hubs.IsEmpty ? WithPreferredHub(options, hub) : options;
+    public static PeerOptions WithDefaultHub(PeerOptions options, Uri? hub) =>
+        hub is not null && options.Hubs.IsEmpty ? options with { SignalingUrl = hub } : options;
 
     /// <summary>The key of the private network.</summary>
     /// <exception cref="ValidationException">The options are not valid for a private network.</exception>
-    public static NetworkKey KeyOf(MeshOptions options)
+    public static NetworkKey KeyOf(PeerOptions options)
     {
         if (!NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out string? error))
             throw new ValidationException($"NetworkKey: {error}");
-        if (options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal)
+        if (options.NetworkName is null || NetworkName.Parse(options.NetworkNameOrDefault).IsGlobal)
             throw new ValidationException("NetworkKey: the network 'global' is public; give the private network a name of its own in NetworkName");
         if (options.PeerId is not null)
         {
@@ -58,12 +59,5 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         }
 
         return key;
-    }
-
-    private static MeshOptions WithPreferredHub(MeshOptions options, Uri hub)
-    {
-        MeshOptions effective = options.Copy();
-        effective.SignalingUrl = hub;
-        return effective;
     }
 }

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors.Common;
@@ -49,7 +50,7 @@ internal sealed record MemoryBudget(long Bytes)
     {
         if (Bytes >= AmpleBytes)
             return settings;
-        MeshSettings usual = MeshSettings.Parse(MeshSettings.Reference, new MeshOptions());
+        MeshSettings usual = MeshSettings.Parse(MeshSettings.Reference, PeerOptions.Unset);
         StoreBounds records = settings.Dht.Store with { MaxBytes = Fit(of => of.Dht.Store.MaxBytes * of.Dht.Shards, 8) / settings.Dht.Shards };
         StoreBounds documents = new(
             (int)Fit(of => of.Documents.Store.MaxRecords, 4 * EntryBytes),

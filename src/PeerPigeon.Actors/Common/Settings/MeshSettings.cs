@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Durable;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Messaging;
 using PeerPigeon.Actors.Routing;
 using PeerPigeon.Actors.Signaling;
@@ -86,22 +87,22 @@ internal sealed record MeshSettings(
     /// <param name="root">The system's configuration; missing values come from <see cref="Reference"/>.</param>
     /// <param name="options">Provides the link limits, and may override the node type.</param>
     /// <exception cref="ConfigurationException">A value is out of range or two contradict each other; the message names both.</exception>
-    public static MeshSettings Parse(Config root, MeshOptions options) => Parse(root, options, MemoryBudget.AmpleBytes);
+    public static MeshSettings Parse(Config root, PeerOptions options) => Parse(root, options, MemoryBudget.AmpleBytes);
 
     /// <summary>Reads the settings for a process that may use so much memory. Simulations omit it, to run alike on every machine.</summary>
-    internal static MeshSettings Parse(Config root, MeshOptions options, long processBytes)
+    internal static MeshSettings Parse(Config root, PeerOptions options, long processBytes)
     {
         ArgumentNullException.ThrowIfNull(root);
         ArgumentNullException.ThrowIfNull(options);
         return SettingsReader.Of(root).Parse(read => MemoryBudget.Read(read, processBytes).Apply(Read(read, options), options.StatePath is not null));
     }
 
-    private static MeshSettings Read(SettingsReader read, MeshOptions options)
+    private static MeshSettings Read(SettingsReader read, PeerOptions options)
     {
         var rules = new TopologyRules
         {
-            MinPeers = options.MinPeers,
-            MaxPeers = options.MaxPeers,
+            MinPeers = options.MinPeersOrDefault,
+            MaxPeers = options.MaxPeersOrDefault,
             ReserveLinks = read.Count("topology.reserve-links", 0, 50),
             AutoDiscovery = read.Switch("topology.auto-discovery"),
             Eviction = read.Switch("topology.eviction"),
@@ -125,8 +126,8 @@ internal sealed record MeshSettings(
         rules = ScoringSettings.Apply(read, rules);
         SettingsReader.AtLeast("topology.retry-cap", rules.RetryCap, "topology.retry-base", rules.RetryBase);
         SettingsReader.AtLeast("topology.beacon-expiry", rules.BeaconExpiry, "twice topology.beacon-interval", rules.BeaconInterval * 2);
-        if (options.MinPeers > options.MaxPeers)
-            throw new ConfigurationException($"MinPeers ({options.MinPeers}) must be at most MaxPeers ({options.MaxPeers})");
+        if (options.MinPeersOrDefault > options.MaxPeersOrDefault)
+            throw new ConfigurationException($"MinPeers ({options.MinPeersOrDefault}) must be at most MaxPeers ({options.MaxPeersOrDefault})");
 
         var router = new RouterSettings
         {

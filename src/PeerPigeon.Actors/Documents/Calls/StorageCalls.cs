@@ -78,7 +78,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     public async Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return await ReadDocumentAsync(name, options, view.Heap is { } heap ? heap.Require : null, cancellationToken);
+        return await ReadDocumentAsync(name, options, view.Runtime.Heap is { } heap ? heap.Require : null, cancellationToken);
     }
 
     /// <summary>Reads a document with the given <see cref="StorageProtocol.Get.Admit"/>. A watch has none, because a refusal would end it.</summary>
@@ -166,7 +166,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     private DocumentFeed AddFeed(string prefix)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        DocumentFeed feed = new(Scope, prefix, () => view.Budget) { Switches = Switches };
+        DocumentFeed feed = new(Scope, prefix, () => view.Runtime.Budget) { Switches = Switches };
         Feeds.Add(feed);
         return feed;
     }
@@ -251,7 +251,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     private RawJson Admit(JToken value)
     {
         RawJson json = ApplicationJson.Write(value);
-        view.Heap?.Require(json.Utf8.Length);
+        view.Runtime.Heap?.Require(json.Utf8.Length);
         return json;
     }
 

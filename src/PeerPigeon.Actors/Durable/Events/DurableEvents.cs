@@ -56,7 +56,7 @@ internal sealed class DurableEvents
         _handlers = _context.Endpoints.Current.Replicas;
         _context.Endpoints.Changed += OnEndpointsChanged;
         _context.Journal.Committed += OnCommitted;
-        _context.Queue.SetRegistry(Registry.Stored);
+        _context.Queue.PublishSubscribers(queues => queues with { Registry = Registry.Stored });
         Expected.Start();
         Deletions.Start();
 
@@ -71,7 +71,7 @@ internal sealed class DurableEvents
         foreach ((SubscriberTopic topic, long version) in stored.Versions)
             Registry.TryWrite(topic, version);
         Expected.Add(stored.Expected);
-        _context.Queue.HasRestoredRegistry = true;
+        _context.Queue.Publish(queues => queues with { HasRestoredRegistry = true });
         Review();
         _context.Journal.AfterCommit(then);
     }
@@ -94,9 +94,7 @@ internal sealed class DurableEvents
     public void End()
     {
         _context.Endpoints.Changed -= OnEndpointsChanged;
-        _context.Queue.HasRestoredRegistry = false;
-        _context.Queue.SetRegistry(RegistrationSet.Empty);
-        _context.Queue.SetExpected([]);
+        _context.Queue.PublishSubscribers(queues => queues with { HasRestoredRegistry = false, Registry = RegistrationSet.Empty, Expected = [] });
         Own.End();
     }
 

@@ -58,8 +58,8 @@ internal sealed class ExpectedSubscribers(QueueContext context, SubscriberRegist
         if (!_mayGuess)
             return;
         QueueView queue = context.Queue;
-        SubscriberTopic[] former = queue.OtherRooms is null ? [] : [.. queue.OtherNetworks.Subscribers];
-        SubscriberTopic[] guessed = former.Length > 0 ? former : queue.FindCommonSubscribers();
+        SubscriberTopic[] former = queue.Host.OtherRooms is null ? [] : [.. queue.Snapshot.OtherNetworks.Subscribers];
+        SubscriberTopic[] guessed = former.Length > 0 ? former : queue.Host.FindCommonSubscribers();
         _mayGuess = !isFinal && guessed.Length == 0;
         Add(guessed);
     }
@@ -87,8 +87,10 @@ internal sealed class ExpectedSubscribers(QueueContext context, SubscriberRegist
     private void Publish()
     {
         if (_rows.Count > 0)
-            context.Queue.SetExpected(_rows.Values.ToImmutableDictionary(row => row.Topic, row => !row.IsDismissed));
+            context.Queue.PublishSubscribers(queues => queues with { Expected = ListTopics() });
     }
+
+    private ImmutableDictionary<SubscriberTopic, bool> ListTopics() => _rows.Values.ToImmutableDictionary(row => row.Topic, row => !row.IsDismissed);
 
     private sealed class GuessRow(long row, SubscriberTopic topic) : IJournaled
     {

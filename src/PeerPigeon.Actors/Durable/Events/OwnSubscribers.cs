@@ -60,7 +60,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
 
     public void End()
     {
-        context.Queue.HasSubscribed = false;
+        context.Queue.Publish(queues => queues with { HasSubscribed = false });
         Notify();
     }
 
@@ -75,7 +75,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         _isConfirmed &= !topics.Except(_topics).Any();
         _handlers = handlers;
         _topics = topics;
-        context.Queue.OwnTopics = topics;
+        context.Queue.Publish(queues => queues with { OwnTopics = [.. topics] });
         _refusal = null;
         _isOverdue = false;
         context.Clock.Cancel(this);
@@ -102,7 +102,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
     {
         string failure = $"the subscriber '{topic.Subscriber}' cannot be registered for '{topic.Pattern}', and gets no such events";
         if (rights.DenyOwn(topic.Pattern) is { } denied)
-            return new(denied.Code, denied.Diagnosis.After($"{failure}: "));
+            return new(denied.Code, denied.Diagnosis.WithPrefix($"{failure}: "));
         if (!registry.TryChange(topic, isDeleted: false))
         {
             string detail = $"{failure}: the network has the limit of {RegistrationSet.MaxEntries} registered topics";
@@ -124,7 +124,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         }
 
         context.Clock.Cancel(this);
-        context.Queue.HasSubscribed = true;
+        context.Queue.Publish(queues => queues with { HasSubscribed = true });
         _isOverdue = false;
         Notify();
     }
@@ -147,7 +147,8 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         context.Clock.Once(this, context.Mesh.Settings.Documents.CatchUpTimeout, () =>
         {
             _isOverdue = true;
-            context.Queue.HasSubscribed |= _refusal is null;
+            if (_refusal is null)
+                context.Queue.Publish(queues => queues with { HasSubscribed = true });
             TimedOut?.Invoke();
         });
     }
@@ -160,7 +161,7 @@ internal sealed class OwnSubscribers(QueueContext context, SubscriberRegistry re
         Diagnosis cause = FindStored() is { } entries && sync.FindLagging(entries).Take(1).ToArray() is [var member]
             ? new($"member {context.View.LabelOf(member)} has not confirmed it", "check that member's health")
             : new("this peer has not been able to fetch or store the network's subscribers", "check its links and its disk");
-        return cause.After($"the registration of the subscriber {names} is not confirmed, so it may miss events: ");
+        return cause.WithPrefix($"the registration of the subscriber {names} is not confirmed, so it may miss events: ");
     }
 
     private void Notify()

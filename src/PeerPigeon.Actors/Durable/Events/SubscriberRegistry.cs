@@ -101,7 +101,7 @@ internal sealed class SubscriberRegistry(QueueContext context)
             if (!ReferenceEquals(changed, Current))
                 return;
             Stored = changed;
-            context.Queue.SetRegistry(changed);
+            context.Queue.PublishSubscribers(queues => queues with { Registry = changed });
             Committed?.Invoke();
         });
     }

@@ -74,7 +74,7 @@ internal sealed class SubscriberReports(
 
         _openSince ??= context.Clock.Now;
         return HasPassed(context.Clock.Now - _openSince, BlockedTopics.StartupTime)
-            ? ExplainOpenEvents().After($"{Plural.Of(log.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because ")
+            ? ExplainOpenEvents().WithPrefix($"{Plural.Of(log.OpenEvents, "event waits", "events wait")} for the selection of subscribers, because ")
             : null;
     }
 

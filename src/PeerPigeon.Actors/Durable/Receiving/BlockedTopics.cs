@@ -14,7 +14,7 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
     /// <summary>Describes the oldest block that needs an operator; null if there is none.</summary>
     public static Diagnosis? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
         blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
-            ? Explain(first).After($"{DescribeBlocked(first.Waiting, first.Topic)}: ")
+            ? Explain(first).WithPrefix($"{DescribeBlocked(first.Waiting, first.Topic)}: ")
             : null;
 
     /// <summary>Whether the warning can change merely because time passes.</summary>

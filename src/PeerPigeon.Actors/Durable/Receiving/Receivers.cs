@@ -48,7 +48,7 @@ internal sealed class Receivers
 
     private EndpointRegistry Registry => _context.ReceivingEndpoints;
 
-    private NetworkName HomeOfHandlers => (_context.Queue.Replica?.Overlay ?? _context.View).Status.OriginalNetworkName;
+    private NetworkName HomeOfHandlers => (_context.Queue.Host.Replica?.Overlay ?? _context.View).Status.OriginalNetworkName;
 
     /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
     /// <param name="subscriber">For an event, the subscriber whose handler must get it.</param>

@@ -45,7 +45,7 @@ internal sealed class OutboxReports
         if (id is not null && _outbox.Find(id) is { } message && message.MessageId == id)
             return (message, message.State);
         QueueState state = id is null ? QueueState.Waiting : RecordedStateOf(id);
-        return state != QueueState.Waiting ? (null, state) : throw _context.Queue.OtherNetworks.Explain(id) ?? new MeshException(
+        return state != QueueState.Waiting ? (null, state) : throw _context.Queue.Snapshot.OtherNetworks.Explain(id) ?? new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
             + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");

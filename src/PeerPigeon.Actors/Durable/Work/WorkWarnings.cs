@@ -84,6 +84,6 @@ internal sealed class WorkWarnings(QueueContext context, Receivers receivers, Wo
         if (queue.Refusal is (var worker, var reason) && candidates.Exists(slots => slots.Worker == worker))
             return new($"{blocked} at {context.View.LabelOf(worker.Id)}: {reason}");
         bool isRefusedHere = queue.SelectsSelf && receivers.ExplainRefusal(queue.Topic, isWork: true) is not null;
-        return isRefusedHere ? Receivers.SubscriptionRefusal.After($"{blocked}: ") : null;
+        return isRefusedHere ? Receivers.SubscriptionRefusal.WithPrefix($"{blocked}: ") : null;
     }
 }

@@ -48,7 +48,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
     // Whether it is one of the UnstartedStateDirectories until its mesh starts. A room starts at once, and a replica takes another one.
     private bool MayBeTakenOver => !_isRoom && Shared is null;
 
-    public MeshOptions ApplyTo(MeshOptions options)
+    public PeerOptions ApplyTo(PeerOptions options)
     {
         if (Shared is null)
             return options;
@@ -56,14 +56,12 @@ internal sealed class DiskStateDirectory : IStateDirectory
         return OptionsOf(Number, options);
     }
 
-    /// <summary>A copy of the options, with the path and the name of one of the shared directories.</summary>
-    public MeshOptions OptionsOf(int number, MeshOptions options)
+    /// <summary>The options with the path and the name of one of the shared directories.</summary>
+    public PeerOptions OptionsOf(int number, PeerOptions options) => options with
     {
-        MeshOptions copy = options.Copy();
-        copy.StatePath = Shared!.PathOf(number);
-        copy.Name = _sharedName is null ? null : SharedStatePath.NameOf(_sharedName, number);
-        return copy;
-    }
+        StatePath = Shared!.PathOf(number),
+        Name = _sharedName is null ? null : SharedStatePath.NameOf(_sharedName, number),
+    };
 
     public void OnStarting(ILoggingAdapter log)
     {
@@ -84,7 +82,7 @@ internal sealed class DiskStateDirectory : IStateDirectory
         SqliteDocumentStorage? documents = null;
         try
         {
-            documents = OpenDocuments(settings, view.Heap, log);
+            documents = OpenDocuments(settings, view.Runtime.Heap, log);
             StateBackup backup = new(_path, _state, _roster, view.Managed, records, documents, clock);
             DiskStores stores = new(_path, records, documents, backup, usesLan: settings.Lan is not null, log);
             foreach (string loss in stores.Losses)

@@ -14,7 +14,7 @@ internal interface IStateDirectory : IDisposable
     IRosterStore Roster { get; }
 
     /// <summary>The options with the path and the name that belong to this directory, if replicas share theirs.</summary>
-    MeshOptions ApplyTo(MeshOptions options) => options;
+    PeerOptions ApplyTo(PeerOptions options) => options;
 
     /// <summary>The mesh is starting. Logs what is wrong with the directory.</summary>
     /// <exception cref="InvalidOperationException">Another mesh has taken over the directory.</exception>

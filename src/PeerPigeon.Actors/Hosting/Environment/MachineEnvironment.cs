@@ -51,11 +51,11 @@ internal class MachineEnvironment : MeshEnvironment
 
     public sealed override bool HasPendingRestore(string statePath) => StateRestore.IsPendingIn(statePath);
 
-    public sealed override IStateDirectory? OpenState(MeshOptions options, bool isRoom) =>
+    public sealed override IStateDirectory? OpenState(PeerOptions options, bool isRoom) =>
         options.StatePath is { } path ? new DiskStateDirectory(path, isRoom, options.HasSharedStatePath) : null;
 
     public override async Task<MeshConnectors> OpenConnectorsAsync(
-        ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings)
+        ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings)
     {
         SharedSockets sockets = SharedSockets.Of(system);
         ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();

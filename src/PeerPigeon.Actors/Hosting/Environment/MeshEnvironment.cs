@@ -72,10 +72,10 @@ internal abstract class MeshEnvironment
 
     /// <summary>Locks the state directory, and creates it if necessary.</summary>
     /// <returns>Null if the options name none.</returns>
-    public abstract IStateDirectory? OpenState(MeshOptions options, bool isRoom);
+    public abstract IStateDirectory? OpenState(PeerOptions options, bool isRoom);
 
     /// <summary>Opens the ways in which a mesh reaches hubs and other peers.</summary>
-    public abstract Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, MeshOptions options, MeshSettings settings);
+    public abstract Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings);
 
     /// <summary>Lets a simulation replace dependencies of the actors, for example to imitate an earlier version.</summary>
     public virtual MeshPorts Adapt(MeshPorts ports) => ports;

@@ -5,6 +5,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Links;
 using PeerPigeon.Actors.Signaling;
 using PeerPigeon.Protocol;
@@ -46,7 +47,7 @@ internal sealed class SharedSockets : IExtension
     public ImmutableArray<string> StunServers { get; private set; } = [];
 
     /// <summary>The client for hubs, with the token of a mesh that has one.</summary>
-    public ISignalingConnector SignalingOf(MeshOptions options, ManagedHubs? managed)
+    public ISignalingConnector SignalingOf(PeerOptions options, ManagedHubs? managed)
     {
         Func<CancellationToken, ValueTask<string?>>? read = options.HubToken is { } token ? _ => new(token) : options.HubTokenProvider;
         if (read is null)

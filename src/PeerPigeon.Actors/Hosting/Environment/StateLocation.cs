@@ -12,18 +12,16 @@ namespace PeerPigeon.Actors.Hosting;
 /// <summary>Turns <see cref="MeshOptions.StatePath"/> into an absolute path that does not depend on where the process was started.</summary>
 internal static class StateLocation
 {
-    /// <param name="options">The options, whose path is replaced.</param>
+    /// <param name="written">The path in the options.</param>
     /// <param name="services">The host's services; without them, a relative path starts at the current directory.</param>
-    /// <returns>Logs a warning if an earlier location is kept.</returns>
-    public static Action<ILoggingAdapter>? Resolve(MeshOptions options, IServiceProvider? services)
+    /// <returns>The path to use, and the one that is meant. They differ if an earlier location is kept.</returns>
+    public static (string? Used, string? Intended) Resolve(string? written, IServiceProvider? services)
     {
-        if (options.StatePath is not { } written || UserPath.ValidateDirectory(written) is not null)
-            return null;      // MeshOptions.Validate reports an invalid path
+        if (written is null || UserPath.ValidateDirectory(written) is not null)
+            return (written, written);      // OptionRules reports an invalid path
 
         string? contentRoot = services?.GetService<IHostEnvironment>()?.ContentRootPath;
-        (string used, string intended) = Find(written, contentRoot, WorkingDirectory.Find());
-        options.StatePath = used;
-        return used == intended ? null : log => MeshLog.StateKeptInPlace.To(log, used, intended);
+        return Find(written, contentRoot, WorkingDirectory.Find());
     }
 
     /// <summary>Refuses a resolved path from which static files could serve the peer's keys.</summary>

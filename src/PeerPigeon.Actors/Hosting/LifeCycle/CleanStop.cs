@@ -27,7 +27,7 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
         await CommitQueueAsync();
         await mesh.FlushFinallyAsync(timeout);
         await HandOverDocumentsAsync(timeout);
-        if (_view.Documents.OnlyInMemory is > 0 and var changes)
+        if (_view.Documents.Snapshot.OnlyInMemory is > 0 and var changes)
             MeshLog.DocumentsNotShared.To(log, changes);
         await timers.WaitAtMostAsync(mesh.DisconnectAsync(CancellationToken.None), DisconnectTimeout, Ended);
         await CommitQueueAsync();
@@ -44,7 +44,7 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
     // A mesh that the application has disconnected cannot know what the other members have.
     private async Task HandOverDocumentsAsync(CancellationToken timeout)
     {
-        if (!_view.Documents.HasEntriesInMemory || !_view.Status.IsActive)
+        if (!_view.Documents.Snapshot.HasEntriesInMemory || !_view.Status.IsActive)
             return;
         IActorRef? storage = _view.Documents.Actor;
         Task handedOver = timers.AskAtMostAsync(storage, new StorageProtocol.HandOverDocuments(), MaxHandOverTime, Ended);
@@ -56,7 +56,7 @@ internal sealed class CleanStop(PeerPigeonMesh mesh, IActorRef? mediator, TimePr
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
     private Task CommitQueueAsync()
     {
-        if (_view.Queue.Usage is null)
+        if (_view.Queue.Snapshot.Usage is null)
             return Task.CompletedTask;
         MeshProtocol.UseQueues commit = new(new DurableProtocol.CommitQueue());
         return timers.AskAtMostAsync(_view.Queue.Durable, commit, LastCallsTimeout, Ended);

@@ -20,10 +20,7 @@ internal sealed partial class MeshHost
 
         DirectoryDrain Drain(int number)
         {
-            MeshOptions options = own.OptionsOf(number, Options);
-            options.ShareStatePath = false;
-            options.ProgramConnects = true;
-            options.IsDrain = true;
+            PeerOptions options = own.OptionsOf(number, Options) with { ShareStatePath = false, ProgramConnects = true, IsDrain = true };
             folder.AddDrainMark(number);
             MeshHost peer = CreateIn(_environment, options, _room);
             MeshLog.StateDirectoryDrained.To(_log, options.StatePath);
@@ -34,10 +31,10 @@ internal sealed partial class MeshHost
     // The problem of a running drain has counts and ages, so not every change of it is logged.
     private void ReportUnusedDirectories(Diagnosis[] problems)
     {
-        Diagnosis[] before = _view.Queue.UnusedDirectories;
-        foreach (Diagnosis problem in problems.Length > before.Length ? problems.Except(before) : [])
+        IReadOnlyList<Diagnosis> before = _view.Queue.Host.UnusedDirectories;
+        foreach (Diagnosis problem in problems.Length > before.Count ? problems.Except(before) : [])
             MeshLog.MessagesStranded.To(_log, problem.ToString());
-        _view.Queue.UnusedDirectories = problems;
+        _view.Queue.ChangeHost(host => host with { UnusedDirectories = [.. problems] });
         _view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
     }
 }

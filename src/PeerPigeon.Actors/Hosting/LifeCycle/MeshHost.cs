@@ -35,7 +35,7 @@ internal sealed partial class MeshHost
     private readonly PreferenceWriter? _preferences;
     private readonly IDisposable _tracer;
     private MeshEnvironment _environment;
-    private Action<ILoggingAdapter>? _warnOfLocation;
+    private string? _intendedStatePath;      // if the state is kept in an earlier location
     private bool _isClaimed;      // by the start, or by the release of a mesh that never started
 
     // The start sets these in order. If it fails, the later ones stay null.
@@ -59,10 +59,10 @@ internal sealed partial class MeshHost
         {
             _preferences = new PreferenceWriter(peer.State.Preferences, GetUtcNow, Options.Hubs, _view.HubTokens);
             _preferences.WriteFailed += error => MeshLog.PreferencesNotWritten.To(_log, Options.StatePath, error.Message);
-            _view.StatusNoted += _preferences.OnStatus;
+            _view.Events.StatusNoted += _preferences.OnStatus;
         }
 
-        Mesh = new PeerPigeonMesh(_view, _preferences) { IsNetworkConfigured = Options.GivenNetworkName is not null };
+        Mesh = new PeerPigeonMesh(_view, _preferences) { IsNetworkConfigured = Options.NetworkName is not null };
     }
 
     /// <summary>The public API. Calls that are made before the start wait for it.</summary>
@@ -77,25 +77,27 @@ internal sealed partial class MeshHost
     /// <summary>The counters that the actors update.</summary>
     public MeshCounters Counters { get; } = new();
 
-    private MeshOptions Options => _peer.Options;
+    /// <inheritdoc cref="PeerSetup.Given" />
+    public PeerOptions GivenOptions => _peer.Given;
+
+    private PeerOptions Options => _peer.Options;
 
     /// <summary>Creates a mesh on this machine, and locks its state directory.</summary>
-    /// <param name="options">The options, whose state path is made absolute.</param>
     /// <param name="services">The services of the host; null without one.</param>
     /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
-    public static MeshHost Create(MeshOptions options, IServiceProvider? services = null, string? room = null)
+    public static MeshHost Create(PeerOptions options, IServiceProvider? services = null, string? room = null)
     {
-        Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
-        StateLocation.RequireOutsideWebRoot(options.StatePath, services);
-        options.EnableDetailedErrors ??= services?.GetService<IHostEnvironment>()?.IsDevelopment();
-        MeshHost host = CreateIn(MachineEnvironment.Instance, options, room);
-        host._warnOfLocation = warnOfLocation;
+        (string? used, string? intended) = StateLocation.Resolve(options.StatePath, services);
+        StateLocation.RequireOutsideWebRoot(used, services);
+        bool? hasDetailedErrors = options.EnableDetailedErrors ?? services?.GetService<IHostEnvironment>()?.IsDevelopment();
+        MeshHost host = CreateIn(MachineEnvironment.Instance, options with { StatePath = used, EnableDetailedErrors = hasDetailedErrors }, room);
+        host._intendedStatePath = intended == used ? null : intended;
         return host;
     }
 
     /// <summary>Creates a mesh in any environment, and locks its state directory.</summary>
     /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
-    public static MeshHost CreateIn(MeshEnvironment environment, MeshOptions options, string? room = null)
+    public static MeshHost CreateIn(MeshEnvironment environment, PeerOptions options, string? room = null)
     {
         PeerSetup peer = PeerSetup.Open(options, environment, isRoom: room is not null);
         try
@@ -148,7 +150,7 @@ internal sealed partial class MeshHost
     public Task AutoConnectAsync()
     {
         bool canConnect = !Options.Hubs.IsEmpty || _context!.Settings.Lan is not null;
-        return Options.AutoConnect && canConnect ? Mesh.ConnectAsync(hub: null, CancellationToken.None) : Task.CompletedTask;
+        return Options.AutoConnectOrDefault && canConnect ? Mesh.ConnectAsync(hub: null, CancellationToken.None) : Task.CompletedTask;
     }
 
     private DateTimeOffset GetUtcNow() => _clock?.UtcNow ?? _environment.WallClock?.Invoke() ?? MeshClock.SystemUtcNow;
@@ -161,7 +163,7 @@ internal sealed partial class MeshHost
         Uri? hub = _peer.Choices.Hub is { } url ? tokens.Remove(url) : null;
         MeshView view = new(_peer.CreateStatus(hub))
         {
-            Handlers = _environment.CreateHandlers(),
+            Events = new() { Handlers = _environment.CreateHandlers() },
             HubTokens = tokens,
             Serializer = MeshSerializer.Of(Options.Serializer),
             Networks = Options.NetworkKey is null ? null : CreateNetworkCiphers(),
@@ -184,7 +186,8 @@ internal sealed partial class MeshHost
         System = system;
         _clock = new MeshClock(system.Scheduler, _environment.WallClock);
         _log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), _room);
-        _warnOfLocation?.Invoke(_log);
+        if (_intendedStatePath is not null)
+            MeshLog.StateKeptInPlace.To(_log, GivenOptions.StatePath, _intendedStatePath);
         _peer.State?.OnStarting(_log);
 
         // Before anything is opened, so that a stopping host waits for this start, and no two meshes get the sockets of one id.
@@ -196,13 +199,13 @@ internal sealed partial class MeshHost
     {
         long memory = _environment.MemoryBytes;
         MeshSettings settings = MeshSettings.Parse(system.Settings.Config, Options, memory);
-        _view.Budget = settings.Memory;
-        _view.Heap = HeapGuard.Of(memory);
+        HeapGuard? heap = HeapGuard.Of(memory);
+        _view.ChangeRuntime(runtime => runtime with { Budget = settings.Memory, Heap = heap });
         if (_room is not null)
-            _view.Heap?.RequireSpaceForRoom(_room, _environment.SharedMemory?.NativeBytes ?? 0);
+            heap?.RequireSpaceForRoom(_room, _environment.SharedMemory?.NativeBytes ?? 0);
 
         _view.Documents.Settings = settings.Documents;
-        if (_view.Handlers is HandlerQueue handlers)
+        if (_view.Events.Handlers is HandlerQueue handlers)
             handlers.Capacity = settings.EventsWaiting;
         _view.Overlay.Publish(settings.Describe(_view.Status));
 
@@ -243,7 +246,7 @@ internal sealed partial class MeshHost
     private async Task<IActorRef> StartActorAsync(IActorRef supervisor, MeshContext context)
     {
         // The mesh actor starts asynchronously, but the status must show losses as soon as the host has started.
-        _view.SetCounters(Counters);
+        _view.ChangeRuntime(runtime => runtime with { Counters = Counters });
         MeshSupervisor.StartMesh start = new(context, _view, Options.IsUnlisted(_view.Status.AllowGlobalFallback));
         object answer = await supervisor.Ask<object>(start, Timeout.InfiniteTimeSpan, _givingUp.Token);
         return answer is MeshSupervisor.MeshStarted started
@@ -271,7 +274,7 @@ internal sealed partial class MeshHost
         bool ownerConnects = Options.ProgramConnects || Options.IsRoom;
         Task connecting = ownerConnects ? Task.CompletedTask : AutoConnectAsync();
         Mesh.Attach(actor, settings.Router.InFlight);
-        _view.Ports?.Start();
+        _view.Runtime.Ports?.Start();
         return connecting;
     }
 }

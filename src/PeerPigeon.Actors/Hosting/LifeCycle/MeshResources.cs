@@ -45,7 +45,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
             Verifier = environment.GetVerifier(system),
             Networks = _view.Networks,
             Managed = _view.Managed,
-            Heap = _view.Heap,
+            Heap = _view.Runtime.Heap,
             Memory = _memory,
             NewRandom = environment.NewRandom,
             WallClock = environment.WallClock,
@@ -59,9 +59,9 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     public async Task CloseAsync()
     {
         _memory?.Close();
-        _view.Ports?.Dispose();
-        if (_view.Stores is not null)
-            await CloseStoresAsync(_view.Stores);
+        _view.Runtime.Ports?.Dispose();
+        if (_view.Runtime.Stores is { } stores)
+            await CloseStoresAsync(stores);
         _keyExpiry?.Dispose();
         _cipher?.Dispose();
     }
@@ -71,8 +71,9 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
 
     private void BindForwardedPorts(MeshSettings settings)
     {
-        _view.Ports = new ForwardedPorts(mesh, _view);
-        _view.Ports.Bind(settings.Services);
+        ForwardedPorts ports = new(mesh, _view);
+        _view.ChangeRuntime(runtime => runtime with { Ports = ports });
+        ports.Bind(settings.Services);
         if (peer.State is null && settings.Services.Expose is [var exposed, ..])
             MeshLog.ExposedWithoutState.To(log, exposed.Service);
     }
@@ -88,7 +89,7 @@ internal sealed class MeshResources(PeerSetup peer, PeerPigeonMesh mesh, MeshEnv
     private async Task<MeshPorts> AddStoresAsync(MeshPorts ports, IStateDirectory state, MeshSettings settings)
     {
         IStateStores stores = await state.OpenStoresAsync(_view, settings, clock, log);
-        _view.Stores = stores;
+        _view.ChangeRuntime(runtime => runtime with { Stores = stores });
         return ports with
         {
             Records = stores.Records,

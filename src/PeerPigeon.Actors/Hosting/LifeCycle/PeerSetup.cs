@@ -10,15 +10,16 @@ namespace PeerPigeon.Actors.Hosting;
 /// <summary>Who a peer is and which network it joins, as its options and its state directory determine that before the start.</summary>
 internal sealed class PeerSetup
 {
-    private PeerSetup(MeshOptions given, IStateDirectory? state, MeshEnvironment environment)
+    private PeerSetup(PeerOptions given, IStateDirectory? state, MeshEnvironment environment)
     {
+        Given = given;
         State = state;
         Key = given.PeerId is null ? state?.Key ?? environment.CreateKey() : null;
         Id = Key?.Id ?? PeerId.Parse(given.PeerId!);
 
-        MeshOptions options = given;
+        PeerOptions options = state?.ApplyTo(given) ?? given;
         if (state is not null)
-            (Managed, options) = ManagedSetup.Open(given, state.Roster, state.Key, environment.GetVerifier(system: null), environment.NewRandom());
+            (Managed, options) = ManagedSetup.Open(options, state.Roster, state.Key, environment.GetVerifier(system: null), environment.NewRandom());
         ManagedSetup.CheckRequirement(options, isManaged: Managed is not null);
 
         if (Managed is null)
@@ -35,8 +36,11 @@ internal sealed class PeerSetup
     /// <summary>Null if the options give the id, which then cannot be proved.</summary>
     public IPeerKey? Key { get; }
 
+    /// <summary>The options before the state directory has added to them.</summary>
+    public PeerOptions Given { get; }
+
     /// <summary>The options, with the additions from a managed network's profile, the saved hub and the default hub.</summary>
-    public MeshOptions Options { get; }
+    public PeerOptions Options { get; }
 
     public EffectiveMeshOptions Choices { get; }
 
@@ -56,13 +60,13 @@ internal sealed class PeerSetup
 
     /// <summary>Validates the options, and locks and reads the state directory.</summary>
     /// <exception cref="ValidationException">An option is invalid, or contradicts the state directory.</exception>
-    public static PeerSetup Open(MeshOptions options, MeshEnvironment environment, bool isRoom)
+    public static PeerSetup Open(PeerOptions options, MeshEnvironment environment, bool isRoom)
     {
         bool hasRoster = options.StatePath is not null && environment.HasRoster(options.StatePath);
         bool isManaged = hasRoster || !string.IsNullOrWhiteSpace(options.Invitation);
         if (!isManaged)
-            RoomOptions.ChooseNetwork(options);
-        options.Validate();
+            options = RoomOptions.WithNetwork(options);
+        OptionRules.Validate(options);
 
         // Before the directory is opened, which would create a key where a volume has failed to mount. An interrupted restore may bring the roster.
         bool isRestoring = options.StatePath is not null && environment.HasPendingRestore(options.StatePath);
@@ -72,7 +76,7 @@ internal sealed class PeerSetup
         IStateDirectory? state = environment.OpenState(options, isRoom);
         try
         {
-            PeerSetup peer = new(state?.ApplyTo(options) ?? options, state, environment);
+            PeerSetup peer = new(options, state, environment);
             peer.RequirePinnedNetwork();
             MissingOptions.RequireProtection(peer.Options, peer.Saved);
             peer.PinNetwork();
@@ -93,14 +97,14 @@ internal sealed class PeerSetup
         PeerId = Id,
         Name = Options.Name,
         NodeType = Options.NodeType ?? NodeType.Member,
-        Tags = Options.Tags.ToImmutableSortedDictionary(StringComparer.Ordinal),
+        Tags = Options.Tags,
         NetworkName = Choices.Network,
         OriginalNetworkName = Choices.Network,
         AllowGlobalFallback = Choices.AllowGlobalFallback,
         SignalingUrl = hub,
-        MinPeers = Options.MinPeers,
-        MaxPeers = Options.MaxPeers,
-        AutoConnect = Options.AutoConnect,
+        MinPeers = Options.MinPeersOrDefault,
+        MaxPeers = Options.MaxPeersOrDefault,
+        AutoConnect = Options.AutoConnectOrDefault,
         EncryptsDirectMessages = Key is not null,
         Hub = new(Connected: false, hub, HomeCount: null),
     };

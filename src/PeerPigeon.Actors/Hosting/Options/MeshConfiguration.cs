@@ -54,7 +54,7 @@ internal sealed class MeshConfiguration
             if (!string.IsNullOrEmpty(type.Value) && !Enum.GetNames<NodeType>().Contains(type.Value, StringComparer.OrdinalIgnoreCase))
                 throw new ValidationException($"{type.Path} ({type.Value}) must be Member, Server or Leaf");
             _section.Bind(options);
-            options.Section = _section;
+            options.Change(bound => bound with { Section = _section });
             RestoreTags(tags, options.Tags);
 
             // An empty list has no children, and the binder would take it for a missing one.

@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors.Hosting;
 internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFactory<MeshOptions>
 {
     private readonly OptionsSteps _steps = new(services);
-    private readonly ConcurrentDictionary<string, MeshOptions> _declared = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PeerOptions> _declared = new(StringComparer.Ordinal);
 
     public static void Register(IServiceCollection services)
     {
@@ -30,21 +30,21 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     {
         // The delegate of AddPeerPigeon is known without creating the mesh, which would lock its state directory.
         if (name == MeshRegistry.DefaultName && services.GetService<DefaultMesh>() is { } mesh)
-            return ForMesh(name, mesh.Configure);
+            return ForMesh(name, mesh.Configure).ToMeshOptions();
 
         DeclareMeshes();
-        return _declared.TryGetValue(name, out MeshOptions? options) ? options.Copy() : _steps.Build(name, configure: null);
+        return (_declared.GetValueOrDefault(name) ?? _steps.Build(name, configure: null)).ToMeshOptions();
     }
 
-    /// <summary>The options of a declared mesh. Each caller gets its own copy.</summary>
+    /// <summary>The options of a declared mesh.</summary>
     /// <param name="configure">The delegate of <c>WithPeerPigeon</c>. Only the first call for a name runs it.</param>
-    public MeshOptions ForMesh(string name, Action<MeshOptions> configure) => _declared.GetOrAdd(name, _ => _steps.Build(name, configure)).Copy();
+    public PeerOptions ForMesh(string name, Action<MeshOptions> configure) => _declared.GetOrAdd(name, _ => _steps.Build(name, configure));
 
     /// <summary>The given options of a room override its section and the <c>Configure</c> calls, but not <c>PostConfigure</c>.</summary>
     /// <exception cref="ValidationException">The room would be open, while a secret is set for a default mesh that does not exist.</exception>
-    public MeshOptions ForRoom(string name, MeshOptions given, MeshConfiguration? section)
+    public PeerOptions ForRoom(string name, PeerOptions given, MeshConfiguration? section)
     {
-        MeshOptions room = _steps.Build(name, DefaultsOf(name, section), overrides: options => RoomOptions.Apply(given, options));
+        PeerOptions room = _steps.Build(name, DefaultsOf(name, section), given);
 
         bool hasDefaultMesh = _declared.ContainsKey(MeshRegistry.DefaultName);
         if (IsOpenNetwork(room) && !hasDefaultMesh)
@@ -53,14 +53,14 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     }
 
     /// <summary>Like <see cref="ForRoom"/>, but without validation, because the key of a deleted tenant is no longer known.</summary>
-    public MeshOptions ForClosedRoom(string name, MeshOptions given, MeshConfiguration? section) =>
-        _steps.BuildUnused(name, DefaultsOf(name, section), overrides: options => RoomOptions.Apply(given, options));
+    public PeerOptions ForClosedRoom(string name, PeerOptions given, MeshConfiguration? section) =>
+        _steps.BuildUnused(name, DefaultsOf(name, section), given);
 
     /// <summary>Refuses to start a mesh that has missed its options, or that is open while a configured secret protects no mesh.</summary>
     /// <param name="name">The mesh that is about to start.</param>
     /// <param name="meshes">The options that the host's meshes use, by name.</param>
     /// <returns>The warnings of <see cref="MisspeltOptions"/>.</returns>
-    public string[] EnsureApplied(string name, IReadOnlyDictionary<string, MeshOptions> meshes)
+    public string[] EnsureApplied(string name, IReadOnlyDictionary<string, PeerOptions> meshes)
     {
         bool hasMissedSteps = _steps.HasApplicationSteps && !_declared.ContainsKey(name);
         if (hasMissedSteps)
@@ -81,7 +81,7 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     private static Action<MeshOptions>? DefaultsOf(string room, MeshConfiguration? section) =>
         section is null ? null : options => RoomOptions.Bind(section, room, options);
 
-    private static bool IsOpenNetwork(MeshOptions options) => options.NetworkKey is null && !options.IsManaged;
+    private static bool IsOpenNetwork(PeerOptions options) => options.NetworkKey is null && !options.IsManaged;
 
     // Resolving the registry runs the delegate of AddAkka, and with it every WithPeerPigeon.
     private void DeclareMeshes()

@@ -4,7 +4,7 @@ namespace PeerPigeon.Actors.Hosting;
 internal readonly record struct MeshSecret(string Option, string Value)
 {
     /// <summary>The secrets that are set.</summary>
-    public static IEnumerable<MeshSecret> AllOf(MeshOptions options)
+    public static IEnumerable<MeshSecret> AllOf(PeerOptions options)
     {
         if (!string.IsNullOrWhiteSpace(options.NetworkKey))
             yield return new MeshSecret(nameof(options.NetworkKey), options.NetworkKey);

@@ -12,9 +12,9 @@ internal static class MissingOptions
     /// <param name="home">The network that the options and the saved preferences select.</param>
     /// <exception cref="InvalidDataException">The preferences are lost, and the options name no network.</exception>
     /// <exception cref="ValidationException">The options name no network, although they show that the public one is not meant.</exception>
-    public static void RequireName(MeshOptions options, NetworkName home, IPreferenceStore? state)
+    public static void RequireName(PeerOptions options, NetworkName home, IPreferenceStore? state)
     {
-        if (options.GivenNetworkName is not null || !home.IsGlobal)
+        if (options.NetworkName is not null || !home.IsGlobal)
             return;
         if (state is { HasLostPreferences: true })
         {
@@ -26,7 +26,7 @@ internal static class MissingOptions
         string? reason = options switch
         {
             { WasNetworkNameNull: true } => "is null",
-            { GivenAllowGlobalFallback: false } => "is missing, although AllowGlobalFallback is false",
+            { AllowGlobalFallback: false } => "is missing, although AllowGlobalFallback is false",
             { NetworkSecret: not null } => "is missing, although NetworkSecret is set",
             { Unlisted: true } => "is missing, although Unlisted is true",
             _ => null,
@@ -41,7 +41,7 @@ internal static class MissingOptions
 
     /// <summary>A peer without a state directory has no other sign that its network was meant to be closed.</summary>
     /// <exception cref="ValidationException">Null was assigned to a secret, and nothing else gives the network that protection.</exception>
-    public static void RequireAssignedSecrets(MeshOptions options, bool isManaged)
+    public static void RequireAssignedSecrets(PeerOptions options, bool isManaged)
     {
         if (isManaged || options.NetworkKey is not null)
             return;
@@ -50,13 +50,13 @@ internal static class MissingOptions
         if (missing.Order(StringComparer.Ordinal).FirstOrDefault() is { } option)
         {
             throw new ValidationException(
-                $"{option} is null, so anyone who knows the name '{options.NetworkName}' could join the network; "
+                $"{option} is null, so anyone who knows the name '{options.NetworkNameOrDefault}' could join the network; "
                 + "supply the value, or leave the option unassigned if the network is meant to be open");
         }
     }
 
     /// <exception cref="ValidationException">The state directory has been used with a key or a secret that the options lack.</exception>
-    public static void RequireProtection(MeshOptions options, PeerPreferences saved)
+    public static void RequireProtection(PeerOptions options, PeerPreferences saved)
     {
         if (ProtectionOf(options) >= saved.Protection)
             return;
@@ -68,16 +68,16 @@ internal static class MissingOptions
 
     /// <summary>Only the state directory says that a network is managed, so the options must be able to notice its loss.</summary>
     /// <exception cref="ValidationException">Without its directory, this member of a managed network would start in another network.</exception>
-    public static void RequireManagedOption(MeshOptions options)
+    public static void RequireManagedOption(PeerOptions options)
     {
         if (options.RequireManagedNetwork || !string.IsNullOrWhiteSpace(options.Invitation))
             return;
         throw new ValidationException(
-            $"the state directory '{options.StatePath}' belongs to the managed network '{options.NetworkName}', and without that directory these "
-            + "options would join an unmanaged one; set RequireManagedNetwork (--require-managed)");
+            $"the state directory '{options.StatePath}' belongs to the managed network '{options.NetworkNameOrDefault}', and without that "
+            + "directory these options would join an unmanaged one; set RequireManagedNetwork (--require-managed)");
     }
 
-    public static NetworkProtection ProtectionOf(MeshOptions options) =>
+    public static NetworkProtection ProtectionOf(PeerOptions options) =>
         options.NetworkKey is not null ? NetworkProtection.Key
         : options.NetworkSecret is not null ? NetworkProtection.Secret
         : NetworkProtection.None;

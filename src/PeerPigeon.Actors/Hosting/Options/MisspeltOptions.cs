@@ -22,7 +22,7 @@ internal static class MisspeltOptions
     /// <param name="usedSecrets">The secrets of all meshes in the host.</param>
     /// <returns>Warnings about the keys that may as well be the application's own.</returns>
     /// <exception cref="ValidationException">A key was evidently meant for the mesh.</exception>
-    public static string[] Check(IServiceProvider services, string name, MeshOptions options, IReadOnlyCollection<string?> usedSecrets)
+    public static string[] Check(IServiceProvider services, string name, PeerOptions options, IReadOnlyCollection<string?> usedSecrets)
     {
         IConfiguration[] bound = [.. BoundTo(services, name).Append(options.Section).OfType<IConfiguration>()];
         foreach (IConfigurationSection child in UnknownKeysOf(bound.OfType<IConfigurationSection>()))
@@ -35,7 +35,7 @@ internal static class MisspeltOptions
 
         // A delegate that binds a section leaves no trace, but that section usually names the network.
         IEnumerable<IConfiguration> naming = Descendants(services.GetService<IConfiguration>())
-            .Where(section => options.GivenNetworkName is { } network && section[nameof(options.NetworkName)] == network);
+            .Where(section => options.NetworkName is { } network && section[nameof(options.NetworkName)] == network);
         foreach (IConfigurationSection child in UnknownKeysOf(bound.OfType<IConfigurationSection>().Concat(naming)))
             CheckValue(child, Resembled(child, UnsetOf(options)));
 
@@ -79,14 +79,14 @@ internal static class MisspeltOptions
     private static ValidationException Refusal(IConfigurationSection child, string option) =>
         new($"{child.Path} is not an option, so the mesh would start without it; write {option}, or remove it");
 
-    private static IEnumerable<string> UnsetOf(MeshOptions options) => new[]
+    private static IEnumerable<string> UnsetOf(PeerOptions options) => new[]
     {
         nameof(options.NetworkKey),
         nameof(options.Invitation),
         nameof(options.RequireManagedNetwork),
         options.NetworkSecret is null ? nameof(options.NetworkSecret) : null,
-        options.GivenNetworkName is null ? nameof(options.NetworkName) : null,
-        options.GivenAllowGlobalFallback is null ? nameof(options.AllowGlobalFallback) : null,
+        options.NetworkName is null ? nameof(options.NetworkName) : null,
+        options.AllowGlobalFallback is null ? nameof(options.AllowGlobalFallback) : null,
     }.OfType<string>();
 
     // The program's flags, such as --network-key-file and --require-managed, are easily taken for the names of options.

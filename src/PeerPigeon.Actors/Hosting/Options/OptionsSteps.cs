@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.Actors.Hosting;
 
@@ -35,21 +36,21 @@ internal sealed class OptionsSteps(IServiceProvider services)
     public static string Describe(string name) => name == MeshRegistry.DefaultName ? "the default mesh" : $"the mesh '{name}'";
 
     /// <param name="configure">The mesh's own delegate.</param>
-    /// <param name="overrides">Applies the options that a room is opened with.</param>
+    /// <param name="room">The options that a room is opened with.</param>
     /// <exception cref="ValidationException">One step sets a secret, and a later one clears it.</exception>
-    public MeshOptions Build(string name, Action<MeshOptions>? configure, Action<MeshOptions>? overrides = null) =>
-        Run(name, configure, overrides, Validations);
+    public PeerOptions Build(string name, Action<MeshOptions>? configure, PeerOptions? room = null) => Run(name, configure, room, Validations);
 
     /// <summary>Builds options that no mesh uses, and which therefore need not be valid.</summary>
-    public MeshOptions BuildUnused(string name, Action<MeshOptions>? configure = null, Action<MeshOptions>? overrides = null) =>
-        Run(name, configure, overrides, validations: []);
+    public PeerOptions BuildUnused(string name, Action<MeshOptions>? configure = null, PeerOptions? room = null) =>
+        Run(name, configure, room, validations: []);
 
-    private MeshOptions Run(
-        string name, Action<MeshOptions>? configure, Action<MeshOptions>? overrides, IEnumerable<IValidateOptions<MeshOptions>> validations)
+    private PeerOptions Run(string name, Action<MeshOptions>? configure, PeerOptions? room, IEnumerable<IValidateOptions<MeshOptions>> validations)
     {
+        Action<MeshOptions>? overrides = room is null ? null : current => current.Change(defaults => RoomOptions.Combine(room, defaults));
+
         // A later step that assigns a missing configuration value must not open the network, so the secrets are noted after each step.
         List<string> everSet = [];
-        void NoteSecrets(MeshOptions current) => everSet.AddRange(SecretOptionsOf(current));
+        void NoteSecrets(MeshOptions current) => everSet.AddRange(SecretOptionsOf(current.Freeze()));
 
         List<IConfigureOptions<MeshOptions>> configures = [];
         foreach (IConfigureOptions<MeshOptions> step in Configures.Append(new ConfigureNamedOptions<MeshOptions>(name, overrides)))
@@ -65,7 +66,7 @@ internal sealed class OptionsSteps(IServiceProvider services)
             postConfigures.Add(new PostConfigureOptions<MeshOptions>(name, NoteSecrets));
         }
 
-        MeshOptions options = new OptionsFactory<MeshOptions>(configures, postConfigures, validations).Create(name);
+        PeerOptions options = new OptionsFactory<MeshOptions>(configures, postConfigures, validations).Create(name).Freeze();
         if (everSet.Except(SecretOptionsOf(options), StringComparer.Ordinal).FirstOrDefault() is { } cleared)
         {
             throw new ValidationException(
@@ -75,5 +76,5 @@ internal sealed class OptionsSteps(IServiceProvider services)
         return options;
     }
 
-    private static IEnumerable<string> SecretOptionsOf(MeshOptions options) => MeshSecret.AllOf(options).Select(secret => secret.Option);
+    private static IEnumerable<string> SecretOptionsOf(PeerOptions options) => MeshSecret.AllOf(options).Select(secret => secret.Option);
 }

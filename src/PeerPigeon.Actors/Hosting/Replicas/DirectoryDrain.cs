@@ -29,7 +29,7 @@ internal sealed class DirectoryDrain
         _number = number;
         _peer = peer;
         _replica = replica;
-        Queue.Replica = replica.Messaging;
+        Queue.ChangeHost(host => host with { Replica = replica.Messaging });
         _run = RunAsync(start);
     }
 
@@ -38,13 +38,12 @@ internal sealed class DirectoryDrain
     /// <summary>Once it has ended: what to do about messages that are left. Null if it was interrupted, so that another drain can go on.</summary>
     public string? Remedy { get; private set; }
 
-    public Diagnosis[] Problems => Array.ConvertAll(
-        Queue.Warnings,
-        warning => warning.After($"in the state directory '{_folder.PathOf(_number)}', which this replica drains until a further one starts: "));
+    public Diagnosis[] Problems => [.. Queue.Snapshot.Warnings.Select(warning =>
+        warning.WithPrefix($"in the state directory '{_folder.PathOf(_number)}', which this replica drains until a further one starts: "))];
 
     private QueueView Queue => _peer.Mesh.View.Queue;
 
-    private bool IsIdle => Queue.Usage?.Invoke() is { } usage && usage.Outgoing.Concat(usage.Incoming).All(queue => queue.Waiting == 0);
+    private bool IsIdle => Queue.Snapshot.Usage?.Read() is { } usage && usage.Outgoing.Concat(usage.Incoming).All(queue => queue.Waiting == 0);
 
     public Task StopAsync()
     {

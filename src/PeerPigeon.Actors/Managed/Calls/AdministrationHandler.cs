@@ -77,7 +77,7 @@ internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
     {
         MeshStatus status = mesh.GetStatus();
         IReadOnlyList<MeshMembers.Entry> table = mesh.GetMemberTable();
-        QueueUsage? usage = view.Queue.Usage?.Invoke();
+        QueueUsage? usage = view.Queue.Snapshot.Usage?.Read();
         return new(status.PeerId, status.Name!)
         {
             Agent = MeshContext.Agent,
@@ -90,7 +90,7 @@ internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
             RosterRevision = view.Managed!.Roster.Revision,
             WaitingMessages = usage?.Outgoing.Sum(depth => depth.Waiting) ?? 0,
             IsQueueLoaded = usage is not null,
-            Problems = view.Problems?.Read() ?? [],
+            Problems = view.Runtime.Problems?.Read() ?? [],
         };
     }
 }

@@ -9,7 +9,7 @@ public sealed partial class MeshRoster
     /// <summary>The hubs that this peer uses, in order of preference and without tokens: the signed ones, its own, and its reserve.</summary>
     public ImmutableArray<Uri> OwnHubs => [.. Network.Hubs.All.Select(Transport.HubAddress.WithoutToken)];
 
-    private ImmutableArray<MeshMembers.Entry> Table => _view.MemberTable?.Read() ?? [];
+    private ImmutableArray<MeshMembers.Entry> Table => _view.Runtime.MemberTable?.Read() ?? [];
 
     /// <summary>Sets the hubs of all members, also of those that are off now. Each keeps the hubs that last worked as a reserve.</summary>
     /// <param name="hubs">Up to 16, the preferred one first. Without any, each member returns to its own.</param>

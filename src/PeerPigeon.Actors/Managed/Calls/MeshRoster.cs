@@ -63,7 +63,7 @@ public sealed partial class MeshRoster
     public static string CreateNetwork(MeshOptions options, string? recoveryKeyPath = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return ManagedSetup.CreateIn(options, recoveryKeyPath);
+        return ManagedSetup.CreateIn(options.Freeze(), recoveryKeyPath);
     }
 
     /// <inheritdoc cref="Recover(string, string, To?, string?, bool)" path="/*[not(self::returns or @name='force')]" />

@@ -56,7 +56,7 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
     {
         MeshStatus status = view.Status;
         PeerId? id = member.MemberId
-            ?? view.MemberTable?.Read().FirstOrDefault(one => Labels.NameComparer.Equals(one.Name, member.MemberName))?.PeerId;
+            ?? view.Runtime.MemberTable?.Read().FirstOrDefault(one => Labels.NameComparer.Equals(one.Name, member.MemberName))?.PeerId;
         if (id is not { } known)
             return null;
         return status is { ConnectedCount: 0, Connected: false, IsLanOnly: false }

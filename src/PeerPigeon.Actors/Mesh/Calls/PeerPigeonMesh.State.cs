@@ -22,21 +22,21 @@ public sealed partial class PeerPigeonMesh
     /// <inheritdoc />
     public IReadOnlyList<MeshStatus.Problem> GetProblems()
     {
-        IReadOnlyList<MeshStatus.Problem> problems = _view.Problems?.Read() ?? [];
+        IReadOnlyList<MeshStatus.Problem> problems = _view.Runtime.Problems?.Read() ?? [];
         return _view.Room is { } room ? [.. problems.Select(problem => RoomAdvice.For(room, problem))] : problems;
     }
 
     /// <summary>Replaces the problems of an application's outbox among those of this peer.</summary>
     internal void ReportOutbox(Type database, Diagnosis[] problems)
     {
-        bool hadProblems = _view.Queue.OutboxProblems.GetValueOrDefault(database) is [_, ..];
-        _view.Queue.OutboxProblems[database] = problems;
+        bool hadProblems = _view.Queue.Host.OutboxProblems.GetValueOrDefault(database) is [_, ..];
+        _view.Queue.ChangeHost(host => host with { OutboxProblems = host.OutboxProblems.SetItem(database, problems) });
         if (hadProblems != problems.Length > 0)
             _view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), Akka.Actor.ActorRefs.NoSender);
     }
 
     /// <inheritdoc />
-    public IReadOnlyList<MeshMembers.Entry> GetMemberTable() => _view.MemberTable?.Read() ?? [];
+    public IReadOnlyList<MeshMembers.Entry> GetMemberTable() => _view.Runtime.MemberTable?.Read() ?? [];
 
     /// <inheritdoc />
     public Task<MeshMembers.Pong> PingAsync(To member, CancellationToken cancellationToken = default) =>
@@ -45,6 +45,6 @@ public sealed partial class PeerPigeonMesh
     private async Task<IStateStores?> FindStoresAsync(CancellationToken cancellationToken)
     {
         await _calls.WhenStarted().WaitAsync(cancellationToken);
-        return _view.Ending.Ended.IsCancellationRequested ? throw MeshShutdown.HasEnded() : _view.Stores;
+        return _view.Ending.Ended.IsCancellationRequested ? throw MeshShutdown.HasEnded() : _view.Runtime.Stores;
     }
 }

@@ -57,14 +57,14 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         Roster = new(view, _calls, _remote);
         view.Messaging.Administration = view.Managed is null ? null : new AdministrationHandler(this, view);
         view.Messaging.Addresses = view.Managed is null ? new AddressHandler(_calls, view) : null;
-        view.StatusChanged += change => StatusChanged.Raise(this, change);
-        view.MessageReceived += message => MessageReceived.Raise(this, message);
-        view.BinaryReceived += binary => BinaryReceived.Raise(this, binary);
-        view.PeerConnected += linked => PeerConnected.Raise(this, linked);
-        view.PeerDisconnected += unlinked => PeerDisconnected.Raise(this, unlinked);
-        view.MemberJoined += joined => MemberJoined.Raise(this, joined);
-        view.MessagesMissed += missed => MessagesMissed.Raise(this, missed);
-        view.MemberLeft += left => MemberLeft.Raise(this, left);
+        view.Events.StatusChanged += change => StatusChanged.Raise(this, change);
+        view.Events.MessageReceived += message => MessageReceived.Raise(this, message);
+        view.Events.BinaryReceived += binary => BinaryReceived.Raise(this, binary);
+        view.Events.PeerConnected += linked => PeerConnected.Raise(this, linked);
+        view.Events.PeerDisconnected += unlinked => PeerDisconnected.Raise(this, unlinked);
+        view.Events.MemberJoined += joined => MemberJoined.Raise(this, joined);
+        view.Events.MessagesMissed += missed => MessagesMissed.Raise(this, missed);
+        view.Events.MemberLeft += left => MemberLeft.Raise(this, left);
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     internal void PromiseQuickHandlers(Func<bool> areQuick)
     {
         _calls.AreSendersQuick = areQuick;
-        if (_view.Handlers is HandlerQueue handlers)
+        if (_view.Events.Handlers is HandlerQueue handlers)
             handlers.AreQuick = areQuick;
     }
 
@@ -95,7 +95,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             lock (_gate)
             {
                 if (_streamReceived is null)
-                    _view.StreamReceived += OnStream;
+                    _view.Events.StreamReceived += OnStream;
                 _streamReceived += value;
             }
         }
@@ -106,7 +106,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             {
                 _streamReceived -= value;
                 if (_streamReceived is null)
-                    _view.StreamReceived -= OnStream;
+                    _view.Events.StreamReceived -= OnStream;
             }
         }
     }
@@ -152,13 +152,13 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     internal Task<IActorRef> Actor => _calls.WhenStarted();
 
     /// <inheritdoc cref="MeshPorts.Heap" />
-    internal HeapGuard? Heap => _view.Heap;
+    internal HeapGuard? Heap => _view.Runtime.Heap;
 
-    /// <inheritdoc cref="Documents.DocumentsView.IsCatchingUp" />
-    internal bool IsCatchingUp => _view.Documents.IsCatchingUp;
+    /// <inheritdoc cref="Documents.DocumentsSnapshot.IsCatchingUp" />
+    internal bool IsCatchingUp => _view.Documents.Snapshot.IsCatchingUp;
 
     /// <summary>Whether readiness has to wait, for the documents or for the registration of this peer's subscribers.</summary>
-    internal bool IsSyncing => IsCatchingUp || (!_view.Endpoints.Current.Replicas.IsEmpty && !_view.Queue.HasSubscribed);
+    internal bool IsSyncing => IsCatchingUp || (!_view.Endpoints.Current.Replicas.IsEmpty && !_view.Queue.Snapshot.HasSubscribed);
 
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
@@ -286,13 +286,13 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <inheritdoc />
     public async Task DisconnectAsync(CancellationToken cancellationToken = default)
     {
-        bool isHandling = _view.Handlers.IsHandling;
+        bool isHandling = _view.Events.Handlers.IsHandling;
         await _calls.WhenStarted().WaitAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         Task flush = _messaging.FlushAsync();
         await (flush.IsCompleted ? LeaveAsync(flush) : _delayedLeave = LeaveAsync(flush)).WaitAsync(cancellationToken);
         if (!isHandling)
-            await _view.Handlers.FlushAsync(FlushTimeout);      // earlier events are raised before the call returns
+            await _view.Events.Handlers.FlushAsync(FlushTimeout);      // earlier events are raised before the call returns
         if (_preferenceWriter is not null)
             await _preferenceWriter.FlushAsync();
     }
@@ -438,7 +438,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     internal async IAsyncEnumerable<MeshMessage> ReadAsync(int capacity, bool endsEarly, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var feed = new MessageFeed(capacity);
-        _view.Add(feed);
+        _view.Events.Add(feed);
         _view.EarlyStart.OnReader();
         CancellationToken end = endsEarly ? _view.Ending.Answers : _view.Ending.Ended;
         CancellationTokenRegistration ending = end.UnsafeRegister(static feed => ((MessageFeed)feed!).Complete(), feed);
@@ -449,14 +449,14 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         }
         finally
         {
-            _view.Remove(feed);
+            _view.Events.Remove(feed);
             await ending.DisposeAsync();
         }
     }
 
     // Links resume only when handlers return, so a handler that waited for a slow link could deadlock.
     private SendOptions EffectiveOptions(SendOptions? options) =>
-        _view.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
+        _view.Events.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
 
     private void OnStream(MeshStream stream)
     {

@@ -28,7 +28,7 @@ internal sealed class MemberTableView(MeshContext mesh, MeshView view, IMeshCloc
         {
             Name = status.Name, Roles = roster?.Find(mesh.Self)?.Roles ?? [], Tags = status.Tags, NodeType = status.NodeType,
             Agent = MeshContext.Agent,
-            IsOnline = true, LastSeen = time, Path = MeshMembers.Entry.SelfPath, Problems = view.Problems?.Read() ?? [],
+            IsOnline = true, LastSeen = time, Path = MeshMembers.Entry.SelfPath, Problems = view.Runtime.Problems?.Read() ?? [],
         };
 
         // Without these, a fleet in which a shop has no machine would look healthy. Their ids are removed, and so have no roles.

@@ -44,7 +44,7 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
         _clock = new(this, mesh.ClockOf(Context));
         _outdated = new(mesh, _log, _clock, Review);
         _problems = new(mesh, view, _outdated, _clock);
-        view.Problems = _problems;
+        view.ChangeRuntime(runtime => runtime with { Problems = _problems });
         _members = new(mesh, view.Overlay, _clock);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
         IActorRef self = Self;

@@ -75,12 +75,12 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
     {
         if ((view.StorageFault ?? RosterFault ?? view.StorageShortage) is { } disk)
             yield return ProblemCodes.From(disk.IsAboutMemory ? Problem.Memory : Problem.Disk, disk);
-        if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
+        if (view.Runtime.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
-        IEnumerable<Diagnosis> ofOutboxes = view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value);
-        foreach (Diagnosis warning in view.Queue.Warnings.Concat(ofOutboxes).Concat(view.Queue.UnusedDirectories))
+        IEnumerable<Diagnosis> ofOutboxes = view.Queue.Host.OutboxProblems.SelectMany(outbox => outbox.Value);
+        foreach (Diagnosis warning in view.Queue.Snapshot.Warnings.Concat(ofOutboxes).Concat(view.Queue.Host.UnusedDirectories))
             yield return ProblemCodes.From(Problem.Messages, warning);
-        foreach ((string network, int waiting) in view.Queue.OtherNetworks.Waiting)
+        foreach ((string network, int waiting) in view.Queue.Snapshot.OtherNetworks.Waiting)
         {
             yield return new Problem(
                 Problem.Messages,
@@ -95,7 +95,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, OutdatedRepor
         MemoryBudget budget = mesh.Settings.Memory;
         if (mesh.Counters.Dht.ShardsShortOfMemory > 0)
             yield return new(Problem.Memory, $"records nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);
-        if (view.Documents.IsShortOfMemory)
+        if (view.Documents.Snapshot.IsShortOfMemory)
         {
             yield return new(
                 Problem.Memory, $"documents nearly fill their share of {budget}, beyond which new ones are refused", MemoryBudget.Remedy);

@@ -15,8 +15,8 @@ internal sealed class StorageProblems(MeshView view, IActorRef monitor)
         lock (_gate)
         {
             (bool, bool) before = _reported;
-            bool hasDiskProblem = view.StorageFault is not null || view.Documents.Shortage is not null;
-            _reported = (Disk: hasDiskProblem, Messages: view.Queue.Warnings.Length > 0);
+            bool hasDiskProblem = view.StorageFault is not null || view.Documents.Snapshot.Shortage is not null;
+            _reported = (Disk: hasDiskProblem, Messages: view.Queue.Snapshot.Warnings.Length > 0);
             if (_reported != before)
                 monitor.Tell(new MonitorProtocol.Review(), ActorRefs.NoSender);
         }

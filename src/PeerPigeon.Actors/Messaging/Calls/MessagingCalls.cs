@@ -30,7 +30,7 @@ internal sealed class MessagingCalls
         _commands = new(calls.Tell);
         _view = view;
         _isConnecting = isConnecting;
-        _window = new(() => view.Budget);
+        _window = new(() => view.Runtime.Budget);
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
 
@@ -328,7 +328,7 @@ internal sealed class MessagingCalls
     public async Task FlushFinallyAsync(CancellationToken giveUp)
     {
         _isInLastStep = true;
-        if ((NeedsFlush || _view.Documents.OnlyInMemory > 0) && _calls.Actor.IsCompletedSuccessfully)
+        if ((NeedsFlush || _view.Documents.Snapshot.OnlyInMemory > 0) && _calls.Actor.IsCompletedSuccessfully)
             await RunAsync(new Flush(extendsOnProgress: true), giveUp);
         _hasFlushedFinally = true;
     }
@@ -344,7 +344,7 @@ internal sealed class MessagingCalls
     public TopicPayload Payload(string topic, object? value, CallOptions options, bool isDurable = false)
     {
         TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer));
-        _view.Heap?.Require(payload.Cost);
+        _view.Runtime.Heap?.Require(payload.Cost);
         _view.Messaging.Tap?.OnSent(topic, value, isDurable);
         return payload.With(MessageMetadata.HeadersOf(options, _view.Status.OriginalNetworkName, isDurable));
     }

@@ -125,7 +125,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     private RawJson Seal(HiddenRecords? hidden, string name, RawJson json, DhtPutOptions options)
     {
         if (options.RestrictsReaders)
-            json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
+            json = view.Runtime.Readers!.Seal(LabelOf(name), json, options.Readers);
         return hidden?.Seal(name, json) ?? json;
     }
 
@@ -178,7 +178,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
                 + "restart the peer with the key file that the other members use, or rewrite the record if they dropped that key");
         }
 
-        found = view.Readers?.Open(found, LabelOf(name)) ?? found;
+        found = view.Runtime.Readers?.Open(found, LabelOf(name)) ?? found;
         found.Json.Bind(view.Serializer);
         return found;
     }

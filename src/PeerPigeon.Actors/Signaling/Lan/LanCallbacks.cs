@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Signaling;
@@ -28,7 +29,7 @@ internal sealed class LanCallbacks(IActorRef owner) : ILanReceiver
 
     public void OnAccepted(LanConnection connection) => owner.Tell(new Accepted(connection), ActorRefs.NoSender);
 
-    public void OnTrouble(string text) => owner.Tell(new Trouble(text), ActorRefs.NoSender);
+    public void OnTrouble(Diagnosis trouble) => owner.Tell(new Trouble(trouble.ToString()), ActorRefs.NoSender);
 
     public sealed record InterfacesChanged(ImmutableArray<LanInterface> Interfaces) : IDeadLetterSuppression;
 

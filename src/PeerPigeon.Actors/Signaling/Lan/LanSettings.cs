@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Signaling;
@@ -14,7 +15,7 @@ internal sealed record LanSettings(int Port, ImmutableArray<string> Interfaces)
 
     /// <summary>Returns null if LAN discovery is off.</summary>
     /// <exception cref="ConfigurationException">A value is out of range, or the options do not allow LAN discovery.</exception>
-    public static LanSettings? Read(SettingsReader read, MeshOptions options)
+    public static LanSettings? Read(SettingsReader read, PeerOptions options)
     {
         LanSettings settings = new(read.Count("lan.port", 0, ushort.MaxValue), read.Texts("lan.interfaces"));
         if (!(options.LanDiscovery ?? read.Switch("lan.enabled")))
@@ -23,7 +24,7 @@ internal sealed record LanSettings(int Port, ImmutableArray<string> Interfaces)
     }
 
     /// <summary>Why a mesh with these options cannot use LAN discovery; null if it can.</summary>
-    public static string? Validate(MeshOptions options)
+    public static string? Validate(PeerOptions options)
     {
         bool hasToken = options.HubToken is not null || options.HubTokenProvider is not null || options.Hubs.Any(HasToken);
         return options.PeerId is not null ? "members in a LAN must prove their ids, and an explicit id has no key; omit PeerId (--peer-id)"

@@ -212,7 +212,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
     private async Task<RelayProgress> RelayAsync(DbContext db, Registration registration, CancellationToken stop)
     {
-        _relay ??= new(this, registration.Home, Environment) { IsInMemory = View.Stores is null };
+        _relay ??= new(this, registration.Home, Environment) { IsInMemory = View.Runtime.Stores is null };
         RelayProgress progress = await _relay.StepAsync(db, stop);
         Monitor.OnSucceeded();
         if (progress != RelayProgress.Empty)

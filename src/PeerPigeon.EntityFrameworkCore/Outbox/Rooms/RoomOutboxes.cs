@@ -23,7 +23,7 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
     public void Add(MeshHandle room)
     {
         RoomOutbox outbox = Get(room);
-        outbox.View.Queue.HasRoomOutbox = true;
+        outbox.View.Queue.ChangeHost(host => host with { HasRoomOutbox = true });
         lock (_running)
         {
             // With a state directory, a reopened room has the same peer id, so its predecessor would release its lease.
@@ -55,7 +55,7 @@ internal sealed class RoomOutboxes(MeshRegistry registry, OutboxEnvironment envi
         (string Room, OutboxReport Report)[] troubled =
             [.. all.Where(one => one.Report.Problems.Length > 0).OrderBy(one => one.Room, StringComparer.Ordinal)];
         List<Diagnosis> problems =
-            [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(problem => problem.After($"room '{one.Room}': ")))];
+            [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(problem => problem.WithPrefix($"room '{one.Room}': ")))];
         if (troubled.Length > MaxNamedRooms)
             problems.Add(new($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox"));
         return all.Aggregate(OutboxReport.Empty, (sum, one) => sum.Plus(one.Report with { Problems = [] })) with { Problems = [.. problems] };

@@ -25,7 +25,7 @@ internal sealed class StoredExpectations(string tag)
         if (isNew)
             return await InsertAsync(db, network, await GuessAsync(db, network, queue, cancel), cancel);
         List<LeaseRow> rows = await RowsOf(db).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
-        string[] dismissed = [.. rows.Where(row => Parse(row) is { } topic && queue.IsDismissed(topic)).Select(row => row.Network)];
+        string[] dismissed = [.. rows.Where(row => Parse(row) is { } topic && queue.Snapshot.IsDismissed(topic)).Select(row => row.Network)];
         if (dismissed.Length > 0)
             await db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => dismissed.Contains(row.Network)), cancel);
         return [.. TopicsOf(rows)];
@@ -48,7 +48,7 @@ internal sealed class StoredExpectations(string tag)
         ILookup<string, LeaseRow> byRoom = known.ToLookup(row => string.Concat(row.Network.Skip(Prefix.Length).Take(tag.Length)));
         if (byRoom.Contains(tag))
             return [.. TopicsOf(byRoom[tag])];
-        return byRoom.Count > 0 ? queue.FindCommonSubscribers(byRoom.Select(TopicsOf)) : queue.FindCommonSubscribers();
+        return byRoom.Count > 0 ? queue.Host.FindCommonSubscribers(byRoom.Select(TopicsOf)) : queue.Host.FindCommonSubscribers();
     }
 
     // After a crash, the guess is made again, because the registrations are stored only after it.
