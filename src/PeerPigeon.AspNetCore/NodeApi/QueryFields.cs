@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Newtonsoft.Json.Linq;
 
@@ -12,7 +13,7 @@ internal static class QueryFields
     /// <param name="skipsEmpty">Whether to ignore empty values, such as blank form fields.</param>
     public static CommandFields Of(HttpRequest request, bool skipsEmpty = false)
     {
-        ApiRoute route = request.HttpContext.GetEndpoint()!.Metadata.GetRequiredMetadata<ApiRoute>();
+        ApiRoute route = request.HttpContext.Features.GetRequiredFeature<ApiRoute>();
         JObject fields = [];
         foreach ((string name, StringValues values) in request.Query)
         {

@@ -17,6 +17,9 @@ internal static class RequestFields
         string[] parameters = route.QueryNames;
         return async http =>
         {
+            // The endpoint of a HEAD request does not name the route that serves it.
+            http.Features.Set(route);
+
             // The application's authentication may read a bearer token from the query (RFC 6750), because EventSource cannot set headers.
             KnownFields.Require(http.Request.Query.Keys.Where(name => name != "access_token"), parameters, "query parameter");
             if (route.Body is null && http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false)
@@ -29,7 +32,7 @@ internal static class RequestFields
     public static async Task<CommandFields> BodyAsync(HttpContext http)
     {
         CommandFields fields = CommandFields.Read(await RequestGuard.ReadBodyAsync(http) is { Length: > 0 } body ? body : "{}"u8.ToArray(), "body");
-        KnownFields.Require(fields.Names, http.GetEndpoint()!.Metadata.GetRequiredMetadata<ApiRoute>().BodyFields!);
+        KnownFields.Require(fields.Names, http.Features.GetRequiredFeature<ApiRoute>().BodyFields!);
         return fields;
     }
 
