@@ -5,6 +5,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Remote;
@@ -154,7 +155,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         return count;
     }
 
-    private static BucketBody? Find(StoreBody store, string bucket) => Array.Find(store.Buckets, one => one.Name == bucket);
+    private static BucketBody? Find(StoreBody store, string bucket) => Array.Find(store.Buckets, one => one.Name == Labels.NormalizeName(bucket));
 
     private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
 

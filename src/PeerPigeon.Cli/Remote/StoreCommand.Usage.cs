@@ -3,6 +3,7 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -74,7 +75,7 @@ internal static partial class StoreCommand
         env.Out.WriteLine(
             $"{ProgressText.Bytes(usage.Bytes)} of {ProgressText.Bytes(usage.MaxBytes)}, {usage.Entries} of {usage.MaxEntries} entries, "
             + $"{usage.Pending} pending; catch-up: {NodeText.Of(usage.CatchUp)}");
-        BucketBody[] buckets = [.. usage.Buckets.Where(bucket => only is null || bucket.Name == only)];
+        BucketBody[] buckets = [.. usage.Buckets.Where(bucket => only is null || bucket.Name == Labels.NormalizeName(only))];
         bool isPlain = only is null && Array.TrueForAll(buckets, bucket => bucket is { Name: "default", Kept: true });
         foreach (BucketBody bucket in buckets)
         {

@@ -105,6 +105,16 @@ public sealed class FleetAnswerTests : IAsyncLifetime
         Assert.Contains("it answered no field fallback.state for /api/status", _error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Usage_finds_a_bucket_whose_name_was_typed_with_a_combining_accent()
+    {
+        StoreShareBody[] shares = [new("map", "stock", Owner: null, Entries: 1, Bytes: 1, "caf\u00e9")];
+        BucketBody bucket = new("caf\u00e9", "1", Kept: true, "alone", Incomplete: false, 0, 1, 1, Quota: null, 0, Keepers: [], shares);
+        _answers["/api/store"] = new StoreBody("chain", "alone", 0, 1, 1, 1, 1, shares, [bucket], Blocked: []);
+
+        Assert.EndsWith("map stock", (await RunAsync(0, "store usage --bucket cafe\u0301"))[^1], StringComparison.Ordinal);
+    }
+
     private async Task AnswerAsync(HttpContext http)
     {
         if (_answers.TryGetValue(http.Request.Path.Value!, out object? answer))
