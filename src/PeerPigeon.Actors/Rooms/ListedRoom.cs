@@ -23,7 +23,7 @@ internal sealed class ListedRoom
 
     private const string RetryRemedy = "remove the cause; the room is then opened by itself";
 
-    private readonly RoomOpener _opener;
+    private readonly ListedRoomOpener _opener;
     private readonly CancellationTokenSource _ended = new();
     private readonly WakeSignal _wake = new();
     private readonly Lock _gate = new();
@@ -38,7 +38,7 @@ internal sealed class ListedRoom
     private MeshRegistry.Problem? _conflict;
     private bool _isRemoved;
 
-    private ListedRoom(string name, PeerOptions listed, RoomOpener opener)
+    private ListedRoom(string name, PeerOptions listed, ListedRoomOpener opener)
     {
         Name = name;
         _listed = listed;
@@ -67,7 +67,7 @@ internal sealed class ListedRoom
     // An invalid name may have line breaks.
     private ILoggingAdapter Log => RoomLog.Wrap(_opener.Log, Name.Any(char.IsControl) ? Uri.EscapeDataString(Name) : Name);
 
-    public static ListedRoom Start(string name, PeerOptions listed, RoomOpener opener, CancellationToken hostStopping)
+    public static ListedRoom Start(string name, PeerOptions listed, ListedRoomOpener opener, CancellationToken hostStopping)
     {
         ListedRoom room = new(name, listed, opener);
         _ = Detached.Run(() => room.RunAsync(hostStopping), TaskScheduler.Default);
@@ -295,7 +295,7 @@ internal sealed class ListedRoom
         "check what SetUpAsync is waiting for");
 
     private InvalidOperationException HasEnded() =>
-        _isRemoved ? new InvalidOperationException($"the source no longer lists the room '{Name}'") : RoomOpener.HostIsStopping();
+        _isRemoved ? new InvalidOperationException($"the source no longer lists the room '{Name}'") : ListedRoomOpener.HostIsStopping();
 
     /// <param name="Options">What the room is opened with.</param>
     /// <param name="Listed">What the list had when the attempt began.</param>

@@ -15,7 +15,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
     private readonly IServiceProvider _services;
     private readonly Func<IServiceProvider, IRoomSource> _resolveSource;
     private readonly TimeSpan _pollInterval;
-    private readonly RoomOpener _opener;
+    private readonly ListedRoomOpener _opener;
     private readonly CancellationTokenSource _stopping = new();
     private readonly WakeSignal _refresh = new();
     private readonly Lock _gate = new();
@@ -30,7 +30,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
         _services = services;
         _resolveSource = resolveSource;
         _pollInterval = services.GetRequiredService<IOptions<MeshRoomsOptions>>().Value.PollInterval;
-        _opener = new RoomOpener(services, resolveSource);
+        _opener = new ListedRoomOpener(services, resolveSource);
     }
 
     /// <summary>Whether the source has answered at least once.</summary>
@@ -79,7 +79,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
     {
         _stopping.CancelInline();
         lock (_gate)
-            _nextRead.TrySetResult(ExceptionDispatchInfo.Capture(RoomOpener.HostIsStopping()));
+            _nextRead.TrySetResult(ExceptionDispatchInfo.Capture(ListedRoomOpener.HostIsStopping()));
     }
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken)
@@ -159,7 +159,7 @@ internal sealed class RoomList : IHostedLifecycleService, IDisposable
         catch (OperationCanceledException) when (token.IsCancellationRequested)
         {
             throw _stopping.IsCancellationRequested
-                ? RoomOpener.HostIsStopping()
+                ? ListedRoomOpener.HostIsStopping()
                 : new TimeoutException($"ListAsync has not returned within {ReadTimeout.TotalSeconds} s");
         }
     }

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors.Rooms;
 /// and would delay the requests of the rooms that already serve.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
-internal sealed class RoomOpener(IServiceProvider services, Func<IServiceProvider, IRoomSource> resolveSource)
+internal sealed class ListedRoomOpener(IServiceProvider services, Func<IServiceProvider, IRoomSource> resolveSource)
 {
     private const int Slots = 8;
 
