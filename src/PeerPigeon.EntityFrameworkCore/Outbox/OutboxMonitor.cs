@@ -59,17 +59,17 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         if (failed > 0)
         {
             string? first = await FirstErrorAsync(OutboxState.Failed);
-            problems.Add(new($"{failed} outbox messages have failed", $"retry or discard them. The first: {first}"));
+            problems.Add(new($"{failed} outbox messages have failed (the first: {first})", "retry or discard them"));
         }
 
         if (failing > 0)
         {
             string? first = await FirstErrorAsync(OutboxState.Enqueued);
-            problems.Add(new($"{failing} outbox messages keep failing", $"fix their receiver. The first: {first}"));
+            problems.Add(new($"{failing} outbox messages keep failing (the first: {first})", "fix their receiver"));
         }
 
         if (deferred > 0)
-            problems.Add(new($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}"));
+            problems.Add(new($"{deferred} outbox messages cannot be enqueued yet (the first: {await FirstErrorAsync(OutboxState.Pending)})"));
         if (foreign > 0)
             problems.Add(new($"{foreign} outbox messages belong to another network", "return there, or discard them"));
         if (total == failed)
