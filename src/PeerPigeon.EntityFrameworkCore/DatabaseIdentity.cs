@@ -10,7 +10,7 @@ internal static class DatabaseIdentity
     private static readonly string[] Credentials = ["Password", "Pwd", "Psw", "Username", "User Name", "User ID", "UserId", "User", "Uid"];
 
     // Each message asks for an address, and the contexts of one database usually share the instance of their connection string.
-    private static readonly ConditionalWeakTable<string, string> WithoutCredentials = [];
+    private static readonly ConditionalWeakTable<string, string> Normalized = [];
 
     /// <summary>The table and the connection string without credentials. It needs no connection, but one database can have many addresses.</summary>
     public static string AddressOf(DbContext db) => AddressOf<OutboxMessage>(db);
@@ -42,16 +42,19 @@ internal static class DatabaseIdentity
         // A provider for unit tests has no connection.
         if (!db.Database.IsRelational())
             return "";
-        string connection = WithoutCredentials.GetValue(db.Database.GetDbConnection().ConnectionString ?? "", RemoveCredentials);
-        return $"{db.Model.FindEntityType(typeof(TRow))?.GetSchemaQualifiedTableName()}\n{connection}";
+        DbConnection connection = db.Database.GetDbConnection();
+        string settings = Normalized.GetOrAdd(connection.ConnectionString ?? "", Normalize, connection);
+        return $"{db.Model.FindEntityType(typeof(TRow))?.GetSchemaQualifiedTableName()}\n{settings}";
     }
 
-    private static string RemoveCredentials(string connectionString)
+    // When a connection opens, its driver may replace synonyms of keywords, reorder the settings and drop the password.
+    private static string Normalize(string connectionString, DbConnection connection)
     {
-        DbConnectionStringBuilder connection = new() { ConnectionString = connectionString };
-        foreach (string keyword in Credentials)
-            connection.Remove(keyword);
-        return connection.ConnectionString;
+        DbConnectionStringBuilder ofDriver = DbProviderFactories.GetFactory(connection)?.CreateConnectionStringBuilder() ?? [];
+        ofDriver.ConnectionString = connectionString;
+        DbConnectionStringBuilder settings = new() { ConnectionString = ofDriver.ConnectionString };
+        IEnumerable<string> keywords = settings.Keys.Cast<string>().Except(Credentials, StringComparer.OrdinalIgnoreCase);
+        return string.Join(';', keywords.Order(StringComparer.Ordinal).Select(keyword => $"{keyword}={settings[keyword]}"));
     }
 
     // A connection pooler can offer a database under other names.

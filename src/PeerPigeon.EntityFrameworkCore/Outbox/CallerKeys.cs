@@ -52,7 +52,7 @@ internal static class CallerKeys
     /// <returns>Whether more may be left.</returns>
     public static async Task<bool> CleanUpSomeAsync(DbContext db, DateTimeOffset now, CancellationToken cancel)
     {
-        IQueryable<LeaseRow> keys = db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(Prefix));
+        IQueryable<LeaseRow> keys = db.AllRows<LeaseRow>().WithPrefix(Prefix);
         if (!await keys.AnyAsync(cancel))
             return false;
 

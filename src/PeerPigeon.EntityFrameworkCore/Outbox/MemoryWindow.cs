@@ -16,16 +16,17 @@ internal static class MemoryWindow
     /// </remarks>
     public static async Task<IEnumerable<(string Addressee, string? Topic)>> FindFullAsync(OutboxTable table, CancellationToken cancel)
     {
+        const string Keyed = StoredOptions.KeyedSuffix;
         var topics = await table.Rows.Where(row => row.State == OutboxState.Enqueued && row.Addressee != StoredAddressee.Subscribers)
             .GroupBy(row => new { row.Addressee, row.Topic })
             .Select(rows => new
             {
                 rows.Key.Addressee, rows.Key.Topic, Count = rows.Count(), Bytes = rows.Sum(row => (long)row.Payload.Length),
-                Keyed = rows.Count(row => row.Options.EndsWith(StoredOptions.KeyedSuffix)),
+                WithKey = rows.Count(row => row.Options.Substring(row.Options.Length - Keyed.Length, Keyed.Length) == Keyed),
             })
             .ToListAsync(cancel);
         return topics.GroupBy(topic => (topic.Addressee, Topic: StoredAddressee.IsWork(topic.Addressee) ? topic.Topic : null))
             .Where(queue => queue.Sum(topic => topic.Count) >= MaxRows || queue.Sum(topic => topic.Bytes) >= MaxBytes)
-            .Select(queue => queue.Any(topic => topic.Keyed > 0) ? (queue.Key.Addressee, null) : queue.Key);
+            .Select(queue => queue.Any(topic => topic.WithKey > 0) ? (queue.Key.Addressee, null) : queue.Key);
     }
 }

@@ -92,7 +92,7 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes)
 
     private static bool IsMarked(DbContext db, string name)
     {
-        List<string> rows = [.. db.AllRows<LeaseRow>().Where(row => !row.Network.StartsWith(CallerKeys.Prefix)).Select(row => row.Network)];
+        List<string> rows = [.. db.AllRows<LeaseRow>().WithoutPrefix(CallerKeys.Prefix).Select(row => row.Network)];
         bool hasMarks = rows.Exists(row => row.StartsWith(Prefix, StringComparison.Ordinal));
 
         // A relay of version 0.5.0 leaves only its lease.

@@ -7,6 +7,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Finds what needs an operator, and reports it as a problem of the peer, so that the admins see it. It is thread-safe.</summary>
 internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment environment)
 {
+    private static readonly string?[] WithoutReason =
+        [$"{MeshErrors.Rejected}: {OutboxRelay.UnknownReason}", $"{MeshErrors.Dead}: {OutboxRelay.UnknownReason}"];
+
     private readonly OverdueRows _overdue = new(mesh, environment);
 
     // An error of the database cannot be saved in a row.
@@ -81,7 +84,7 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         return report;
 
         Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
-            .OrderBy(row => row.Error!.EndsWith(OutboxRelay.UnknownReason)).ThenBy(row => row.Sequence)
+            .OrderBy(row => WithoutReason.Contains(row.Error)).ThenBy(row => row.Sequence)
             .Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
     }
 

@@ -40,11 +40,14 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     /// <summary>Makes the rows pending again that a relay of version 0.6.0 has failed, because they are events or have an ordering key.</summary>
     /// <inheritdoc cref="ResetSomeAsync" />
-    public Task<bool> ResumeUnreadAsync(CancellationToken cancel) => MakePendingAsync(
-        Rows.Where(row => row.State == OutboxState.Failed).Where(row =>
-            (row.Error!.StartsWith(nameof(JsonException)) && row.Options.EndsWith(StoredOptions.KeyedSuffix))
-            || (row.Error!.StartsWith(StoredAddressee.UnknownToV060) && row.Addressee == StoredAddressee.Subscribers)),
-        cancel);
+    public async Task<bool> ResumeUnreadAsync(CancellationToken cancel)
+    {
+        IQueryable<OutboxMessage> failed = Rows.Where(row => row.State == OutboxState.Failed);
+        IQueryable<OutboxMessage> keyed = failed.WithOptionsSuffix(StoredOptions.KeyedSuffix).WithErrorPrefix(nameof(JsonException));
+        IQueryable<OutboxMessage> events =
+            failed.Where(row => row.Addressee == StoredAddressee.Subscribers).WithErrorPrefix(StoredAddressee.UnknownToV060);
+        return await MakePendingAsync(keyed, cancel) || await MakePendingAsync(events, cancel);
+    }
 
     /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>
     /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
@@ -138,11 +141,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     private async Task<List<PendingRow>> SortScheduledAsync(
         List<PendingRow> page, string[] skippedAddressees, string[] skippedTopics, CancellationToken cancel)
     {
-        // EndsWith would become LIKE, which some collations refuse.
-        int length = StoredOptions.ScheduledSuffix.Length;
         IQueryable<OutboxMessage> scheduled = Rows.Where(row => row.State == OutboxState.Pending)
             .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
-            .Where(row => row.Options.Substring(row.Options.Length - length, length) == StoredOptions.ScheduledSuffix);
+            .WithOptionsSuffix(StoredOptions.ScheduledSuffix);
         Queue<PendingRow> earliest = new(await ByDueTime(scheduled).Take(page.Count(IsScheduled))
             .Select(row => new PendingRow(new OutboxMessage { Sequence = row.Sequence, Network = row.Network }, row.Payload.Length, null))
             .ToListAsync(cancel));

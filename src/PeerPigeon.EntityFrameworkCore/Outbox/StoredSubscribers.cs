@@ -37,8 +37,6 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
 
     private QueueView Queue => mesh.QueueView;
 
-    public static IQueryable<LeaseRow> RowsOf(DbContext db, string prefix) => db.AllRows<LeaseRow>().Where(row => row.Network.StartsWith(prefix));
-
     /// <summary>Keeps the mesh's events open until the first <see cref="SyncAsync"/>.</summary>
     /// <param name="wake">Called whenever that is due.</param>
     public void Start(Action wake)
@@ -54,7 +52,8 @@ internal sealed class StoredSubscribers(string prefix, PeerPigeonMesh mesh, Stor
     public async Task SyncAsync(DbContext db, NetworkName home, CancellationToken cancel)
     {
         Guid network = Tables.Hash(home.WireName);
-        List<LeaseRow> rows = await RowsOf(db, prefix).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
+        List<LeaseRow> rows =
+            await db.AllRows<LeaseRow>().WithPrefix(prefix).Where(row => row.Version == network).AsNoTracking().ToListAsync(cancel);
         Dictionary<SubscriberTopic, long> versions = rows.Select(Parse).OfType<Registration>().GroupBy(entry => entry.Topic)
             .ToDictionary(topic => topic.Key, topic => topic.Max(entry => entry.Version));
         int dismissals = Queue.Snapshot.Dismissals;

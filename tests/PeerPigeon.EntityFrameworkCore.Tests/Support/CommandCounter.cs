@@ -22,7 +22,7 @@ public sealed class CommandCounter : DbCommandInterceptor
         DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default)
     {
         string sql = command.CommandText.Replace("\"", "", StringComparison.Ordinal).Replace("`", "", StringComparison.Ordinal);
-        if (sql.EndsWith("GROUP BY p.Network", StringComparison.Ordinal))
+        if (sql.EndsWith("GROUP BY p.Network, p.State", StringComparison.Ordinal))
         {
             lock (_gate)
                 _counts.Polls++;

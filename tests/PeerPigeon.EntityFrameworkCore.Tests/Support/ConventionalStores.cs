@@ -32,6 +32,24 @@ public sealed class FilteredStore(DbContextOptions<Store> options) : Store(optio
     }
 }
 
+/// <summary>Stores enums as text, and gives all strings a collation that ignores case, as each provider's manual shows.</summary>
+public sealed class TextStore(DbContextOptions<Store> options) : Store(options)
+{
+    protected override void ConfigureConventions(ModelConfigurationBuilder configurationBuilder)
+    {
+        configurationBuilder.Properties<Enum>().HaveConversion<string>().HaveMaxLength(20);
+        if (Database.IsNpgsql() || Database.IsSqlite())
+            configurationBuilder.Properties<string>().UseCollation("nocase");
+    }
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        base.OnModelCreating(modelBuilder);
+        if (Database.IsNpgsql())
+            modelBuilder.HasCollation("nocase", locale: "en-u-ks-primary", provider: "icu", deterministic: false);
+    }
+}
+
 /// <summary>Gives all times PostgreSQL's type.</summary>
 public class TimestampStore(DbContextOptions<Store> options) : Store(options)
 {

@@ -47,6 +47,25 @@ internal sealed class OutboxPoller : IAsyncDisposable
         _ending.Dispose();
     }
 
+    // The index has all of these columns. The states are added up here, because a convention may store them as text.
+    private static async Task<Dictionary<string, RowSummary>> SummarizeAsync(DbContext db, CancellationToken stop)
+    {
+        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
+        var groups = await db.AllRows<OutboxMessage>().GroupBy(row => new { row.Network, row.State })
+            .Select(rows => new
+            {
+                rows.Key.Network, rows.Key.State, Count = rows.Count(), LastSequence = rows.Max(row => row.Sequence),
+                IsLeased = leases.Any(lease => lease.Network == rows.Key.Network),
+            })
+            .ToListAsync(stop);
+        return groups.GroupBy(group => group.Network, StringComparer.Ordinal).ToDictionary(
+            network => network.Key,
+            network => new RowSummary(
+                network.Sum(group => group.Count), network.Max(group => group.LastSequence), network.Sum(group => group.Count * (long)group.State),
+                network.First().IsLeased),
+            StringComparer.Ordinal);
+    }
+
     private async Task RunAsync(CancellationToken stop)
     {
         while (true)
@@ -83,13 +102,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
             return;
         }
 
-        // The index has all of these columns.
-        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
-        Dictionary<string, RowSummary> networks = await db.AllRows<OutboxMessage>().GroupBy(row => row.Network)
-            .Select(rows => new RowSummary(
-                rows.Key, rows.Count(), rows.Max(row => row.Sequence), rows.Sum(row => (long)row.State),
-                leases.Any(lease => lease.Network == rows.Key)))
-            .ToDictionaryAsync(summary => summary.Network, StringComparer.Ordinal, stop);
+        Dictionary<string, RowSummary> networks = await SummarizeAsync(db, stop);
         foreach (RoomOutbox room in rooms)
             room.OnPolled(networks.GetValueOrDefault(room.Mesh.OriginalNetworkName.WireName));
         await ReadSignalsIfDueAsync(db, rooms, stop);
@@ -120,4 +133,4 @@ internal sealed class OutboxPoller : IAsyncDisposable
 }
 
 /// <summary>Changes when a row of a network is added or deleted, or gets another state.</summary>
-internal sealed record RowSummary(string Network, int Count, long LastSequence, long SumOfStates, bool IsLeased);
+internal sealed record RowSummary(int Count, long LastSequence, long SumOfStates, bool IsLeased);

@@ -29,17 +29,16 @@ internal sealed class RoomRows(string room)
 
     private string Label => $"{AnyRoomLabel}\"{Tag}\"";
 
-    /// <summary>The messages that no room has added. It avoids <c>LIKE</c>, which some collations refuse.</summary>
-    public static IQueryable<OutboxMessage> WithoutRoom(IQueryable<OutboxMessage> rows) =>
-        rows.Where(row => row.Options.Substring(0, AnyRoomLabel.Length) != AnyRoomLabel);
+    /// <summary>The messages that no room has added.</summary>
+    public static IQueryable<OutboxMessage> WithoutRoom(IQueryable<OutboxMessage> rows) => rows.WithoutOptionsPrefix(AnyRoomLabel);
 
     /// <summary>The messages that the room has added, and those that a declared mesh has left in its network.</summary>
     public IQueryable<OutboxMessage> VisibleIn(DbContext db, NetworkName home)
     {
         string label = Label;
         string network = home.WireName;
-        return db.AllRows<OutboxMessage>()
-            .Where(row => row.Options.StartsWith(label) || (row.Network == network && !row.Options.StartsWith(AnyRoomLabel)));
+        return db.AllRows<OutboxMessage>().Where(row => row.Options.Substring(0, label.Length) == label
+            || (row.Network == network && row.Options.Substring(0, AnyRoomLabel.Length) != AnyRoomLabel));
     }
 
     /// <summary>Counts the messages that the room has added in other networks. It reads the whole table.</summary>
@@ -128,11 +127,7 @@ internal sealed class RoomRows(string room)
         await Named(db, seen.Network).Where(row => row.Holder == seen.Holder && row.Version == seen.Version)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, holder).SetProperty(row => row.Version, version), cancel) > 0;
 
-    private IQueryable<OutboxMessage> MessagesIn(DbContext db)
-    {
-        string label = Label;
-        return db.AllRows<OutboxMessage>().Where(row => row.Options.StartsWith(label));
-    }
+    private IQueryable<OutboxMessage> MessagesIn(DbContext db) => db.AllRows<OutboxMessage>().WithOptionsPrefix(Label);
 
     private async Task WriteTombstoneAsync(DbContext db, CancellationToken cancel)
     {
@@ -150,21 +145,20 @@ internal sealed class RoomRows(string room)
         string early = $"{Label},\"early\":true";
         await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancel);
         if (await TryReplaceAsync(db, tombstone, record.Holder, record.Version, cancel))
-            await DiscardAsync(db, MessagesIn(db).Where(row => !row.Options.StartsWith(early)), cancel);
+            await DiscardAsync(db, MessagesIn(db).WithoutOptionsPrefix(early), cancel);
         await transaction.CommitAsync(cancel);
     }
 
     /// <summary>Deletes messages, the leases of their networks, the room's subscribers, and its keys that have no message then.</summary>
     private async Task DiscardAsync(DbContext db, IQueryable<OutboxMessage> messages, CancellationToken cancel)
     {
-        string keyPrefix = CallerKeys.Prefix + Tag;
         IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
         await db.DeleteAsync(leases.Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
-        await db.DeleteAsync(StoredSubscribers.RowsOf(db, SubscriberPrefix), cancel);
+        await db.DeleteAsync(leases.WithPrefix(SubscriberPrefix), cancel);
         await db.DeleteAsync(new StoredExpectations(Tag).RowsOf(db), cancel);
         await db.DeleteInPagesAsync(messages, row => row.Sequence, row => row.Sequence, cancel);
-        IQueryable<LeaseRow> keys = leases.Where(key => key.Network.StartsWith(keyPrefix) && !remaining.Any(row => row.Id == key.Version));
+        IQueryable<LeaseRow> keys = leases.WithPrefix(CallerKeys.Prefix + Tag).Where(key => !remaining.Any(row => row.Id == key.Version));
         await db.DeleteInPagesAsync(keys, key => key.Network, key => key.Network, cancel);
     }
 }

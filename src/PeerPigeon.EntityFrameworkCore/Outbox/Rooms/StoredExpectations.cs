@@ -12,7 +12,7 @@ internal sealed class StoredExpectations(string tag)
 {
     private const string Prefix = "exp:";
 
-    public IQueryable<LeaseRow> RowsOf(DbContext db) => StoredSubscribers.RowsOf(db, Prefix + tag);
+    public IQueryable<LeaseRow> RowsOf(DbContext db) => db.AllRows<LeaseRow>().WithPrefix(Prefix + tag);
 
     /// <summary>Returns the stored topics, and deletes those that an operator has dismissed.</summary>
     /// <param name="db">The outbox's database.</param>
@@ -41,10 +41,9 @@ internal sealed class StoredExpectations(string tag)
     // The rows of this room are those of its former networks. With a database for each room, only the host knows the others.
     private async Task<SubscriberTopic[]> GuessAsync(DbContext db, Guid network, QueueView queue, CancellationToken cancel)
     {
-        List<LeaseRow> known = await db.AllRows<LeaseRow>()
-            .Where(row => row.Network.StartsWith(StoredSubscribers.Prefix) || row.Network.StartsWith(Prefix))
-            .Where(row => !row.Network.StartsWith(StoredSubscribers.DeclaredPrefix) && row.Version != network)
-            .AsNoTracking().ToListAsync(cancel);
+        IQueryable<LeaseRow> others = db.AllRows<LeaseRow>().AsNoTracking().Where(row => row.Version != network);
+        IQueryable<LeaseRow> registered = others.WithPrefix(StoredSubscribers.Prefix).WithoutPrefix(StoredSubscribers.DeclaredPrefix);
+        List<LeaseRow> known = await registered.Concat(others.WithPrefix(Prefix)).ToListAsync(cancel);
         ILookup<string, LeaseRow> byRoom = known.ToLookup(row => string.Concat(row.Network.Skip(Prefix.Length).Take(tag.Length)));
         if (byRoom.Contains(tag))
             return [.. TopicsOf(byRoom[tag])];
