@@ -9,8 +9,7 @@ namespace PeerPigeon.Simulation;
 internal sealed class DocumentModel
 {
     // The documented limits. An item that has reached one of them is "crowded", and has weaker guarantees.
-    public const int MaxVersions = 16;
-    private const int MaxRuns = 32, MaxCreations = 16;
+    private const int MaxVersions = 16, MaxEdits = 1024, MaxRuns = 32, MaxCreations = 16;
 
     private readonly Dictionary<Item, List<Operation>> _history = [];
     private readonly HashSet<Item> _crowded = [];
@@ -24,6 +23,9 @@ internal sealed class DocumentModel
 
     /// <summary>The devices that have been restored. A concurrent clearing may discard their additions.</summary>
     public HashSet<int> RestoredDevices { get; } = [];
+
+    /// <summary>How many concurrent versions of an item are kept.</summary>
+    public static int MaxVersionsOf(Item item) => item.Type == ItemType.Document ? MaxEdits : MaxVersions;
 
     public IEnumerable<Operation> On(Item item, ImmutableHashSet<Operation> known) => _history.GetValueOrDefault(item, []).Where(known.Contains);
 
@@ -107,7 +109,8 @@ internal sealed class DocumentModel
     private static bool SurvivesCrowd(Operation write, Operation[] all)
     {
         Operation[] concurrent = [.. all.Where(other => other != write && !write.Seen.Contains(other))];
-        return concurrent.Count(other => other.IsWrite && other.Rank.CompareTo(write.Rank) > 0) < MaxVersions - 1 && concurrent.All(other =>
+        int limit = write.Kind == OperationKind.Default ? MaxVersions : MaxVersionsOf(write.Item);
+        return concurrent.Count(other => other.IsWrite && other.Rank.CompareTo(write.Rank) > 0) < limit - 1 && concurrent.All(other =>
             write.IsTimely && other.IsTimely && other.Replaces.All(replaced => replaced.Number < write.Number)
             && (other.Kind != OperationKind.Delete || write.Replaces.IsEmpty || write.Item.Type == ItemType.Element));
     }

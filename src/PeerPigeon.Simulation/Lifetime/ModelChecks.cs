@@ -82,8 +82,9 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         Operation?[] found = [.. read.Select(value => Array.Find(may, write => write.Number == value))];
         if (Array.IndexOf(found, null) is >= 0 and var stale)
             return $"{read[stale]} was replaced, was deleted or has expired";
-        if (found.Length > DocumentModel.MaxVersions || found.Skip(1).Any(write => write!.Kind == OperationKind.Default))
-            return "the conflicts must be at most 15, and include no default";
+        int limit = DocumentModel.MaxVersionsOf(item);
+        if (found.Length > limit || found.Skip(1).Any(write => write!.Kind == OperationKind.Default))
+            return $"the conflicts must be at most {limit - 1}, and include no default";
         if (Array.Find(must, write => !read.Contains(write.Number) && (write.Kind != OperationKind.Default || read.Length == 0)) is { } lost)
             return $"{lost.Number} is missing";
         return found is [{ } winner, ..] && found.Concat(must).FirstOrDefault(other => Outranks(other!, winner)) is { } better

@@ -58,5 +58,5 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
     // A counter has a sum and a marker for each device. A document may have a tombstone, or a hidden version.
     private int LiveVersions(Device device, Item item) => item.Type == ItemType.Counter
         ? model.On(item, device.Known).Where(one => one.Kind == OperationKind.Add).Select(addition => addition.Device).Distinct().Count()
-        : 1 + Math.Min(DocumentModel.MaxVersions, model.Read(item, device.Known, fleet.World.Now - TimeSpan.FromDays(2)).May.Length);
+        : 1 + Math.Min(DocumentModel.MaxVersionsOf(item), model.Read(item, device.Known, fleet.World.Now - TimeSpan.FromDays(2)).May.Length);
 }

@@ -27,6 +27,15 @@ public sealed class ModelTests
 
     [Fact]
     [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    public void Default_run_passes_with_more_than_sixteen_concurrent_edits_of_a_document()
+    {
+        using var trace = new SimulationTrace();
+
+        ScenarioAssert.NoViolations(LifetimeScenario.Run(new(Nodes: 3, Seed: 1), trace), "lifetime", nodes: 3, seed: 1);
+    }
+
+    [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Counters_of_devices_that_restart_daily_stop_growing()
     {
         using var trace = new SimulationTrace();
