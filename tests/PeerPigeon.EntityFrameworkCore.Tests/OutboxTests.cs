@@ -166,7 +166,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
 
         HealthReportEntry health = await shop.CheckHealthAsync();
         Assert.Equal((HealthStatus.Degraded, 1), (health.Status, (int)health.Data["outbox.failing"]));
-        Assert.EndsWith("a bug", health.Description, StringComparison.Ordinal);
+        Assert.EndsWith("a bug); fix their receiver", health.Description, StringComparison.Ordinal);
 
         shop.OnBooking = null;
         await UntilEmptyAsync(shop);

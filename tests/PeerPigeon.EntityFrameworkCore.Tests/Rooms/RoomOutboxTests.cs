@@ -95,7 +95,7 @@ public sealed class RoomOutboxTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     [Fact]
-    public async Task Message_for_all_waits_for_a_till_that_the_replica_has_seen()
+    public async Task Message_for_all_reaches_a_till_that_the_replica_has_seen_and_fails_because_others_may_be_missing()
     {
         Tenant acme = AddTenant("acme", await NewDatabaseAsync());
         Site till = await StartTillAsync(acme);
@@ -106,9 +106,10 @@ public sealed class RoomOutboxTests(Postgres postgres) : RoomSpec(postgres)
         await backend.SendAsync(acme, [1], To.All);
         await UntilAsync(() => acme.Database.Outbox[0].State == OutboxState.Enqueued);
         await till.StartAsync();
-        await UntilSentAsync(acme);
+        await UntilAsync(() => acme.Database.Outbox[0].State == OutboxState.Failed);
 
         Assert.Equal([1], till.Database.Booked);
+        Assert.StartsWith($"{MeshErrors.UnknownPeer}: its addressees have handled it", acme.Database.Outbox[0].Error, StringComparison.Ordinal);
     }
 
     [Fact]
