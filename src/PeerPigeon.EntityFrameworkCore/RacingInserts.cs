@@ -10,8 +10,24 @@ internal static class RacingInserts
     /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
     public static Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)
         where TRow : class => SqlTable.Find<TRow>(db) is { } table
-        ? db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, row, token), cancel)
+        ? db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, [row], token), cancel)
         : SaveAsync(db, row, existing, cancel);
+
+    /// <summary>Inserts at most a page of rows at once. If another instance inserts one of them first, it may fail, and can be repeated.</summary>
+    public static async Task InsertAllAsync<TRow>(this DbContext db, TRow[] rows, CancellationToken cancel)
+        where TRow : class
+    {
+        if (rows.Length == 0)
+            return;
+        if (SqlTable.Find<TRow>(db) is { } table)
+        {
+            await db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, rows, token), cancel);
+            return;
+        }
+
+        db.Set<TRow>().AddRange(rows);
+        await db.SaveChangesAsync(cancel);
+    }
 
     /// <summary>A statement that inserts those rows whose keys are new. It waits for a transaction that is inserting the same key.</summary>
     /// <param name="table">The table.</param>
@@ -28,10 +44,10 @@ internal static class RacingInserts
             string.Join(", ", table.Columns.Select(column => sql.Bind(column, column.Property.GetGetter().GetClrValue(row))));
     }
 
-    private static async Task<bool> InsertUnlessPresentAsync(DbContext db, SqlTable table, object row, CancellationToken cancel)
+    private static async Task<bool> InsertUnlessPresentAsync(DbContext db, SqlTable table, object[] rows, CancellationToken cancel)
     {
         SqlBatch sql = new(db);
-        sql.Add(InsertInto(table, sql.ValuesOf(table, [row])));
+        sql.Add(InsertInto(table, sql.ValuesOf(table, rows)));
         return await sql.ExecuteAsync(cancel) > 0;
     }
 

@@ -12,8 +12,6 @@ internal static class CallerKeys
 {
     public const string Prefix = "key:";
 
-    public static readonly TimeSpan CleanupInterval = TimeSpan.FromMinutes(15);
-
     // The expiry while the message has a row. Digits of equal length sort alike in every collation.
     private const string Never = "99999999999999";
 

@@ -16,10 +16,12 @@ internal sealed class DeclaredOutbox<TContext>(
     private readonly StoredSubscribers _subscribers = new(StoredSubscribers.DeclaredPrefix, undecorated);
     private LeasedRelay? _relay;
     private long _checkedAt = environment.Time.GetTimestamp();
-    private long? _cleanedAt, _signalReadAt;
+    private long? _signalReadAt;
 
     /// <summary>Whether the rooms send their own rows, which may be in the same table.</summary>
     public bool IsBesideRooms { get; init; }
+
+    private KeyCleanup Keys => field ??= new(Maintenance, Environment.Time);
 
     public override void RequireNetwork(NetworkName home) => _networks.Require(home);
 
@@ -51,10 +53,8 @@ internal sealed class DeclaredOutbox<TContext>(
         {
             try
             {
-                bool hasMore = await StepAsync(stop) == RelayProgress.Ready;
-                Monitor.OnSucceeded();
-                await CheckIfDueAsync(stop);
-                hasMore |= await CleanUpIfDueAsync(stop);
+                bool hasMore = await StepAsync(stop);
+                Monitor.OnMaintained(Maintenance.Report());
                 if (!hasMore)
                     await WaitForWorkAsync(Environment.Options.PollInterval, stop);
             }
@@ -76,11 +76,21 @@ internal sealed class DeclaredOutbox<TContext>(
     private Task<int> CountForeignAsync(TContext db, NetworkName home, CancellationToken cancel) =>
         OwnOf(db.AllRows<OutboxMessage>()).CountAsync(row => row.Network != home.WireName, cancel);
 
-    private async Task<RelayProgress> StepAsync(CancellationToken stop)
+    /// <returns>Whether more work is ready.</returns>
+    private async Task<bool> StepAsync(CancellationToken stop)
     {
         await using AsyncServiceScope scope = scopes.CreateAsyncScope();
         TContext db = scope.ServiceProvider.GetRequiredService<TContext>();
-        await _databases.MarkAsync(db, stop);
+        await Maintenance.RunWholeAsync(MaintenanceTask.MarkDatabase, db, () => _databases.MarkAsync(db, stop), stop);
+        RelayProgress progress = await RelayAsync(db, stop);
+        Monitor.OnSucceeded();
+        await Maintenance.RunWholeAsync(MaintenanceTask.FindProblems, db, () => CheckIfDueAsync(scope.ServiceProvider, stop), stop);
+        bool hasMoreKeys = await Keys.RunIfDueAsync(db, stop);
+        return progress == RelayProgress.Ready || hasMoreKeys;
+    }
+
+    private async Task<RelayProgress> RelayAsync(TContext db, CancellationToken stop)
+    {
         NetworkName home = Mesh.OriginalNetworkName;
         if (_relay is null || _relay.Network != home)
         {
@@ -93,8 +103,8 @@ internal sealed class DeclaredOutbox<TContext>(
         }
 
         if (_subscribers.IsDue)
-            await _subscribers.SyncAsync(db, home, stop);
-        await ReadSignalIfDueAsync(db, home, stop);
+            await Maintenance.RunWholeAsync(MaintenanceTask.StoreSubscribers, db, () => _subscribers.SyncAsync(db, home, stop), stop);
+        await Maintenance.RunWholeAsync(MaintenanceTask.ReadWithdrawals, db, () => ReadSignalIfDueAsync(db, home, stop), stop);
         return await _relay.StepAsync(db, stop);
     }
 
@@ -110,28 +120,12 @@ internal sealed class DeclaredOutbox<TContext>(
     }
 
     // The application may have no health check, or nobody may call it.
-    private async Task CheckIfDueAsync(CancellationToken stop)
+    private async Task CheckIfDueAsync(IServiceProvider scope, CancellationToken stop)
     {
         if (Environment.Time.GetElapsedTime(_checkedAt) < Environment.Options.RetryDelay)
             return;
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        await CheckAsync(scope.ServiceProvider, stop);
+        await CheckAsync(scope, stop);
         _checkedAt = Environment.Time.GetTimestamp();
-    }
-
-    /// <returns>Whether more work is ready.</returns>
-    private async Task<bool> CleanUpIfDueAsync(CancellationToken stop)
-    {
-        if (_cleanedAt is { } last && Environment.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
-            return false;
-
-        // Set first, so that a cleanup that keeps failing does not pause every step.
-        _cleanedAt = Environment.Time.GetTimestamp();
-        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-        bool hasMore = await CallerKeys.CleanUpSomeAsync(scope.ServiceProvider.GetRequiredService<TContext>(), Environment.Time.GetUtcNow(), stop);
-        if (hasMore)
-            _cleanedAt = null;
-        return hasMore;
     }
 
     private async Task ReleaseLeaseAsync()

@@ -36,7 +36,8 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
     public async Task<RelayProgress> StepAsync(DbContext db, CancellationToken stop)
     {
         RelayProgress progress = await SendAsync(db, stop);
-        bool hasSwept = await sender.Sweep.StepAsync(db, isSending: _relay is not null, stop);
+        bool hasSwept = await sender.Maintenance.RunAsync(
+            MaintenanceTask.SweepQueue, db, () => sender.Sweep.StepAsync(db, isSending: _relay is not null, stop), stop);
         return hasSwept ? RelayProgress.Ready : progress;
     }
 
@@ -88,7 +89,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
             return RelayProgress.Empty;
         if (!await _lease.TryHoldAsync(db, stop))
             return RelayProgress.Waiting;
-        _relay ??= new(sender.Mesh, network, environment, sender.WakeForResults) { IsInMemory = IsInMemory };
+        _relay ??= new(sender.Mesh, network, environment, sender.Maintenance, sender.WakeForResults) { IsInMemory = IsInMemory };
         return await _relay.StepAsync(table, kinds, stop) ? RelayProgress.Ready : RelayProgress.Waiting;
     }
 

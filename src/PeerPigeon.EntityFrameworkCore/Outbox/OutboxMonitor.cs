@@ -11,6 +11,9 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         [$"{MeshErrors.Rejected}: {OutboxRelay.UnknownReason}", $"{MeshErrors.Dead}: {OutboxRelay.UnknownReason}"];
 
     private readonly OverdueRows _overdue = new(mesh, environment);
+    private readonly Lock _gate = new();
+    private OutboxReport _ofRows = OutboxReport.Empty;
+    private Diagnosis[] _ofTasks = [], _ofPoller = [];
 
     // An error of the database cannot be saved in a row.
     private volatile Diagnosis? _failure;
@@ -28,11 +31,22 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         Diagnosis failure = new($"the outbox cannot send: {error.GetBaseException().Message}", $"see log event {logEvent}");
         bool isNew = failure != _failure;
         _failure = failure;
-        Publish(_latest with { Problems = [failure] });
+        lock (_gate)
+        {
+            _ofTasks = [];
+            Publish(_ofRows with { Problems = [failure] });
+        }
+
         return isNew;
     }
 
     public void OnSucceeded() => _failure = null;
+
+    /// <summary>Takes the problems of this outbox's <see cref="Maintenance"/>.</summary>
+    public void OnMaintained(Diagnosis[] problems) => Replace(ref _ofTasks, problems);
+
+    /// <summary>Takes the problems of the <see cref="Maintenance"/> that the rooms of a database share.</summary>
+    public void OnPollerMaintained(Diagnosis[] problems) => Replace(ref _ofPoller, problems);
 
     /// <summary>Replaces a check, for an outbox that is known to have no rows.</summary>
     public void OnEmpty()
@@ -79,18 +93,32 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
             _overdue.Clear();
         else if (await _overdue.CheckAsync(table, cancellationToken) is { } stall)
             problems.Add(stall);
-        OutboxReport report = new(total, failed, failing, deferred, foreign, [.. problems]);
-        Publish(report);
-        return report;
+        return Publish(new OutboxReport(total, failed, failing, deferred, foreign, [.. problems]));
 
         Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
             .OrderBy(row => WithoutReason.Contains(row.Error)).ThenBy(row => row.Sequence)
             .Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
     }
 
-    private void Publish(OutboxReport report)
+    private void Replace(ref Diagnosis[] known, Diagnosis[] problems)
     {
-        _latest = report;
-        mesh.ReportOutbox(environment.ContextType, report.Problems);
+        lock (_gate)
+        {
+            if (known.SequenceEqual(problems))
+                return;
+            known = problems;
+            Publish(_ofRows);
+        }
+    }
+
+    private OutboxReport Publish(OutboxReport ofRows)
+    {
+        lock (_gate)
+        {
+            _ofRows = ofRows;
+            _latest = ofRows with { Problems = [.. ofRows.Problems, .. _ofTasks, .. _ofPoller] };
+            mesh.ReportOutbox(environment.ContextType, _latest.Problems);
+            return _latest;
+        }
     }
 }

@@ -10,7 +10,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// The table is the record of what has to be sent, and the mesh's queue is only a copy. A relay starts by enqueueing every waiting row again, in
 /// order. Their keys make that harmless if the queue has them, and it repairs a queue that was lost, restored or another instance's.
 /// </remarks>
-internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, OutboxEnvironment environment, Action wake) : IAsyncDisposable
+internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, OutboxEnvironment environment, Maintenance maintenance, Action wake)
+    : IAsyncDisposable
 {
     /// <summary>A receiver remembers only the state of an outcome, and repeats that if its receipt has not arrived.</summary>
     public const string UnknownReason = "the reason has not reached this peer; a retry shows it again";
@@ -28,9 +29,9 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
 
     // When each was deferred. Without a topic, the whole addressee is.
     private readonly Dictionary<(string Addressee, string? Topic), long> _deferred = [];
-    private readonly HeldRows _held = new(environment);
+    private readonly DueRows _due = new(environment);
     private QueueQuery? _cancelledPage = new() { State = QueueState.Cancelled, Limit = OutboxTable.PageSize };
-    private bool _isReset;
+    private bool _isReset, _isResumed;
 
     // Whether the last step has put every pending row into a batch, and has left no other work.
     private bool _hasTakenAll;
@@ -57,18 +58,24 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     {
         if (!_isReset && kinds.HasEnqueued)
         {
-            await DiscardCancelledAsync(table, cancel);
+            await MarkCancelledAsync(table, cancel);
             _isReset = !await table.ResetSomeAsync(cancel);
             return true;
         }
 
         _isReset = true;
 
-        bool mayHaveReleased = await _held.ReleaseAsync(table, kinds, cancel);
-        if (_held.HasMoreToResume)
+        // Later rows of their ordering keys must not overtake them.
+        if (!_isResumed && kinds.HasFailed)
+        {
+            _isResumed = !await table.ResumeUnreadAsync(cancel);
             return true;
+        }
 
-        bool hasMore = kinds.HasRequests && await ApplyRequestsAsync(table, cancel);
+        _isResumed = true;
+
+        bool mayHaveReleased = kinds.HasScheduled && await MaintainAsync(MaintenanceTask.ReleaseDueRows, _due.ReleaseAsync);
+        bool hasMore = kinds.HasRequests && await MaintainAsync(MaintenanceTask.ApplyRequests, ApplyRequestsAsync);
         var hasTakenAll = false;
         if (kinds.HasPending || kinds.HasRequests || mayHaveReleased)
         {
@@ -78,9 +85,12 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
         }
 
         if (kinds.HasEnqueued || kinds.HasFailed)
-            hasMore |= await CheckOutcomesAsync(table, cancel);
+            hasMore |= await MaintainAsync(MaintenanceTask.RecordOutcomes, CheckOutcomesAsync);
         _hasTakenAll = hasTakenAll && !hasMore && !kinds.HasRequests;
         return hasMore;
+
+        Task<bool> MaintainAsync(MaintenanceTask task, Func<OutboxTable, CancellationToken, Task<bool>> run) =>
+            maintenance.RunAsync(task, table.Context, () => run(table, cancel), cancel);
     }
 
     /// <summary>Stores the results of the batches that have ended. Call it before reading the kinds for a step.</summary>
@@ -116,14 +126,15 @@ internal sealed class OutboxRelay(IPeerPigeonMesh mesh, NetworkName network, Out
     private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
 
     // Cancelling has freed the keys of these messages, so enqueueing their rows again would send them.
-    private async Task DiscardCancelledAsync(OutboxTable table, CancellationToken cancel)
+    private async Task MarkCancelledAsync(OutboxTable table, CancellationToken cancel)
     {
         while (_cancelledPage is { } page)
         {
             IReadOnlyList<QueuedMessage> listed = await mesh.Queue.ListAsync(page, cancel);
             List<RowHead> rows = await table.ReadEnqueuedAsync([.. listed.Select(message => message.ParentId ?? message.MessageId)], cancel);
             (RowHead Row, QueuedMessage? Message)[] found = await FindMessagesAsync(rows, cancel);
-            await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
+            IEnumerable<RowHead> cancelled = found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row);
+            await table.UpdateAsync([.. cancelled.Select(row => new RowChange(row, OutboxState.Discarding, row.MessageId))], cancel);
             _cancelledPage = listed.Count == page.Limit ? page with { After = listed[^1].MessageId } : null;
         }
     }

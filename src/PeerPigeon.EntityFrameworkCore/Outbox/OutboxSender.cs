@@ -23,6 +23,8 @@ internal abstract class OutboxSender(IPeerPigeonMesh mesh, PeerPigeonMesh undeco
 
     public OutboxMonitor Monitor { get; } = new(undecorated, environment);
 
+    public Maintenance Maintenance { get; } = new(environment);
+
     public QueueSweep Sweep { get; } = new(mesh, undecorated.View);
 
     /// <summary>The number of calls of <see cref="Wake"/>.</summary>

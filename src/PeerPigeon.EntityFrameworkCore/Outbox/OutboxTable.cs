@@ -16,6 +16,8 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
     private readonly string _network = network.WireName;
 
+    public DbContext Context => db;
+
     public IQueryable<OutboxMessage> Rows => db.AllRows<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
 
     /// <summary>The text by which <see cref="ReadPendingAsync"/> skips one topic of an addressee.</summary>

@@ -23,8 +23,8 @@ internal static class Withdrawals
     {
         string expiry = CallerKeys.FormatExpiry(now + Retention);
         HashSet<Guid> stored = await FindTombstonesAsync(db, deleted, cancel);
-        db.AddRange(deleted.Except(stored).Select(id => new LeaseRow { Network = TombstoneOf(id), Holder = expiry, Version = id }));
-        await db.SaveChangesAsync(cancel);
+        LeaseRow[] tombstones = [.. deleted.Except(stored).Select(id => new LeaseRow { Network = TombstoneOf(id), Holder = expiry, Version = id })];
+        await db.InsertAllAsync(tombstones, cancel);
 
         // If another instance is first to insert the signal, it has done so after these tombstones.
         string name = SignalOf(network);

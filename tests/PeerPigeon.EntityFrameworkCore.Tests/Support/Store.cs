@@ -30,6 +30,8 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
     /// <summary>Whether PostgreSQL has the retrying strategy, which forbids transactions that it cannot repeat.</summary>
     public bool Retries { get; init; } = true;
 
+    public RefusedStatements? Refusals { get; init; }
+
     public Store Open()
     {
         DbContextOptionsBuilder<Store> options = new();
@@ -39,6 +41,8 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
 
     public void Configure(DbContextOptionsBuilder options)
     {
+        if (Refusals is not null)
+            options.AddInterceptors(Refusals);
         if (Provider == Provider.Sqlite)
             options.UseSqlite(Connection);
         else if (Provider == Provider.MariaDb)

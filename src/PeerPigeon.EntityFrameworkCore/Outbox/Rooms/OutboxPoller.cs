@@ -12,14 +12,18 @@ internal sealed class OutboxPoller : IAsyncDisposable
     private readonly List<RoomOutbox> _rooms = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly StallWatch _stall;
+    private readonly Maintenance _maintenance;
+    private readonly KeyCleanup _keys;
     private readonly Task _run;
     private long _polls;
-    private long? _cleanedAt, _signalsReadAt;
+    private long? _signalsReadAt;
 
     public OutboxPoller(OutboxEnvironment environment)
     {
         _environment = environment;
         _stall = new(environment.Time);
+        _maintenance = new(environment);
+        _keys = new(_maintenance, environment.Time);
 
         // It outlives the room that has created it, and must not keep that room's log scope.
         using (ExecutionContext.SuppressFlow())
@@ -105,15 +109,11 @@ internal sealed class OutboxPoller : IAsyncDisposable
         Dictionary<string, RowSummary> networks = await SummarizeAsync(db, stop);
         foreach (RoomOutbox room in rooms)
             room.OnPolled(networks.GetValueOrDefault(room.Mesh.OriginalNetworkName.WireName));
-        await ReadSignalsIfDueAsync(db, rooms, stop);
-
-        if (_cleanedAt is { } last && _environment.Time.GetElapsedTime(last) < CallerKeys.CleanupInterval)
-            return;
-
-        // Set first, so that a cleanup that keeps failing does not fail every poll.
-        _cleanedAt = _environment.Time.GetTimestamp();
-        if (await CallerKeys.CleanUpSomeAsync(db, _environment.Time.GetUtcNow(), stop))
-            _cleanedAt = null;
+        await _maintenance.RunWholeAsync(MaintenanceTask.ReadWithdrawals, db, () => ReadSignalsIfDueAsync(db, rooms, stop), stop);
+        await _keys.RunIfDueAsync(db, stop);
+        Diagnosis[] problems = _maintenance.Report();
+        foreach (RoomOutbox room in rooms)
+            room.Monitor.OnPollerMaintained(problems);
     }
 
     // A room without rows may still have the copy of one that another replica has discarded.
@@ -121,9 +121,9 @@ internal sealed class OutboxPoller : IAsyncDisposable
     {
         if (_signalsReadAt is { } last && _environment.Time.GetElapsedTime(last) < _environment.Options.RetryDelay)
             return;
-        _signalsReadAt = _environment.Time.GetTimestamp();
         RoomOutbox[] queuing = Array.FindAll(rooms, room => room.Sweep.HasCandidates);
         Dictionary<NetworkName, Guid> signals = await Withdrawals.ReadSignalsAsync(db, queuing.Select(room => room.Mesh.OriginalNetworkName), stop);
+        _signalsReadAt = _environment.Time.GetTimestamp();
         foreach (RoomOutbox room in queuing)
         {
             if (signals.TryGetValue(room.Mesh.OriginalNetworkName, out Guid signal))

@@ -131,7 +131,8 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
             try
             {
                 RelayProgress progress = await StepAsync(stop);
-                _isIdle = progress == RelayProgress.Empty;
+                Monitor.OnMaintained(Maintenance.Report());
+                _isIdle = progress == RelayProgress.Empty && !Maintenance.HasFailures;
                 if (progress == RelayProgress.Ready)
                     continue;
                 bool isWoken = await WaitForWorkAsync(_isIdle ? Timeout.InfiniteTimeSpan : pause, stop);
@@ -191,7 +192,7 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
 
         await using IAsyncDisposable turn = await databases.Steps.WaitAsync(address, stop);
         if (Subscribers.IsDue && !_isDeleted)
-            await Subscribers.SyncAsync(db, _registration!.Home, stop);
+            await Maintenance.RunWholeAsync(MaintenanceTask.StoreSubscribers, db, () => Subscribers.SyncAsync(db, _registration!.Home, stop), stop);
         return await RelayAsync(db, _registration!, stop);
     }
 
@@ -238,6 +239,11 @@ internal sealed class RoomOutbox(MeshHandle room, MeshRegistry registry, RoomDat
     {
         if (_checkedAt is { } last && Environment.Time.GetElapsedTime(last) < Options.RetryDelay)
             return;
+        await Maintenance.RunWholeAsync(MaintenanceTask.FindProblems, db, () => CheckAsync(db, registration, stop), stop);
+    }
+
+    private async Task CheckAsync(DbContext db, Registration registration, CancellationToken stop)
+    {
         int foreign = await CountForeignAsync(db, registration, stop);
         if (foreign > Monitor.Latest.OtherNetworks)
             Environment.Logger.OutboxOfOtherNetwork(foreign, registration.Home.Value);

@@ -1,0 +1,24 @@
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>A task of <see cref="Maintenance"/>.</summary>
+/// <param name="Action">Completes the sentence "the outbox cannot".</param>
+internal sealed record MaintenanceTask(string Action)
+{
+    public static MaintenanceTask MarkDatabase { get; } = new("mark its database");
+
+    public static MaintenanceTask StoreSubscribers { get; } = new("load or store its subscribers");
+
+    public static MaintenanceTask ReleaseDueRows { get; } = new("release its scheduled messages");
+
+    public static MaintenanceTask ApplyRequests { get; } = new("retry or discard messages");
+
+    public static MaintenanceTask RecordOutcomes { get; } = new("record the outcomes of its messages");
+
+    public static MaintenanceTask ReadWithdrawals { get; } = new("learn what other instances have retried or discarded");
+
+    public static MaintenanceTask SweepQueue { get; } = new("withdraw what other instances have retried or discarded");
+
+    public static MaintenanceTask FindProblems { get; } = new("search for failed and stalled messages");
+
+    public static MaintenanceTask DeleteExpiredKeys { get; } = new("delete its expired deduplication keys");
+}
