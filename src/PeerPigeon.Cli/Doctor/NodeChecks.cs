@@ -26,7 +26,7 @@ internal static class NodeChecks
         catch (CliException refused)
         {
             string message = refused.Message.Replace("pigeon doctor: ", "", StringComparison.Ordinal);
-            return [Finding.Error(Check, message, "start the peer with --http, or select another peer with --node")];
+            return [Finding.Error(Check, message, "check --node and --room, and that the peer runs with --http")];
         }
     }
 
@@ -41,6 +41,9 @@ internal static class NodeChecks
     /// <summary>The peer lists a missing hub among its problems only after a grace period, but a diagnosis must show it at once.</summary>
     internal static IEnumerable<Finding> Isolation(StatusBody status)
     {
+        if (status is { SignalingUrl: null, LanPeerCount: null, ConnectedCount: 0 })
+            yield return Finding.Warning(Check, "the peer has no hub to connect to", "set SignalingUrl or LanDiscovery");
+
         bool isIsolated = status is { SignalingUrl: not null, Connected: false, ConnectedCount: 0 };
         bool isListed = status.Problems.Any(problem => problem.Code == MeshStatus.Problem.NoHub);
         if (isIsolated && !isListed)

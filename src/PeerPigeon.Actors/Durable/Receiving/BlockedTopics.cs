@@ -12,10 +12,14 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Recei
     private const int MaxListed = 1000;
 
     /// <summary>Describes the oldest block that needs an operator; null if there is none.</summary>
-    public static Diagnosis? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
-        blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
-            ? Explain(first).WithPrefix($"{DescribeBlocked(first.Waiting, first.Topic)}: ")
-            : null;
+    public static Diagnosis? WarningOf(IReadOnlyList<BlockedTopic> blocked)
+    {
+        BlockedTopic[] reported = [.. blocked.Where(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic))];
+        if (reported is not [var first, ..])
+            return null;
+        string others = reported.Any(topic => topic.Topic != first.Topic) ? ", as are other topics (pigeon queue)" : "";
+        return Explain(first).WithPrefix($"{DescribeBlocked(first.Waiting, first.Topic)}{others}: ");
+    }
 
     /// <summary>Whether the warning can change merely because time passes.</summary>
     public bool MayAge(IReadOnlyList<BlockedTopic> blocked) => runner.HasFailures || blocked.Any(IsStarting);
