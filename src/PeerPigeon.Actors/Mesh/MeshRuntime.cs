@@ -30,6 +30,9 @@ internal sealed record MeshRuntime
     /// <summary>Null until the mesh runs.</summary>
     public MemberTableView? MemberTable { get; init; }
 
+    /// <summary>Why a listed room does not follow its list. Only its host may know that, so it is not announced.</summary>
+    public MeshStatus.Problem? ListingProblem { get; init; }
+
     /// <summary>Encrypts records for selected readers; null until the mesh runs.</summary>
     public RecordReaders? Readers { get; init; }
 }

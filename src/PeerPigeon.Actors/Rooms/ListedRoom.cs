@@ -260,6 +260,8 @@ internal sealed class ListedRoom
         if (conflict is not null && conflict != _conflict)
             MeshLog.RoomOptionsRefused.To(Log, conflict.ToString());
         _conflict = conflict;
+        MeshStatus.Problem? own = conflict is null ? null : new(conflict.Code, conflict.Detail, conflict.Remedy);
+        view?.ChangeRuntime(runtime => runtime with { ListingProblem = own });
         if (conflict is not null)
             return;
 

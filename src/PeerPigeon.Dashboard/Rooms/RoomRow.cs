@@ -15,9 +15,7 @@ internal sealed record RoomRow(string Name, IPeerPigeonMesh Mesh, MeshStatus Sta
     /// <summary>The other problems. The tab reports a missing hub once for all rooms.</summary>
     public IEnumerable<MeshStatus.Problem> OwnProblems => Problems.Where(problem => problem != HubProblem);
 
-    /// <param name="listed">What the registry reports about this room, such as a key that it cannot follow.</param>
-    public static RoomRow Of(MeshHandle room, IEnumerable<MeshRegistry.Problem> listed) =>
-        new(room.Name, room.Mesh, room.Mesh.GetStatus(), [.. listed.Select(problem => ToProblem(problem)), .. room.Mesh.GetProblems()]);
+    public static RoomRow Of(MeshHandle room) => new(room.Name, room.Mesh, room.Mesh.GetStatus(), room.Mesh.GetProblems());
 
     public static MeshStatus.Problem ToProblem(MeshRegistry.Problem problem) => new(problem.Code, problem.Detail, problem.Remedy);
 }

@@ -95,9 +95,11 @@ public sealed class RoomKeyTests : IAsyncLifetime
         await _world.WaitUntilAsync(() => replica.Registry.Rooms.Count == 1);
 
         Assert.Equal("acme", await AskWhereAsync(await JoinAsync("till", right)));
+        Assert.Equal(code, Assert.Single(replica.Registry.Rooms[0].Mesh.GetProblems()).Code);
         Key = right;
         await replica.Registry.RefreshAsync();
         Assert.Empty(replica.Registry.GetProblems());
+        Assert.Empty(replica.Registry.Rooms[0].Mesh.GetProblems());
     }
 
     [Fact]

@@ -23,6 +23,8 @@ public sealed partial class PeerPigeonMesh
     public IReadOnlyList<MeshStatus.Problem> GetProblems()
     {
         IReadOnlyList<MeshStatus.Problem> problems = _view.Runtime.Problems?.Read() ?? [];
+        if (_view.Runtime.ListingProblem is { } listing)
+            problems = [listing, .. problems];
         return _view.Room is { } room ? [.. problems.Select(problem => RoomAdvice.For(room, problem))] : problems;
     }
 
