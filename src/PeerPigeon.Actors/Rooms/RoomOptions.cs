@@ -17,8 +17,8 @@ internal static class RoomOptions
         NetworkName = given.NetworkName ?? defaults.NetworkName,
         WasNetworkNameNull = given.WasNetworkNameNull || defaults.WasNetworkNameNull,
         AllowGlobalFallback = given.AllowGlobalFallback ?? defaults.AllowGlobalFallback,
-        NetworkKey = given.NetworkKey ?? defaults.NetworkKey,
-        NetworkSecret = given.NetworkSecret ?? defaults.NetworkSecret,
+        NetworkKey = given.NetworkKey ?? DefaultSecret(given, defaults.NetworkKey, nameof(given.NetworkKey)),
+        NetworkSecret = given.NetworkSecret ?? DefaultSecret(given, defaults.NetworkSecret, nameof(given.NetworkSecret)),
         Invitation = given.Invitation ?? defaults.Invitation,
         Unlisted = given.Unlisted ?? defaults.Unlisted,
         LanDiscovery = given.LanDiscovery ?? defaults.LanDiscovery,
@@ -37,7 +37,7 @@ internal static class RoomOptions
         NullSecrets = defaults.NullSecrets.Union(given.NullSecrets),
         Tags = defaults.Tags.SetItems(given.Tags),
         RequireManagedNetwork = given.RequireManagedNetwork || defaults.RequireManagedNetwork,
-        IsTemporary = given.IsTemporary || defaults.IsTemporary,
+        IsTemporary = given.IsTemporary ?? defaults.IsTemporary,
         NetworkPin = given.NetworkPin,
         IsRoom = true,
     };
@@ -90,6 +90,10 @@ internal static class RoomOptions
 
     private static ValidationException CannotNameNetwork(string room, string reason) => new(
         $"the room '{room}' has no NetworkName, and its own name cannot be a network's: {reason}; set MeshOptions.NetworkName, or rename the room");
+
+    // A tenant whose own secret is missing must not get one that other rooms share.
+    private static string? DefaultSecret(PeerOptions given, string? secret, string option) =>
+        given.NetworkKey is null && given.NullSecrets.Contains(option) ? null : secret;
 
     private static PeerOptions WithHubsOf(PeerOptions given, PeerOptions defaults)
     {

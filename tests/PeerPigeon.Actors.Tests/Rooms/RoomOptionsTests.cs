@@ -95,6 +95,29 @@ public sealed class RoomOptionsTests
     }
 
     [Fact]
+    public async Task Room_whose_own_key_is_missing_does_not_get_the_default_one()
+    {
+        IConfiguration section = Section(("NetworkKey", NetworkKey.Create().ToText()));
+        await using RoomService service = await RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(section));
+
+        MeshHandle sharing = await service.Registry.OpenAsync("a", new MeshOptions());
+        Task missing = service.Registry.OpenAsync("b", new MeshOptions { NetworkKey = null });
+
+        Assert.True(sharing.Mesh.GetStatus().NetworkName.IsPrivate);
+        Assert.Matches("^NetworkKey .* supply the missing value", (await Assert.ThrowsAsync<ValidationException>(() => missing)).Message);
+        Assert.Null(Combine(new MeshOptions { NetworkSecret = null }, new MeshOptions { NetworkSecret = "shared" }).NetworkSecret);
+    }
+
+    [Fact]
+    public void Room_can_be_permanent_in_a_temporary_host()
+    {
+        MeshOptions temporary = new() { IsTemporary = true };
+
+        Assert.False(Combine(new MeshOptions { IsTemporary = false }, temporary).IsTemporary);
+        Assert.True(Combine(Section(("Name", "a")).GetSection("PeerPigeon").Get<MeshOptions>()!, temporary).IsTemporary);
+    }
+
+    [Fact]
     public async Task Section_can_allow_the_fallback_of_all_rooms()
     {
         IConfiguration section = Section(("AllowGlobalFallback", "true"));
@@ -147,6 +170,8 @@ public sealed class RoomOptionsTests
         Assert.Empty(room.Mesh.GetStatus().Ports);
         Assert.Single(service.Registry.Get(MeshRegistry.DefaultName).GetStatus().Ports);
     }
+
+    private static PeerOptions Combine(MeshOptions given, MeshOptions defaults) => RoomOptions.Combine(given.Freeze(), defaults.Freeze());
 
     private static IConfiguration Section(params (string Key, string? Value)[] values) => new ConfigurationBuilder()
         .AddInMemoryCollection(values.Select(one => KeyValuePair.Create($"PeerPigeon:{one.Key}", one.Value)))

@@ -177,7 +177,7 @@ internal sealed record MeshSettings(
             Services = ServiceSettings.Read(read, options),
             MaxMeteredRooms = read.Count("metrics.max-rooms", 0, 100_000),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
-            IsTemporary = options.IsTemporary,
+            IsTemporary = options.IsTemporary == true,
             IsStateTemporary = options is { IsTemporary: true, HasSharedStatePath: false, IsManaged: false },
             Lan = LanSettings.Read(read, options),
             Stream = StreamSettings.Read(read),

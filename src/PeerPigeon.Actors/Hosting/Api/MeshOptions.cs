@@ -185,7 +185,11 @@ public sealed class MeshOptions
     /// has no effect in a managed network, whose roster decides who belongs. A temporary peer sends durable messages only through an outbox, or
     /// with <see cref="ShareStatePath"/>, because they would otherwise vanish with it.
     /// </remarks>
-    public bool IsTemporary { get => _set.IsTemporary; set => _set = _set with { IsTemporary = value }; }
+    public bool IsTemporary
+    {
+        get => Read(_set.IsTemporary, defaultValue: false);
+        set => _set = _set with { IsTemporary = Choose(value, defaultValue: false) };
+    }
 
     /// <summary>
     /// The buckets of documents that this peer keeps: at most 128 names, <c>*</c> for all, or none. If null (the default), the HOCON setting

@@ -52,7 +52,7 @@ internal static class OptionRules
             throw new ValidationException($"Invitation: {error}");
         if (options.StatePath is null || options.PeerId is not null)
             throw new ValidationException("Invitation: it admits one identity key, which has to be kept; set StatePath, and omit PeerId");
-        if (options.IsTemporary)
+        if (options.IsTemporary == true)
             throw new ValidationException("IsTemporary: an invited member stays in the roster until an admin removes it; omit IsTemporary");
     }
 

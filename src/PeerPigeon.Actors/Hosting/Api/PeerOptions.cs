@@ -53,7 +53,7 @@ internal sealed record PeerOptions
 
     public NodeType? NodeType { get; init; }
 
-    public bool IsTemporary { get; init; }
+    public bool? IsTemporary { get; init; }
 
     public ImmutableList<string>? Buckets { get; init; }
 

@@ -70,7 +70,8 @@ internal sealed class OptionsSteps(IServiceProvider services)
         if (everSet.Except(SecretOptionsOf(options), StringComparer.Ordinal).FirstOrDefault() is { } cleared)
         {
             throw new ValidationException(
-                $"{cleared} of {Describe(name)} is set by one source of MeshOptions and cleared by a later one; remove one of the two assignments");
+                $"{cleared} of {Describe(name)} is set by one source of MeshOptions and cleared by a later one; "
+                + "supply the missing value, or remove one of the two assignments");
         }
 
         return options;
