@@ -56,7 +56,7 @@ internal static partial class DatabaseLog
     public static partial void RoomInboxCleanupFailed(this ILogger logger, Exception error, string room);
 
     /// <summary>One task of the outbox fails, while it still sends new messages. An error that lasts is logged once.</summary>
-    /// <remarks>Check the rights of the database's user, and the triggers and interceptors that affect the tables. The outbox loses nothing.</remarks>
+    /// <remarks>Check the rights of the database's user, and the triggers and interceptors of the tables. The outbox loses nothing.</remarks>
     [LoggerMessage(2212, LogLevel.Warning, "The outbox cannot {Action}, and tries again every {Delay}")]
     public static partial void OutboxTaskFailed(this ILogger logger, Exception error, string action, TimeSpan delay);
 }
