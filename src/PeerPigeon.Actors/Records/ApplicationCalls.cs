@@ -21,11 +21,11 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     public Refused TimedOut => new(
         MeshErrors.Busy,
         $"some holders of the record in network '{network}' did not respond within {_settings.LookupTimeout.TotalSeconds:0.###} s "
-        + $"(dht.lookup.timeout){(DiskFault is { } fault ? $", and at this peer {fault}" : "; read it again later")}");
+        + $"(dht.lookup.timeout){FaultOrRetry}");
 
     /// <summary>The error for an empty read of a peer that does not know the holders yet.</summary>
     public Refused StillJoining => new(
-        MeshErrors.Busy, $"no record was found, but this peer is still joining network '{network}'; read it again later");
+        MeshErrors.Busy, $"no record was found, but this peer is still joining network '{network}'{FaultOrRetry}");
 
     /// <summary>The error for an empty read of a key whose copies may not have been restored yet.</summary>
     public Refused HolderLost => new(
@@ -38,6 +38,8 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
         + (DiskFault is { } fault ? $": {fault}" : ExplainFullStore()));
 
     private string? DiskFault => (mesh.Ports.Records as SqliteRecordStorage)?.Fault;
+
+    private string FaultOrRetry => DiskFault is { } fault ? $", and at this peer {fault}" : "; read it again later";
 
     private string ExplainFullStore() => mesh.Ports.Memory is { IsRefused: true } room
         ? $": {room.Shortage}; {RoomMemory.Remedy}"
