@@ -1,4 +1,3 @@
-using System.Reflection;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.TestKit;
 
@@ -30,8 +29,7 @@ public abstract class FleetSpec : MessagingSpec
 
     protected static int LinksOf(TestPeer peer) => peer.Mesh.GetOnDemandLinks().Count;
 
-    private protected static MeshCounters CountersOf(TestPeer peer) => (MeshCounters)typeof(MeshView)
-        .GetField("_counters", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(((PeerPigeonMesh)peer.Mesh).View)!;
+    private protected static MeshCounters CountersOf(TestPeer peer) => ((PeerPigeonMesh)peer.Mesh).View.Runtime.Counters!;
 
     private long Total(Func<MeshCounters, long> count) => World.Peers.Sum(peer => count(CountersOf(peer)));
 }
