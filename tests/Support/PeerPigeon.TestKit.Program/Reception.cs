@@ -13,7 +13,7 @@ internal sealed class Reception(IPeerPigeonMesh mesh, Journal journal) : Backgro
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await foreach (TopicMessage<string> visit in mesh.SubscribeAsync<string>("visits", stoppingToken))
+        await foreach (TopicMessage<string> visit in mesh.SubscribeAsync<string>("visits", new ReceiveOptions { AcceptDurable = true }, stoppingToken))
             journal.Add(visit.Value);
     }
 }
