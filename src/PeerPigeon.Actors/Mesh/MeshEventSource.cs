@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors.Records;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Mesh;
