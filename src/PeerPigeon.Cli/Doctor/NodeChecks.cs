@@ -41,7 +41,7 @@ internal static class NodeChecks
     /// <summary>The peer lists a missing hub among its problems only after a grace period, but a diagnosis must show it at once.</summary>
     internal static IEnumerable<Finding> Isolation(StatusBody status)
     {
-        if (status is { SignalingUrl: null, LanPeerCount: null, ConnectedCount: 0 })
+        if (status is { SignalingUrl: null, LanPeerCount: null, Connected: false, ConnectedCount: 0 })
             yield return Finding.Warning(Check, "the peer has no hub to connect to", "set SignalingUrl or LanDiscovery");
 
         bool isIsolated = status is { SignalingUrl: not null, Connected: false, ConnectedCount: 0 };
