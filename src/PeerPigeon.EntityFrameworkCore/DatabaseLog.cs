@@ -5,11 +5,11 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>The log events of the outbox and the inbox.</summary>
 internal static partial class DatabaseLog
 {
-    /// <summary>The outbox cannot use its database or its mesh.</summary>
+    /// <summary>The outbox cannot use its database or its mesh. An error that lasts is logged once.</summary>
     /// <remarks>
     /// Follow the remedy in the error, or check that the database is up, has room and has the tables. The outbox keeps trying, and loses nothing.
     /// </remarks>
-    [LoggerMessage(2200, LogLevel.Warning, "The outbox has failed, and tries again in {Delay}")]
+    [LoggerMessage(2200, LogLevel.Warning, "The outbox has failed, and tries again every {Delay}")]
     public static partial void OutboxFailed(this ILogger logger, Exception error, TimeSpan delay);
 
     /// <summary>The mesh refuses a message for now, for example because its addressee is unknown or the quota is full.</summary>
@@ -59,4 +59,13 @@ internal static partial class DatabaseLog
     /// <remarks>Check the rights of the database's user, and the triggers and interceptors of the tables. The outbox loses nothing.</remarks>
     [LoggerMessage(2212, LogLevel.Warning, "The outbox cannot {Action}, and tries again every {Delay}")]
     public static partial void OutboxTaskFailed(this ILogger logger, Exception error, string action, TimeSpan delay);
+
+    /// <summary>Every event of a replay has its outcome, or the replay was cancelled.</summary>
+    [LoggerMessage(2213, LogLevel.Information, "The replay for the subscriber '{Subscriber}' has ended")]
+    public static partial void ReplayEnded(this ILogger logger, string subscriber);
+
+    /// <summary>A subscriber, or one of its topics, was deleted while events in the outbox waited for it.</summary>
+    /// <remarks>If that was a mistake, start the subscriber again, and replay the events if the outbox keeps them.</remarks>
+    [LoggerMessage(2214, LogLevel.Warning, "{Count} outbox events for the deleted subscriber '{Subscriber}' were discarded")]
+    public static partial void OutboxEventsDiscarded(this ILogger logger, int count, string subscriber);
 }

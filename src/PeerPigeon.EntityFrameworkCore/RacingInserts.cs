@@ -7,26 +7,27 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <remarks>Losing that race is ordinary, but EF Core logs every failed statement as an error. Where the provider can, none fails.</remarks>
 internal static class RacingInserts
 {
+    // SQLite binds many parameters slowly.
+    private const int RowsPerInsert = 50;
+
     /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
     public static Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)
         where TRow : class => SqlTable.Find<TRow>(db) is { } table
         ? db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, [row], token), cancel)
         : SaveAsync(db, row, existing, cancel);
 
-    /// <summary>Inserts at most a page of rows at once. If another instance inserts one of them first, it may fail, and can be repeated.</summary>
-    public static async Task InsertAllAsync<TRow>(this DbContext db, TRow[] rows, CancellationToken cancel)
+    /// <summary>Inserts rows that are not stored yet. If another instance inserts one of them first, it may fail, and can be repeated.</summary>
+    public static async Task InsertAllAsync<TRow>(this DbContext db, IReadOnlyCollection<TRow> rows, CancellationToken cancel)
         where TRow : class
     {
-        if (rows.Length == 0)
-            return;
-        if (SqlTable.Find<TRow>(db) is { } table)
+        if (SqlTable.Find<TRow>(db) is not { } table)
         {
-            await db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, rows, token), cancel);
+            await SaveAllAsync(db, rows, cancel);
             return;
         }
 
-        db.Set<TRow>().AddRange(rows);
-        await db.SaveChangesAsync(cancel);
+        foreach (TRow[] some in rows.Chunk(RowsPerInsert))
+            await db.Database.CreateExecutionStrategy().ExecuteAsync(token => InsertUnlessPresentAsync(db, table, some, token), cancel);
     }
 
     /// <summary>A statement that inserts those rows whose keys are new. It waits for a transaction that is inserting the same key.</summary>
@@ -49,6 +50,22 @@ internal static class RacingInserts
         SqlBatch sql = new(db);
         sql.Add(InsertInto(table, sql.ValuesOf(table, rows)));
         return await sql.ExecuteAsync(cancel) > 0;
+    }
+
+    private static async Task SaveAllAsync(DbContext db, IReadOnlyCollection<object> rows, CancellationToken cancel)
+    {
+        if (rows.Count == 0)
+            return;
+        try
+        {
+            db.AddRange(rows);
+            await db.SaveChangesAsync(cancel);
+        }
+        finally
+        {
+            foreach (object row in rows)
+                db.Entry(row).State = EntityState.Detached;
+        }
     }
 
     private static async Task<bool> SaveAsync<TRow>(DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)

@@ -7,6 +7,9 @@ internal static class SqlErrors
 {
     private const string SerializationFailure = "40001";
     private const string Deadlock = "40P01";
+    private const string DuplicateColumn = "42701";
+    private const string DuplicateObject = "42710";
+    private const string DuplicateTable = "42P07";
     private const string InFailedTransaction = "25P02";
     private const string ProtocolViolation = "08P01";
     private const string UndefinedDatabase = "3D000";
@@ -28,6 +31,12 @@ internal static class SqlErrors
     /// <summary>Whether the server has answered that a table, its schema or its database does not exist. SQLite has no code for that.</summary>
     public static bool IsMissingStore(DbException error) =>
         StateOf(error) is UndefinedTable or UndefinedDatabase || error.Message.Contains("no such table", StringComparison.Ordinal);
+
+    /// <summary>Whether a table, a column or an index could not be added because it exists, or is being added by another connection.</summary>
+    public static bool AlreadyExists(DbException error) => StateOf(error) is DuplicateTable or DuplicateColumn or DuplicateObject or UniqueViolation
+        || NumberOf(error) is (SqlServer, 1913 or 2705 or 2714) or (MySql, 1050 or 1060 or 1061)
+        || error.Message.Contains("already exists", StringComparison.Ordinal)
+        || error.Message.Contains("duplicate column name", StringComparison.Ordinal);
 
     /// <summary>Whether it is the error that PgBouncer or SQL Server gives both for a database that is gone and for one that is down.</summary>
     public static bool MayBeMissingDatabase(Exception error) => StateOf(error) == ProtocolViolation || NumberOf(error) is (SqlServer, 4060);

@@ -17,7 +17,7 @@ internal static class StoredTimes
         new(time => DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds()), stored => stored);
 
     /// <summary>Stores a number, unless a convention has chosen PostgreSQL's <c>timestamptz</c>, which cannot hold one.</summary>
-    public static void HasTimeConversion(this PropertyBuilder<DateTimeOffset> property)
+    public static void HasTimeConversion(this PropertyBuilder property)
     {
         // A model builder does not name its provider. SQLite stores the number in a column of any type.
         bool isOnPostgres = property.Metadata.DeclaringType.Model.GetAnnotations()

@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
@@ -51,10 +52,10 @@ internal static class Tables
 
     /// <summary>Whether the database is a SQLite file that does not exist, and that a statement would create.</summary>
     /// <remarks>A directory that is missing or unreadable proves nothing, because its volume may not be mounted.</remarks>
-    public static async Task<bool> IsMissingFileAsync(this DbContext db, CancellationToken cancel)
+    public static bool IsMissingFile(this DbContext db)
     {
         // This also answers false for a file that SQLite cannot open for another reason.
-        if (!db.IsOnSqlite() || await db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancel))
+        if (!db.IsOnSqlite() || db.GetService<IRelationalDatabaseCreator>().Exists())
             return false;
         try
         {
@@ -74,6 +75,22 @@ internal static class Tables
     /// <summary>A table without the query filters that an application may give to all entities, and that would hide messages and keys.</summary>
     public static IQueryable<TRow> AllRows<TRow>(this DbContext db)
         where TRow : class => db.Set<TRow>().IgnoreQueryFilters();
+
+    /// <summary>Runs statements in the context's transaction, or else in a new one, which its execution strategy may repeat.</summary>
+    public static Task InTransactionAsync(this DbContext db, Func<CancellationToken, Task> run, CancellationToken cancel)
+    {
+        return db.Database.CurrentTransaction is null ? db.Database.CreateExecutionStrategy().ExecuteAsync(CommitAsync, cancel) : run(cancel);
+
+        async Task CommitAsync(CancellationToken token)
+        {
+            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(token);
+            await run(token);
+            await transaction.CommitAsync(token);
+        }
+    }
+
+    /// <summary>What the tables with an index store for a network. Unlike its name, it differs in every collation.</summary>
+    public static Guid Hash(NetworkName network) => Hash(network.WireName);
 
     /// <summary>A key of fixed length for a text. It is stored, so the formula must never change.</summary>
     public static Guid Hash(string text) => new(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16), bigEndian: true);

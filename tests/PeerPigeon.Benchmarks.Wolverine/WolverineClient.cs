@@ -12,8 +12,8 @@ namespace PeerPigeon.Benchmarks.Ledgers;
 /// <summary>Wolverine's outbox, PostgreSQL transport and inbox. Each role keeps Wolverine's tables in a schema of its name.</summary>
 /// <param name="role">Sender or receiver.</param>
 /// <param name="connection">The database of both.</param>
-/// <param name="polls">Whether the receiver polls its queue, instead of being notified.</param>
-internal sealed class WolverineClient(string role, string connection, bool polls) : LedgerClient
+/// <param name="setUp">How the receiver works.</param>
+internal sealed class WolverineClient(string role, string connection, LedgerSetUp setUp) : LedgerClient
 {
     private const string Queue = "sales";
 
@@ -66,7 +66,7 @@ internal sealed class WolverineClient(string role, string connection, bool polls
         options.Policies.AutoApplyTransactions();
 
         PostgresqlPersistenceExpression transport = options.UsePostgresqlPersistenceAndTransport(connection, role, "transport").AutoProvision();
-        if (!polls)
+        if (!setUp.HasFlag(LedgerSetUp.Polls))
             transport.EnableQueueNotifications();
         if (role == Sender)
             options.PublishMessage<Sale>().ToPostgresqlQueue(Queue).UseDurableOutbox().TelemetryEnabled(false);
@@ -78,8 +78,12 @@ internal sealed class WolverineClient(string role, string connection, bool polls
     {
         options.Discovery.IncludeType(typeof(SaleHandler));
         PostgresqlListenerConfiguration listener = options.ListenToPostgresqlQueue(Queue);
-        listener.UseDurableInbox().Sequential().MaximumMessagesToReceive(ListLength).TelemetryEnabled(false);
-        if (polls)
+        listener.UseDurableInbox().MaximumMessagesToReceive(ListLength).TelemetryEnabled(false);
+        if (setUp.HasFlag(LedgerSetUp.Parallel))
+            listener.MaximumParallelMessages(64);
+        else
+            listener.Sequential();
+        if (setUp.HasFlag(LedgerSetUp.Polls))
             listener.PollingInterval(PollInterval);
     }
 }

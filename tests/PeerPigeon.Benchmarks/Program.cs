@@ -28,9 +28,9 @@ if (args is ["--queue-client", var queue, var server, var side, var directory])
     return 0;
 }
 
-if (args is [LedgerLab.ClientOption, var ledgerRole, var connection, var ledgerHub, var ledgerState])
+if (args is [LedgerLab.ClientOption, var ledgerRole, var connection, var ledgerHub, var ledgerState, var setUp])
 {
-    await new MeshLedgerClient(ledgerRole, connection, ledgerHub, ledgerState).RunAsync();
+    await new MeshLedgerClient(ledgerRole, connection, ledgerHub, ledgerState, Enum.Parse<LedgerSetUp>(setUp)).RunAsync();
     return 0;
 }
 

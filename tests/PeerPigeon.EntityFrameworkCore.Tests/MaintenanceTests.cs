@@ -8,7 +8,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public sealed class MaintenanceTests(Postgres postgres) : RoomSpec(postgres)
 {
     private const string DueRows = @"ORDER BY p\.CreatedAt", RowDeletions = "^DELETE FROM PeerPigeonOutbox ";
-    private const string Keys = @"^SELECT EXISTS.*PeerPigeonOutboxLease.*substr", Counts = @"GROUP BY p\.Addressee, p\.Topic, p\.Retries";
+    private const string Keys = "FROM PeerPigeonOutboxKey ", Counts = @"GROUP BY p\.Addressee, p\.Topic, p\.Retries";
 
     private readonly RefusedStatements _refused = new();
 
@@ -23,7 +23,7 @@ public sealed class MaintenanceTests(Postgres postgres) : RoomSpec(postgres)
         Tenant acme = AddTenant("acme", await NewRefusingDatabaseAsync());
         Backend backend = await StartBackendAsync(acme);
         Site till = await StartTillAsync(acme);
-        await backend.SendAsync(acme, [0], options: new CallOptions { NotBefore = DateTimeOffset.UtcNow.AddDays(1) });
+        await backend.SendAsync(acme, [0], To.Tag("role", "absent"), new CallOptions { NotBefore = DateTimeOffset.UtcNow.AddSeconds(1) });
         await backend.SendAsync(acme, [1]);
         await UntilAsync(() => backend.Warnings.Any(warning => warning.Id == 2212));
 
@@ -77,7 +77,7 @@ public sealed class MaintenanceTests(Postgres postgres) : RoomSpec(postgres)
 
         for (var step = 0; step < 4; step++)
         {
-            await maintenance.RunWholeAsync(MaintenanceTask.MarkDatabase, db, FailAsync, CancellationToken.None);
+            await maintenance.RunWholeAsync(MaintenanceTask.FindProblems, db, FailAsync, CancellationToken.None);
             Assert.Single(maintenance.Report());
             clock.Skipped += options.RetryDelay * 0.6;
         }

@@ -33,7 +33,7 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
-    public async Task Lone_message_costs_the_relay_two_queries_and_one_update(Provider provider)
+    public async Task Lone_message_in_a_transaction_costs_the_relay_two_queries_and_one_update(Provider provider)
     {
         (Database database, CommandCounter commands) = await NewCountedDatabaseAsync(provider);
         Database observer = new(provider, database.Connection);
@@ -47,14 +47,18 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
 
         // The relay looks for withdrawals when it first sees a waiting message. Without this one, that could be any of those below.
         await shop.Mesh.EnqueueAsync(To.Tag("role", "absent"), "sales.a", 0, TimeSpan.FromDays(1));
-        await UntilAsync(() => SenderOf(shop).Sweep.HasCandidates);
+        await UntilAsync(() => shop.Sender.Sweep.HasCandidates);
 
         // The first messages also take the lease, and check the outcomes.
         List<int> costs = [];
         foreach (int number in Enumerable.Range(1, 6))
         {
             int before = commands.Counts.All;
-            shop.Send(office.Address, [number]);
+            await using Store db = (database with { Retries = false }).Open();
+            await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
+            shop.Outbox.Add(db, office.Address, "sales.a", number);
+            await db.SaveChangesAsync();
+            await transaction.CommitAsync();
             await UntilAsync(() => office.Database.Booked.Length == number && observer.Outbox.All(row => row.State == OutboxState.Enqueued));
             costs.Add(commands.Counts.All - before);
         }
@@ -213,27 +217,13 @@ public sealed class RoundTripTests(Postgres postgres) : InboxSpec(postgres)
             await db.SaveChangesAsync();
             int before = commands.Counts.All;
 
-            List<OutboxMessage> read = await table.ReadPendingAsync([], [], long.MaxValue, CancellationToken.None);
+            List<OutboxMessage> read = await table.ReadPendingAsync([], long.MaxValue, CancellationToken.None);
 
             Assert.Equal(before + queries, commands.Counts.All);
             Assert.Equal(database.Outbox.Select(Describe), read.Select(Describe));
         }
 
         static string Describe(OutboxMessage row) => JsonSerializer.Serialize(row) + row.Options;
-    }
-
-    private static OutboxSender SenderOf(Site site)
-    {
-        IServiceProvider services = site.Machine.Services;
-        return site.Database.Use(db => services.GetRequiredService<OutboxService<Store>>().SenderOf(new(services, Current: null), db).Sender);
-    }
-
-    private async Task<(Database, CommandCounter)> NewCountedDatabaseAsync(Provider provider)
-    {
-        CommandCounter commands = new();
-        Database database = await NewDatabaseAsync(
-            provider, options => new Store(new DbContextOptionsBuilder<Store>(options).AddInterceptors(commands).Options));
-        return (database, commands);
     }
 
     private sealed class OverridingStore(DbContextOptions<Store> options) : Store(options)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 
@@ -42,7 +41,7 @@ public sealed class SchedulingTests(Postgres postgres) : RoomSpec(postgres)
         await shop.Machine.StopAsync();
 
         await table.ReleaseDueAsync(tomorrow.AddSeconds(1), CancellationToken.None);
-        List<OutboxMessage> page = await table.ReadPendingAsync([], [], long.MaxValue, CancellationToken.None);
+        List<OutboxMessage> page = await table.ReadPendingAsync([], long.MaxValue, CancellationToken.None);
 
         Assert.Equal(Enumerable.Reverse(latestFirst).Take(OutboxTable.PageSize), page.Select(row => row.Id));
     }
@@ -90,16 +89,18 @@ public sealed class SchedulingTests(Postgres postgres) : RoomSpec(postgres)
         shop.Send(bookkeeping, [0, 1, 2, 3], options: Keyed);
         await shop.Machine.StopAsync();
 
-        // Version 0.6.0 fails a row whose options do not deserialize, with the name of the exception.
-        OutboxMessage[] rows = shop.Database.Outbox;
-        JsonException error =
-            Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<ReleasedOptions>(rows[0].Options, JsonSerializerOptions.Web));
-        long last = rows[1].Sequence;
+        // Version 0.7.0 has written options that version 0.6.0 fails to deserialize.
+        long last = shop.Database.Outbox[1].Sequence;
+        string options = $$"""{"orderingKey":"{{Keyed.OrderingKey}}","strictOrder":"by orderingKey"}""";
         await using Store db = shop.Database.Open();
+        await db.Set<OutboxMessage>().ExecuteUpdateAsync(set => set
+            .SetProperty(row => row.Layout, (int?)null)
+            .SetProperty(row => row.OrderingKey, (string?)null)
+            .SetProperty(row => row.Options, options));
         await db.Set<OutboxMessage>().Where(row => row.Sequence <= last).ExecuteUpdateAsync(set => set
             .SetProperty(row => row.State, OutboxState.Failed)
             .SetProperty(row => row.MessageId, (string?)null)
-            .SetProperty(row => row.Error, $"{error.GetType().Name}: {error.Message}"));
+            .SetProperty(row => row.Error, "JsonException: The JSON value could not be converted"));
         Site upgraded = AddSite("upgraded", shop.Database);
         upgraded.Machine.Settings["PeerPigeon:Tags:job"] = "bookkeeping";
 
@@ -127,6 +128,4 @@ public sealed class SchedulingTests(Postgres postgres) : RoomSpec(postgres)
 
         Assert.Equal(Enumerable.Range(0, 500), till.Database.Booked);
     }
-
-    private sealed record ReleasedOptions(bool StrictOrder);
 }

@@ -19,7 +19,7 @@ public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgr
         Assert.Empty(db.ChangeTracker.Entries());
 
         // A tenant's database may start as a copy.
-        db.AddRange(shop.Database.Use(original => original.Set<LeaseRow>().ToList()));
+        db.AddRange(shop.Database.Use(original => original.Set<DatabaseRow>().ToList()));
         await db.SaveChangesAsync();
         AssertRefused(() => shop.Outbox.Add(db, shop.Address, "sales.a", 2));
 
@@ -67,7 +67,7 @@ public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgr
     }
 
     [Theory, OnSqlite, OnPostgres]
-    public async Task Before_the_first_run_of_the_relay_an_ambient_tenant_is_refused_unless_an_old_relay_serves_it(Provider provider)
+    public async Task Before_the_first_run_of_the_relay_an_ambient_tenant_is_refused(Provider provider)
     {
         Database main = await NewDatabaseAsync(provider);
         AsyncLocal<Database?> ambient = new() { Value = await NewDatabaseAsync(provider) };
@@ -78,10 +78,6 @@ public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgr
 
         databases.RequireRelay(respelled);
         AssertRefused(() => databases.RequireRelay(tenant));
-
-        tenant.Add(new LeaseRow { Network = "chain", Holder = new string('a', 40) });
-        await tenant.SaveChangesAsync();
-        databases.RequireRelay(tenant);
     }
 
     private static void AssertRefused(Action action) =>
@@ -112,9 +108,11 @@ public sealed class UnreadDatabaseTests(Postgres postgres) : DatabaseSpec(postgr
 
     private async Task<Site> StartMarkedAsync(string name, Database database)
     {
-        int before = database.Use(db => db.Set<LeaseRow>().Count());
+        Guid? before = database.Use(ReadMark);
         Site site = await StartSiteAsync(name, database: database);
-        await UntilAsync(() => database.Use(db => db.Set<LeaseRow>().Count()) > before);
+        await UntilAsync(() => database.Use(ReadMark) is { } mark && mark != before);
         return site;
+
+        static Guid? ReadMark(Store db) => db.Set<DatabaseRow>().Select(row => row.RelayName).SingleOrDefault();
     }
 }

@@ -50,25 +50,28 @@ public sealed class WithdrawalTests(Postgres postgres) : RoomSpec(postgres)
         await second.Outbox.DiscardAsync(db, ids[1]);
         await UntilQueuedAsync(first.Mesh, copies[1], QueueState.Cancelled);
 
-        IReadOnlyList<QueuedMessage> waiting = await first.Mesh.Queue.ListAsync(new QueueQuery { State = QueueState.Waiting });
+        IReadOnlyList<QueuedMessage> waiting = await ((PeerPigeonMesh)first.Mesh).OwnQueue.ListAsync(new() { State = QueueState.Waiting }, default);
         Assert.Equal([copies[0], .. copies[2..^1], own.MessageId], waiting.Select(message => message.MessageId));
     }
 
     [Theory, OnSqlite, OnPostgres]
-    public async Task Retry_purges_the_failed_copy_of_a_former_sender(Provider provider)
+    public async Task Former_sender_counts_a_failed_row_once_and_only_until_it_is_retried(Provider provider)
     {
         Site office = await StartSiteAsync("office");
         office.OnBooking = sale => sale.Reject("no paper");
         Site first = await StartSiteAsync("first", provider);
         Guid id = first.Send(office.Address, [1])[0];
         await UntilStatesAsync(first, OutboxState.Failed);
-        Site second = await ReplaceAsync(first);
+        await first.Machine.StopAsync();
+        Site second = await StartSiteAsync("second", database: first.Database);
         await first.StartAsync();
-        Assert.Equal(1, await CountFailedAsync(first));
+        await World.WaitUntilAsync(async () => await CountFailedAsync(first) == 1, HangGuard);
+        office.OnBooking = null;
 
         await second.OperateAsync((outbox, db) => outbox.RetryAsync(db, id));
 
-        await World.WaitUntilAsync(async () => await CountFailedAsync(first) == 0, HangGuard);
+        await UntilEmptyAsync(first);
+        Assert.Equal(0, await CountFailedAsync(first));
     }
 
     [Theory, OnSqlite, OnPostgres]
@@ -119,16 +122,16 @@ public sealed class WithdrawalTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     [Fact]
-    public async Task Tombstones_expire_with_the_keys_of_callers()
+    public async Task Tombstones_expire()
     {
         await using Store db = (await NewDatabaseAsync()).Open();
         DateTimeOffset start = DateTimeOffset.UnixEpoch;
-        await Withdrawals.RecordAsync(db, Protocol.NetworkName.Parse("chain"), [Guid.NewGuid()], start, CancellationToken.None);
+        await Withdrawals.RecordAsync(db, network: Guid.NewGuid(), [Guid.NewGuid()], start, CancellationToken.None);
 
-        await CallerKeys.CleanUpSomeAsync(db, start.AddDays(30), CancellationToken.None);
-        Assert.Equal(2, await db.Set<LeaseRow>().CountAsync());
-        await CallerKeys.CleanUpSomeAsync(db, start.AddDays(31), CancellationToken.None);
-        Assert.Empty(db.Set<LeaseRow>());
+        await Withdrawals.CleanUpSomeAsync(db, start.AddDays(30), CancellationToken.None);
+        Assert.Single(db.Set<WithdrawalRow>());
+        await Withdrawals.CleanUpSomeAsync(db, start.AddDays(31), CancellationToken.None);
+        Assert.Empty(db.Set<WithdrawalRow>());
     }
 
     private static async Task<int> CountFailedAsync(Site site) => (await site.Mesh.Queue.GetUsageAsync()).Outgoing.Sum(queue => queue.Failed);

@@ -71,6 +71,9 @@ internal static class DurableProtocol
     /// <summary>Deletes one topic of a subscriber, or all. Answered with an array of the deleted topics.</summary>
     public sealed record DeleteSubscriber(To Subscriber, string? Topic) : IQueueCommand;
 
+    /// <summary>Asks for the subscribers, as an event would select them now. Answered with <see cref="AudienceSnapshot"/>.</summary>
+    public sealed record GetAudience : IQueueCommand;
+
     /// <summary>Adds the registrations and the expected subscribers that an outbox has kept. Answered with <see cref="Done"/>.</summary>
     public sealed record RestoreRegistry(IReadOnlyDictionary<SubscriberTopic, long> Versions, SubscriberTopic[] Expected) : IQueueCommand;
 

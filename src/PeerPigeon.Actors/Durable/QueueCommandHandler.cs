@@ -76,7 +76,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
     {
         try
         {
-            if (command is Enqueue or EnqueueBatch or GetReceipt or GetRegistration or DeleteSubscriber)
+            if (command is Enqueue or EnqueueBatch or GetReceipt or GetRegistration or GetAudience or DeleteSubscriber)
                 RequireKey();
             if (command is Enqueue or EnqueueBatch or GetReceipt)
                 RequireState(command);
@@ -194,6 +194,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
             case AddMemberKey m: reply(Addresses.Introduce(m.Member, m.Key)); break;
             case ForgetMembers m: Former.Forget(m.Members, reply); break;
             case GetRegistration: reply(Events.Own.GetState()); break;
+            case GetAudience: ReplyAfterCommit(Events.DescribeAudience(), reply); break;
             case DeleteSubscriber m: Events.Deletions.Delete(m, reply); break;
             case RestoreRegistry m: Events.Restore(m, () => reply(new Done())); break;
             case CommitQueue: CommitAll(reply); break;

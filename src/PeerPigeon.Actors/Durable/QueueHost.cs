@@ -7,8 +7,8 @@ namespace PeerPigeon.Actors.Durable;
 /// <summary>What the host of a mesh adds to its durable messaging: outboxes, other rooms, and the directories of other replicas.</summary>
 internal sealed record QueueHost
 {
-    /// <summary>Whether an outbox keeps the subscribers in its database.</summary>
-    public bool HasOutbox { get; init; }
+    /// <summary>The outboxes that send through this mesh. Each keeps the subscribers in its database.</summary>
+    public ImmutableArray<IOutboxQueue> Outboxes { get; init; } = [];
 
     /// <summary>Whether an outbox sends through this room. Its database keeps the messages, so the peer needs no state directory for them.</summary>
     public bool HasRoomOutbox { get; init; }

@@ -29,7 +29,7 @@ internal sealed class QueueView
     public bool IsFinishObserved => Finished is not null;
 
     /// <summary>If every process has lost its state, only the outbox's database still has the subscribers that are off.</summary>
-    public bool AwaitsStoredRegistry => Host.HasOutbox && !Snapshot.HasRestoredRegistry;
+    public bool AwaitsStoredRegistry => !Host.Outboxes.IsEmpty && !Snapshot.HasRestoredRegistry;
 
     public void Publish(Func<QueueSnapshot, QueueSnapshot> change) => ImmutableInterlocked.Update(ref _snapshot, change);
 

@@ -125,7 +125,11 @@ internal sealed record MessagesQuery(
     [property: Description("Only the messages in this state: waiting, handled, rejected, expired, cancelled, dead.")] string? State = null,
     [property: Description("Only the parts of this event or message to several addressees.")] string? ParentId = null,
     [property: Description("The `next` of the previous page.")] string? After = null,
-    [property: Description("Messages per page, 1 to 10000. Default: 1000."), Limits(1, QueueFields.MaxLimit)] int? Limit = null)
+    [property: Description("Messages per page, 1 to 10000. Default: 1000."), Limits(1, QueueFields.MaxLimit)] int? Limit = null,
+    [property: Description("Only the messages that were created at or after this time, in ms since the Unix epoch.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Since = null,
+    [property: Description("Only the messages that were created before this time.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Until = null)
     : IBody, IMessageSelection
 {
     public bool IsEmpty() => this == new MessagesQuery();
@@ -161,12 +165,37 @@ internal sealed record SubscriberBody(
     [property: Description("The number of events that wait for it.")] int Waiting,
     [property: Description("The part of the quota that they keep in use.")] long Bytes,
     [property: Description("How long the oldest has waited; null if none is due.")] long? OldestAgeMs,
-    [property: Description("The events that have failed for it, and can be retried.")] int Failed) : IBody
+    [property: Description("The events that have failed for it, and can be retried.")] int Failed,
+    [property: Description("Its replay, while one runs.")] ReplayBody? Replay = null) : IBody
 {
     public static SubscriberBody Of(SubscriberStatus subscriber, ReplicaNames names) => new(
         subscriber.Name, [.. subscriber.Topics], [.. subscriber.Replicas.Select(id => new ReplicaBody(id.ToString(), names.Find(id)))],
-        subscriber.Waiting, subscriber.Bytes, (long?)subscriber.OldestAge?.TotalMilliseconds, subscriber.Failed);
+        subscriber.Waiting, subscriber.Bytes, (long?)subscriber.OldestAge?.TotalMilliseconds, subscriber.Failed,
+        subscriber.Replay is { } replay ? new(replay.Since.ToUnixTimeMilliseconds(), replay.BooksAgain, replay.Total, replay.Remaining) : null);
 }
+
+[Description("The progress of a replay.")]
+internal sealed record ReplayBody(
+    [property: Description("The earliest creation time of its events, in ms since the Unix epoch.")] long Since,
+    [property: Description("Whether the subscriber's inbox also runs the events that it has booked.")] bool Again,
+    [property: Description("The number of its events; null until the subscriber has registered, and they have all been found.")] int? Total,
+    [property: Description("How many of those that were found have no outcome yet.")] int Remaining) : IBody;
+
+[Description("Starts or cancels the replay of a subscriber.")]
+internal sealed record ReplayRequest(
+    [property: Description("Its name.")] string Subscriber,
+    [property: Description("The earliest creation time of the events, in ms since the Unix epoch. Required without `cancel`.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Since = null,
+    [property: Description("Whether its inbox also runs the events that it has booked. By default it skips them.")] bool Again = false,
+    [property: Description("Cancels its replay instead.")] bool Cancel = false) : IBody;
+
+[Description("The result of a request for a replay.")]
+internal sealed record ReplayChangeBody(
+    [property: Description("The subscriber.")] string Subscriber,
+    [property: Description("requested, cancelled, or none if there was no replay to cancel.")] string Replay) : IBody;
+
+[Description("The open rooms that the caller may use.")]
+internal sealed record RoomsBody([property: Description("Their names, in order.")] string[] Rooms) : IBody;
 
 [Description("A member that runs a subscriber.")]
 internal sealed record ReplicaBody(
@@ -260,7 +289,11 @@ internal sealed record PurgeRequest(
     [property: Description("All of them.")] bool All = false,
     [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")]
     [property: DefaultValue(QueueFields.Dead)] string? State = null,
-    [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null)
+    [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null,
+    [property: Description("Narrows a selection to those that were created at or after this time, in ms since the Unix epoch.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Since = null,
+    [property: Description("Narrows a selection to those that were created before this time.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Until = null)
     : IBody, IFailedSelection;
 
 [Description("The result of a purge.")]
@@ -288,7 +321,11 @@ internal sealed record RetryRequest(
     [property: Description("A topic or pattern.")] string? Topic = null,
     [property: Description("Their new lifetime. By default, each gets its former one.")]
     [property: Limits(1, QueueFields.MaxExpirySeconds)] int? ExpiresInSeconds = null,
-    [property: Description("Whether they may now wait without limit.")] bool NoExpiry = false)
+    [property: Description("Whether they may now wait without limit.")] bool NoExpiry = false,
+    [property: Description("Only those that were created at or after this time, in ms since the Unix epoch.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Since = null,
+    [property: Description("Only those that were created before this time.")]
+    [property: Limits(QueueFields.MinTimeMs, QueueFields.MaxTimeMs)] long? Until = null)
     : IBody, IFailedSelection;
 
 [Description("The result of a retry.")]

@@ -20,6 +20,10 @@ internal interface IMessageSelection : ISelection
     bool Subscribers { get; }
 
     string? From { get; }
+
+    long? Since { get; }
+
+    long? Until { get; }
 }
 
 /// <summary>The fields that select failed messages.</summary>

@@ -40,6 +40,20 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         return new(subscriber, [.. topics]);
     }
 
+    public async Task<ReplayChangeBody> ReplayAsync(ReplayRequest request, CancellationToken stop)
+    {
+        switch (request)
+        {
+            case { Cancel: true, Since: null, Again: false }:
+                return new(request.Subscriber, await Queue.CancelReplayAsync(request.Subscriber, stop) ? "cancelled" : "none");
+            case { Cancel: false, Since: { } since }:
+                await Queue.ReplayAsync(request.Subscriber, DateTimeOffset.FromUnixTimeMilliseconds(since), request.Again, stop);
+                return new(request.Subscriber, "requested");
+            default:
+                throw new MeshException(MeshErrors.BadCommand, "give either 'since', perhaps with 'again', or only 'cancel'");
+        }
+    }
+
     public async Task<QueuePageBody> ListAsync(MessagesQuery request, CancellationToken stop)
     {
         QueueQuery query = QueueFields.Query(request);

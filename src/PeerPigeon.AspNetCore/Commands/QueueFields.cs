@@ -46,7 +46,7 @@ internal static class QueueFields
         TimeLimit = request.WorkTimeoutMs is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
         AcceptChangedId = request.AcceptChangedId,
         CancelOnWorkTimeout = request.CancelOnWorkTimeout,
-        NotBefore = request.NotBefore is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null,
+        NotBefore = TimeOf(request.NotBefore),
         OrderingKey = CheckKey(request.OrderingKey, "ordering"),
     };
 
@@ -64,6 +64,8 @@ internal static class QueueFields
             : null,
         ParentId = query.ParentId,
         After = query.After,
+        Since = TimeOf(query.Since),
+        Until = TimeOf(query.Until),
         Limit = query.Limit ?? DefaultLimit,
     };
 
@@ -80,15 +82,22 @@ internal static class QueueFields
             throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
         if (request.MessageId is not null)
         {
-            string? extra = MessagingFields.Given(("state", request.State), ("topic", request.Topic)).Concat(others).FirstOrDefault();
+            string? extra = MessagingFields.Given(("state", request.State), ("topic", request.Topic), ("since", request.Since), ("until", request.Until))
+                .Concat(others).FirstOrDefault();
             return extra is null ? null : throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
         }
 
         string state = request.State ?? defaultState;
         return FailedStates.Contains(state)
-            ? new() { To = to, From = from, State = QueueStateNames.Find(state), Topic = request.Topic }
+            ? new()
+            {
+                To = to, From = from, State = QueueStateNames.Find(state), Topic = request.Topic, Since = TimeOf(request.Since),
+                Until = TimeOf(request.Until),
+            }
             : throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", FailedStates)}");
     }
+
+    private static DateTimeOffset? TimeOf(long? milliseconds) => milliseconds is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 
     // A name, an id, or * for all.
     private static To? Sender(IMessageSelection request) => request.From switch

@@ -45,7 +45,7 @@ internal static class FleetOperations
         "memberQueue", "queue/messages", "List another member's durable messages, without content",
         static (member, query, stop) => member.Queue.ListAsync(query, stop)) with
     {
-        Query = [.. QueueOperations.List.Query.Where(filter => filter.Name != "content")],
+        Query = [.. QueueOperations.List.Query.Where(filter => filter.Name is not ("content" or "since" or "until"))],
     };
 
     public static Operation<QueuedRequest, QueueStateBody> MemberCancel { get; } = MemberChange<QueuedRequest, QueueStateBody>(

@@ -85,6 +85,15 @@ internal static class QueueOperations
         Problems = [400, 404, 409, 503, 507],
     };
 
+    public static Operation<ReplayRequest, ReplayChangeBody> Replay { get; } = Operation.WithBody<ReplayRequest, ReplayChangeBody>(
+        "queueReplay", "POST", "/api/queue/replay", "Send a subscriber the events that this peer's outbox has kept",
+        static async (mesh, request, stop) => await mesh.Queue.ReplayAsync(request, stop)) with
+    {
+        Description = "`GET /api/queue` shows the progress. 409 conflict: the outbox has no `KeepEvents`, or the subscriber has a replay.",
+        Token = TokenNeed.InManagedNetwork,
+        Problems = [400, 409, 503],
+    };
+
     public static Operation<DecryptRequest, DecryptedBody> Decrypt { get; } = Operation.WithBody<DecryptRequest, DecryptedBody>(
         command: null, "POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced",
         static async (mesh, request, stop) => await mesh.Queue.DecryptAsync(request, stop)) with
@@ -93,5 +102,5 @@ internal static class QueueOperations
         Problems = [400, 409, 507],
     };
 
-    public static Operation[] All => [Enqueue, EnqueueAll, Usage, List, Get, Cancel, Reject, Retry, Purge, Unsubscribe, Decrypt];
+    public static Operation[] All => [Enqueue, EnqueueAll, Usage, List, Get, Cancel, Reject, Retry, Purge, Unsubscribe, Replay, Decrypt];
 }

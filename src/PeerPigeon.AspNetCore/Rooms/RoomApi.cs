@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Mime;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using PeerPigeon.Actors;
@@ -8,13 +9,32 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Serves the node API of each open room under <c>/rooms/NAME</c>, to the callers that the application authorizes for it.</summary>
 internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, ValueTask<bool>> authorize, NodeAccess access, TimeProvider time)
 {
+    public const string ListPath = "/api/rooms";
+
     private readonly ConcurrentDictionary<MeshHandle, Lazy<ServedRoom>> _served = [];
 
     public void Map(IEndpointRouteBuilder host)
     {
         RequestGuard guard = new(access, time);
-        ApiMapping.Map(host, NodeApiEndpoints.Describe().Where(route => route.IsForRooms).Select(ForRooms), guard);
+        ApiMapping.Map(host, NodeApiEndpoints.Describe().Where(route => route.IsForRooms).Select(ForRooms).Append(ListRoute()), guard);
         ApiMapping.MapRest(host, $"{RoomPath.Pattern}/api", NodeApiEndpoints.UnknownRoute, guard);
+    }
+
+    private ApiRoute ListRoute() => new(HttpMethods.Get, ListPath, "List the open rooms that the caller may use", ListAsync)
+    {
+        Responses = [(StatusCodes.Status200OK, typeof(RoomsBody), MediaTypeNames.Application.Json)],
+    };
+
+    private async Task ListAsync(HttpContext http)
+    {
+        List<string> allowed = [];
+        foreach (string name in registry.Rooms.Select(room => room.Name).Order(StringComparer.Ordinal))
+        {
+            if (await authorize(http, name))
+                allowed.Add(name);
+        }
+
+        await Problems.WriteJsonAsync(http, StatusCodes.Status200OK, new RoomsBody([.. allowed]).ToJson());
     }
 
     // No route is open, because a health probe would tell anybody that the room exists.

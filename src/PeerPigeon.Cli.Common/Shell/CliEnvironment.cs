@@ -44,6 +44,9 @@ internal sealed record CliEnvironment
     /// <summary>Set in a Windows service. Its output goes to a log that other users can read, so it must not show messages.</summary>
     public ServiceControl? Service { get; init; }
 
+    /// <summary>While a verb runs in all rooms, the current one. Its output names it.</summary>
+    public string? Room { get; init; }
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The environment of the current process. <see cref="Out"/> is buffered, so callers must flush it.</summary>

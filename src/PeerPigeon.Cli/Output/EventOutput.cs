@@ -7,7 +7,7 @@ namespace PeerPigeon.Cli.Output;
 internal static class EventOutput
 {
     public static void WriteEvent(this CliEnvironment env, string name, params ReadOnlySpan<(string Name, JToken? Value)> fields) =>
-        env.Out.Write(EventLine.Of(env.Time, name, peer: null, fields) + "\n");
+        env.Out.Write(EventLine.Of(env.Time, name, peer: null, env.Room is null ? fields : [.. fields, ("room", env.Room)]) + "\n");
 
     public static void WriteEvent(this CliEnvironment env, string name, IBody body) => env.WriteEvent(name, body.ToJson());
 

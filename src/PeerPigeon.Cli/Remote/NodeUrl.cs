@@ -39,11 +39,13 @@ internal static class NodeUrl
 
     /// <summary>The base address of the API: that of the node, or of one of its rooms.</summary>
     /// <exception cref="CliException">No URL is given, or it or the room's name is invalid.</exception>
-    public static Uri Of(string verb, ParseResult parsed, CliEnvironment env)
+    public static Uri Of(string verb, ParseResult parsed, CliEnvironment env) =>
+        parsed.GetValue(Room) is { } room ? OfRoom(verb, room, parsed, env) : OfNode(verb, parsed, env);
+
+    /// <inheritdoc cref="Of" path="/exception" />
+    public static Uri OfRoom(string verb, string room, ParseResult parsed, CliEnvironment env)
     {
         Uri node = OfNode(verb, parsed, env);
-        if (parsed.GetValue(Room) is not { } room)
-            return node;
 
         // An unset shell variable must not turn a command for a room into one for the default mesh.
         return RoomPath.IsAddressable(room)

@@ -20,6 +20,12 @@ internal static class NodeVerb
         });
     }
 
+    /// <summary>The same for a verb that may have <see cref="AllRooms.Option"/>.</summary>
+    public static Task<int> RunAsync(
+        string verb, ParseResult parsed, CliEnvironment env, Func<NodeClient, ParseResult, CliEnvironment, Task> handler) => RunAsync(
+        verb, parsed, env,
+        node => parsed.GetValue(AllRooms.Option) ? AllRooms.RunAsync(verb, node, parsed, env, handler) : handler(node, parsed, env));
+
     /// <summary>Checks an argument with the library's own rules, and turns a refusal into a usage error.</summary>
     public static T Validate<T>(string verb, Func<T> check)
     {
@@ -56,7 +62,7 @@ internal static class NodeVerb
         verb.Options.Add(NodeUrl.Room);
         verb.Options.Add(NodeUrl.Json);
         verb.Sections = Help(examples, [.. more, ("With --json", json)]);
-        verb.SetAction((parsed, _) => RunAsync($"{parent} {name}", parsed, env, node => handler(node, parsed, env)));
+        verb.SetAction((parsed, _) => RunAsync($"{parent} {name}", parsed, env, handler));
         return verb;
     }
 

@@ -116,7 +116,7 @@ internal static partial class QueueCommand
             [FailedIds],
             [
                 Member, Tag, Role, AnyWorker, Subscriber, Subscribers, All, Incoming, From, RetriedState, OfTopic, NewExpiresIn, NoExpiry,
-                MemberOption.Option, MemberRole,
+                Since, Until, MemberOption.Option, MemberRole, AllRooms.Option,
             ],
             [
                 "pigeon queue retry ID", "pigeon queue retry --all --topic sales --expires-in 604800", "pigeon queue retry --all --member shop-31",
@@ -125,7 +125,7 @@ internal static partial class QueueCommand
             ["One message-changed line for each id: messageId, state. For a selection, one retried line: count."], RoleHelp),
         NodeVerb.Sub(
             "queue", "purge", "Delete failed messages: by id, those of one addressee, or all.", env, PurgeAsync, [FailedIds],
-            [Member, Tag, Role, AnyWorker, Subscriber, Subscribers, All, Incoming, From, PurgedState, OfTopic],
+            [Member, Tag, Role, AnyWorker, Subscriber, Subscribers, All, Incoming, From, PurgedState, OfTopic, Since, Until, AllRooms.Option],
             ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all --state expired"], ["One purged line: count."]),
         NodeVerb.Sub(
             "queue", "decrypt", "Deliver the messages that are encrypted for a machine that this one has replaced.", env, DecryptAsync, [OldState],
@@ -181,17 +181,19 @@ internal static partial class QueueCommand
         }
     }
 
-    private static DateTimeOffset? ReadNotBefore(string verb, ParseResult parsed)
+    /// <returns>Milliseconds since the Unix epoch; null without the option.</returns>
+    private static long? ReadTime(string verb, ParseResult parsed, Option<string?> option)
     {
-        if (parsed.GetValue(NotBefore) is not { } text)
+        if (parsed.GetValue(option) is not { } text)
             return null;
 
         // Without an offset, the tool and its user could mean different time zones.
         string[] formats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
         string withOffset = text.EndsWith('Z') ? $"{text[..^1]}+00:00" : text;
         return DateTimeOffset.TryParseExact(withOffset, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset time)
-            ? time
-            : throw Usage.Error(verb, $"--not-before is '{text}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
+            ? time.ToUnixTimeMilliseconds()
+            : throw Usage.Error(
+                verb, $"{option.Name} is '{CliOptions.Shown(text)}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
     }
 
     private static EnqueueRequest ReadMessage(string verb, MessagesQuery addressee, ParseResult parsed) =>
@@ -203,7 +205,7 @@ internal static partial class QueueCommand
             Subscribers = addressee.Subscribers,
             DedupKey = NodeVerb.Validate(verb, () => QueueFields.CheckKey(parsed.GetValue(DedupKey))),
             Headers = HeaderOption.Read(verb, parsed),
-            NotBefore = ReadNotBefore(verb, parsed)?.ToUnixTimeMilliseconds(),
+            NotBefore = ReadTime(verb, parsed, NotBefore),
             ExpiresInSeconds = ReadLifetime(verb, parsed, ExpiresIn),
             NoExpiry = parsed.GetValue(ExpiresIn) is null,
             MaxAttempts = parsed.GetValue(MaxAttempts),
@@ -300,7 +302,7 @@ internal static partial class QueueCommand
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent(result.Event, result.Lines[0]);
         else
-            env.Out.WriteLine(result.Summary);
+            env.Out.WriteLine(env.RoomPrefix() + result.Summary);
         if (count == 0)
             ExplainEmptySelection(Name, parsed, env);
 
@@ -315,14 +317,15 @@ internal static partial class QueueCommand
         (string[] ids, RetryRequest selection) = ReadFailed("queue purge", parsed, PurgedState);
         PurgeRequest selected = new(
             MessageId: null, selection.To, selection.Tag, selection.Role, selection.AnyWorker, selection.Subscriber, selection.Subscribers,
-            selection.From, selection.All, selection.State, selection.Topic);
+            selection.From, selection.All, selection.State, selection.Topic, selection.Since, selection.Until);
+        bool isOnlyDead = parsed.GetValue(PurgedState) is null or QueueFields.Dead;
         long count = 0;
         foreach (PurgeRequest request in ids.Select(id => new PurgeRequest(id)).DefaultIfEmpty(selected))
             count += (await node.CallAsync(QueueOperations.Purge, request)).Purged;
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("purged", ("count", count));
         else
-            env.Out.WriteLine($"{Counted.Of(count, parsed.GetValue(PurgedState) is null or "dead" ? "dead letter" : "message")} purged");
+            env.Out.WriteLine($"{env.RoomPrefix()}{Counted.Of(count, isOnlyDead ? "dead letter" : "message")} purged");
     }
 
     private static async Task DecryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -371,8 +374,10 @@ internal static partial class QueueCommand
             Topic = parsed.GetValue(OfTopic) is { } topic ? NodeVerb.Validate(verb, () => Payloads.CheckTopic(topic, allowsWildcards: true)) : null,
             ExpiresInSeconds = ReadLifetime(verb, parsed, NewExpiresIn),
             NoExpiry = parsed.GetValue(NoExpiry),
+            Since = ReadTime(verb, parsed, Since),
+            Until = ReadTime(verb, parsed, Until),
         };
-        return ids.Length == 0 || selection == new RetryRequest()
+        return ids.Length == 0 || (selection == new RetryRequest() && !parsed.GetValue(AllRooms.Option))
             ? (ids, selection)
             : throw Usage.Error(verb, "ids take no other options; use --to or --all");
     }

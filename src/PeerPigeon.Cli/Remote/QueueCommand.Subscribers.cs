@@ -8,10 +8,10 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The durable subscribers: their table, and the subcommand unsubscribe.
+// The durable subscribers: their table, and the subcommands unsubscribe and replay.
 internal static partial class QueueCommand
 {
-    private static readonly Argument<string> DeletedSubscriber = new("NAME") { Description = "The subscriber, as pigeon queue lists it" };
+    private static readonly Argument<string> SubscriberName = new("NAME") { Description = "The subscriber, as pigeon queue lists it" };
 
     private static readonly Option<string?> DeletedTopic = new("--topic")
     {
@@ -20,11 +20,46 @@ internal static partial class QueueCommand
 
     private static readonly Option<bool> ForceDeletion = new("--force") { Description = "On a terminal, delete without asking" };
 
+    private static readonly Option<string?> ReplaySince = new("--since")
+    {
+        Description = "The time of the earliest event, such as 2030-05-01T09:00+02:00", HelpName = "TIME",
+    };
+
+    private static readonly Option<bool> Again = new("--again") { Description = "Make its inbox also run the events that it has booked" };
+
+    private static readonly Option<bool> CancelReplay = new("--cancel") { Description = "Cancel its replay instead" };
+
+    private static Verb ReplayVerb(CliEnvironment env)
+    {
+        Verb verb = NodeVerb.Sub(
+            "queue", "replay", "Send a subscriber the events that the peer's outbox has kept. pigeon queue shows the progress.", env, ReplayAsync,
+            [SubscriberName], [ReplaySince, Again, CancelReplay, AllRooms.Option],
+            ["pigeon queue replay search --since 2030-05-01T00:00Z --all-rooms", "pigeon queue replay search --cancel"],
+            ["One replay-changed line: subscriber, replay (requested, cancelled, or none if there was nothing to cancel)."]);
+        RefuseOtherMembers(verb, "only the publisher can replay its events; run replay at that member");
+        return verb;
+    }
+
+    private static async Task ReplayAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        const string Name = "queue replay";
+        ReplayRequest request = new(
+            CheckSubscriber(Name, parsed.GetValue(SubscriberName)!), ReadTime(Name, parsed, ReplaySince), parsed.GetValue(Again),
+            parsed.GetValue(CancelReplay));
+        if (request is not ({ Cancel: true, Since: null, Again: false } or { Cancel: false, Since: not null }))
+            throw Usage.Error(Name, "give either --since TIME, perhaps with --again, or only --cancel");
+        ReplayChangeBody change = await node.CallAsync(QueueOperations.Replay, request);
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("replay-changed", change);
+        else
+            env.Out.WriteLine($"{env.RoomPrefix()}replay of {NodeText.Of(change.Subscriber)}: {NodeText.Of(change.Replay)}");
+    }
+
     private static Verb UnsubscribeVerb(CliEnvironment env)
     {
         Verb verb = NodeVerb.Sub(
             "queue", "unsubscribe", "Delete a durable subscriber or one of its topics, and discard its events.", env, UnsubscribeAsync,
-            [DeletedSubscriber], [DeletedTopic, ForceDeletion],
+            [SubscriberName], [DeletedTopic, ForceDeletion],
             ["pigeon queue unsubscribe loyalty", "pigeon queue unsubscribe billing --topic order.quoted"],
             ["One unsubscribed line: subscriber, topics."],
             ("Effect",
@@ -39,7 +74,7 @@ internal static partial class QueueCommand
     private static async Task UnsubscribeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue unsubscribe";
-        string subscriber = CheckSubscriber(Name, parsed.GetValue(DeletedSubscriber)!);
+        string subscriber = CheckSubscriber(Name, parsed.GetValue(SubscriberName)!);
         string? topic = parsed.GetValue(DeletedTopic);
         if (topic is not null)
             NodeVerb.Validate(Name, () => Payloads.CheckTopic(topic, allowsWildcards: true));
@@ -71,6 +106,11 @@ internal static partial class QueueCommand
             NodeText.Of(row.Name), $"{row.Waiting}", ProgressText.Bytes(row.Bytes), Duration(row.OldestAgeMs), $"{row.Failed}", Join(row.Topics),
             Join([.. row.Replicas.Select(replica => replica.Name ?? replica.PeerId)]),
         ]));
+        foreach (SubscriberBody row in subscribers)
+        {
+            if (row.Replay is { } replay)
+                env.Out.WriteLine($"replay of {NodeText.Of(row.Name)}: {(replay.Total is { } total ? $"{replay.Remaining} of {total} left" : "starting")}");
+        }
     }
 
     private static string Join(string[] texts) => NodeText.Join(texts) ?? "none";

@@ -47,6 +47,13 @@ internal static partial class QueueCommand
         Description = "Only the parts of this event or message to all", HelpName = "ID",
     };
 
+    private static readonly Option<string?> Since = new("--since")
+    {
+        Description = "Only those created at or after this time, such as 2030-05-01T09:00+02:00", HelpName = "TIME",
+    };
+
+    private static readonly Option<string?> Until = new("--until") { Description = "Only those created before this time", HelpName = "TIME" };
+
     private static readonly Option<int?> Limit = CliOptions.Number(
         "--limit", 1, int.MaxValue, "messages", "Maximum number of messages to list [default: all]");
 
@@ -62,17 +69,18 @@ internal static partial class QueueCommand
             MemberRole,
             NodeUrl.Option,
             NodeUrl.Room,
+            AllRooms.Option,
             NodeUrl.Json,
             NodeVerb.Sub(
                 "queue", "list", "List waiting messages, failed messages and recently finished messages, oldest first.", env, ListAsync, [],
                 [
-                    Member, Tag, Role, AnyWorker, Subscriber, Subscribers, Incoming, From, State, Parent, Limit, Content, MemberOption.Option,
-                    MemberRole,
+                    Member, Tag, Role, AnyWorker, Subscriber, Subscribers, Incoming, From, State, Parent, Since, Until, Limit, Content,
+                    MemberOption.Option, MemberRole, AllRooms.Option,
                 ],
                 [
                     "pigeon queue list --to edge-1", "pigeon queue list --state dead --json", "pigeon queue list --content --json > unsent.jsonl",
                     "pigeon queue list --subscriber billing", "pigeon queue list --member shop-31",
-                    "pigeon queue list --state dead --member-role shop",
+                    "pigeon queue list --state dead --member-role shop", "pigeon queue list --state failed --since 2030-05-01T09:00Z --all-rooms",
                 ],
                 ["One message-listed line for each:", MessageFields], RoleHelp),
             NodeVerb.Sub(
@@ -85,6 +93,9 @@ internal static partial class QueueCommand
         foreach (Command local in verb.Subcommands.Where(command => !command.Options.Contains(MemberOption.Option)))
             RefuseOtherMembers(local, $"another member's messages can only be listed, retried and cancelled; run {local.Name} at that member");
         verb.Subcommands.Add(UnsubscribeVerb(env));
+        verb.Subcommands.Add(ReplayVerb(env));
+        foreach (Command single in verb.Subcommands.Where(command => !command.Options.Contains(AllRooms.Option)))
+            AllRooms.Refuse(single);
         verb.Sections = NodeVerb.Help(
             ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting", "pigeon queue --member-role shop"],
             ("Without a verb",
@@ -98,7 +109,7 @@ internal static partial class QueueCommand
             ]),
             RoleHelp,
             ("With --json", ["One queue-usage line with the fields of GET /api/queue, such as outgoing, incoming, blocked and subscribers."]));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, SummarizeAsync));
         return verb;
     }
 
@@ -114,6 +125,12 @@ internal static partial class QueueCommand
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("queue-usage", usage);
+            return;
+        }
+
+        if (env.Room is not null)
+        {
+            env.Out.WriteLine(env.RoomPrefix() + Summarize(usage).Summary);
             return;
         }
 
@@ -172,6 +189,7 @@ internal static partial class QueueCommand
         MessagesQuery filter = ReadSelection("queue list", parsed) with
         {
             Content = parsed.GetValue(Content), State = parsed.GetValue(State), ParentId = parsed.GetValue(Parent),
+            Since = ReadTime("queue list", parsed, Since), Until = ReadTime("queue list", parsed, Until),
         };
         if (filter.Content && !parsed.GetValue(NodeUrl.Json))
             throw Usage.Error("queue list", "--content needs --json");
@@ -193,7 +211,7 @@ internal static partial class QueueCommand
             count += messages.Length;
             WriteMessages(messages, parsed, env);
         });
-        if (count == 0 && !parsed.GetValue(NodeUrl.Json))
+        if (count == 0 && !parsed.GetValue(NodeUrl.Json) && env.Room is null)
             env.Out.WriteLine("no messages");
         if (count == 0)
             ExplainEmptySelection("queue list", parsed, env);
@@ -203,6 +221,25 @@ internal static partial class QueueCommand
 
     /// <returns>Whether the limit has left messages out.</returns>
     private static async Task<bool> ReadPagesAsync(NodeClient node, string? member, MessagesQuery filter, int limit, Action<QueuedBody[]> onPage)
+    {
+        if (filter.State != QueueFields.Failed)
+            return await ReadStateAsync(node, member, filter, limit, onPage);
+        foreach (string state in QueueFields.FailedStates.Except([QueueFields.Failed]))
+        {
+            if (limit == 0 || await ReadStateAsync(node, member, filter with { State = state }, limit, CountPage))
+                return true;
+        }
+
+        return false;
+
+        void CountPage(QueuedBody[] page)
+        {
+            limit -= page.Length;
+            onPage(page);
+        }
+    }
+
+    private static async Task<bool> ReadStateAsync(NodeClient node, string? member, MessagesQuery filter, int limit, Action<QueuedBody[]> onPage)
     {
         // Another member may take a minute for each reply, so a page and the message that shows whether more follow must fit into one.
         int pageSize = member is null ? QueueFields.DefaultLimit : AdministrationHandler.PageSize - 1;
@@ -299,9 +336,11 @@ internal static partial class QueueCommand
 
         long now = env.Time.GetUtcNow().ToUnixTimeMilliseconds();
         bool areIncoming = messages is [{ Sender: not null }, ..];
-        string[] header = ["id", areIncoming ? "sender" : "addressee", "topic", "state", "attempts", "age", "reason"];
+        string[] header =
+            [.. env.Room is null ? [] : (string[])["room"], "id", areIncoming ? "sender" : "addressee", "topic", "state", "attempts", "age", "reason"];
         WriteTable(env, header, messages.Select(message => (string[])
         [
+            .. env.Room is null ? [] : (string[])[NodeText.Of(env.Room)],
             NodeText.Of(message.MessageId), NodeText.Of(areIncoming ? message.Sender : message.Addressee), NodeText.Of(message.Topic),
             NodeText.Of(message.State), $"{message.Attempts}", Duration(now - message.EnqueuedAt), ReasonOf(message),
         ]));
@@ -326,17 +365,18 @@ internal static partial class QueueCommand
     {
         Option<string?> option = new("--state")
         {
-            Description = $"Only messages in this state: {string.Join(", ", QueueStateNames.All)} [default: all]",
+            Description = $"Only messages in this state: {string.Join(", ", QueueStateNames.All)}, or failed for dead, rejected and expired "
+                + "[default: all]",
             HelpName = "STATE",
             CustomParser = static result =>
             {
                 string state = result.Tokens[^1].Value;
-                if (QueueStateNames.Find(state) is null)
-                    result.AddError($"--state '{CliOptions.Shown(state)}' must be one of {string.Join(", ", QueueStateNames.All)}");
+                if (QueueStateNames.Find(state) is null && state != QueueFields.Failed)
+                    result.AddError($"--state '{CliOptions.Shown(state)}' must be one of {string.Join(", ", QueueStateNames.All)}, failed");
                 return state;
             },
         };
-        option.CompletionSources.Add([.. QueueStateNames.All]);
+        option.CompletionSources.Add([.. QueueStateNames.All, QueueFields.Failed]);
         return option;
     }
 }

@@ -18,7 +18,10 @@ internal sealed record MessageFilter(QueueDepth? Addressee = null, QueueState? S
         + (State is { } state ? $" with the state {state.ToText()}" : "")
         + (Search.Length > 0 ? $" with '{Search}' in the topic or id" : "");
 
-    public static To SelectorOf(QueueDepth addressee) => addressee.Id is { } id ? Actors.To.Peer(id) : Actors.To.ParseGroup(addressee.Member);
+    // An outbox knows only the name of a member to which this peer has not sent yet.
+    public static To SelectorOf(QueueDepth addressee) => addressee.Id is { } id ? Actors.To.Peer(id)
+        : Actors.To.ParseGroup(addressee.Member) is var group && group.Label == addressee.Member ? group
+        : Actors.To.Name(addressee.Member);
 
     public static string LabelOf(string addressee) => addressee switch
     {

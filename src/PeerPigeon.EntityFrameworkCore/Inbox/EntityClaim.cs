@@ -41,9 +41,9 @@ internal sealed class EntityClaim(DbContext db, IEnumerable<InboxEntry> candidat
 
     private InboxKey[] FindMissingKeys() =>
     [
-        .. Claimed.Where(entry => !Stored.Contains(entry.Shared))
-            .SelectMany(entry => (InboxKey[])[entry.RowOf(entry.Shared), entry.RowOf(entry.Marker)])
-            .Where(key => !Stored.Contains(key.Id)),
+        .. Claimed.Where(entry => entry.BooksAgain || !Stored.Contains(entry.Shared))
+            .SelectMany(entry => entry.Others.Select(entry.RowOf))
+            .Where(key => !Stored.Contains(key.Id)).DistinctBy(key => key.Id),
     ];
 
     private async Task InsertAsync(InboxKey[] keys, CancellationToken cancel)

@@ -18,7 +18,7 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
     protected DbContext Db => db;
 
     /// <summary>All keys of the messages.</summary>
-    protected Guid[] Ids { get; } = [.. candidates.SelectMany(entry => (Guid[])[entry.Own, entry.Shared, entry.Marker])];
+    protected Guid[] Ids { get; } = [.. candidates.SelectMany(entry => entry.Others.Prepend(entry.Own))];
 
     /// <summary>The keys that the last look at the table has found.</summary>
     protected HashSet<Guid> Stored { get; set; } = [];
@@ -34,7 +34,7 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
 
     public bool IsRepetition(InboxEntry entry) => entry.IsDurable && (HasOwnKey(entry) || IsTakenByUnnamed(entry));
 
-    public bool IsTakenByUnnamed(InboxEntry entry) => Stored.Contains(entry.Shared) && !Stored.Contains(entry.Marker);
+    public bool IsTakenByUnnamed(InboxEntry entry) => !entry.BooksAgain && Stored.Contains(entry.Shared) && !Stored.Contains(entry.Marker);
 
     /// <summary>Finds the keys that are stored.</summary>
     public virtual async Task ReadAsync(CancellationToken cancel)

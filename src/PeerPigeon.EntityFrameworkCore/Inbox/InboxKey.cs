@@ -31,6 +31,9 @@ internal class InboxKey
     /// <summary>The key of a message at one named consumer.</summary>
     public static Guid OfConsumer(Guid shared, string consumer) => Tables.Hash($"consumer:{shared:N}:{consumer}");
 
+    /// <summary>The key of a message at one consumer, in a replay that books again.</summary>
+    public static Guid InRound(Guid shared, string consumer, string round) => Tables.Hash($"replay:{round}:{shared:N}:{consumer}");
+
     /// <summary>The key that records that a named consumer has written the shared key.</summary>
     public static Guid MarkerOf(Guid shared) => Tables.Hash($"named:{shared:N}");
 }

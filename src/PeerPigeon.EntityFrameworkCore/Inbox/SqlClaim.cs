@@ -53,7 +53,7 @@ internal sealed class SqlClaim(DbContext db, IEnumerable<InboxEntry> candidates,
         if (Claimed.Length == 0)
             return await IsHeldAsync(cancel);
 
-        InboxKey[] shared = [.. Claimed.SelectMany(entry => (InboxKey[])[entry.RowOf(entry.Shared), entry.RowOf(entry.Marker)])];
+        InboxKey[] shared = [.. Claimed.SelectMany(entry => entry.Others.Select(entry.RowOf))];
         bool hasMissingKeys = Array.Exists(shared, key => !Stored.Contains(key.Id));
         HashSet<Guid> inserted = hasMissingKeys ? await InsertIfHeldAsync(shared, cancel) : [];
         Stored = [.. shared.Select(key => key.Id).Except(inserted)];

@@ -67,9 +67,14 @@ public sealed class MeshOutbox<TContext>
 
     /// <summary>A query for the messages that are not handled yet. Unlike the entity set, it has only those of the caller's room.</summary>
     /// <param name="db">Any instance of the context.</param>
-    public IQueryable<OutboxMessage> GetMessages(TContext db) => SenderOf(db).RowsOf(db).AsNoTracking();
+    public IQueryable<OutboxMessage> GetMessages(TContext db)
+    {
+        OutboxSender sender = SenderOf(db);
+        sender.PrepareTables(db);
+        return sender.Owner.RowsOf(db, sender.Home).Where(row => row.State != OutboxState.Handled).AsNoTracking();
+    }
 
-    /// <summary>Sends a failed message again. It changes the database at once, without <c>SaveChanges</c>.</summary>
+    /// <summary>Sends a failed message again, and an event only to the subscribers for which it has failed. It changes the database at once, without <c>SaveChanges</c>.</summary>
     /// <param name="db">Any instance of the context.</param>
     /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
     /// <param name="renew">
@@ -115,16 +120,20 @@ public sealed class MeshOutbox<TContext>
     {
         IQueryable<OutboxMessage> message = GetMessages(db).Where(row => row.Id == id);
         OutboxSender sender = SenderOf(db);
-        string network = sender.Mesh.OriginalNetworkName.WireName;
+        string network = sender.Home.WireName;
         bool isUnsaved = TrackedRows.FindUnsaved(db, id) is not null;
         if (isUnsaved)
             TrackedRows.Detach(db, id);
 
         // No relay may ever come for a row of another network.
-        bool isFound = await db.DeleteAsync(message.Where(row => row.Network != network), cancellationToken) > 0
-            || await message.ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Discarding), cancellationToken) > 0;
-        if (isFound)
+        bool isForeign = await db.DeleteAsync(message.Where(row => row.Network != network), cancellationToken) > 0;
+        if (isForeign)
+        {
+            await db.DeleteAsync(db.AllRows<DeliveryRow>().Where(row => row.RowId == id), cancellationToken);
             await CallerKeys.FreeAsync(db, [id], cancellationToken);
+        }
+
+        bool isFound = isForeign || await RowRequests.DiscardAsync(db, message, [id], cancellationToken) > 0;
         sender.Wake();
         return isFound || isUnsaved;
     }
@@ -143,14 +152,14 @@ public sealed class MeshOutbox<TContext>
         if (Scheduling.FindConflict(options, StoredAddressee.IsWork(addressee)) is { } conflict)
             throw new MeshException(MeshErrors.BadContent, conflict);
 
-        NetworkName home = sender.Mesh.OriginalNetworkName;
-        sender.RequireNetwork(home);
+        NetworkName home = sender.Home;
+        sender.Owner.RequireNetwork(home);
 
         GeneratedKeys.Require(db, value);
         TopicPayload payload = Payloads.Create(topic, value, sender.View.Serializer.Or(options.Serializer));
         DateTimeOffset now = _service.Time.GetUtcNow();
         long dueAt = Scheduling.DueTimeOf(options, now.ToUnixTimeMilliseconds());
-        StoredOptions stored = sender.Label(StoredOptions.Of(options, payload) with { IsScheduled = dueAt != 0 });
+        DateTimeOffset? dueTime = dueAt == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(dueAt);
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),
@@ -158,33 +167,27 @@ public sealed class MeshOutbox<TContext>
             Addressee = addressee,
             Topic = Topics.Normalize(topic),
             Payload = payload.Bytes.ToArray(),
-            CreatedAt = dueAt == 0 ? now : DateTimeOffset.FromUnixTimeMilliseconds(dueAt),
-            State = dueAt == 0 ? OutboxState.Pending : OutboxState.Scheduled,
-            Options = OutboxColumns.FitOptions(db, stored),
+            CreatedAt = dueTime ?? now,
+            DueAt = dueTime,
+            OrderingKey = options.OrderingKey,
+            State = dueTime is null ? OutboxState.Pending : OutboxState.Scheduled,
+            Options = OutboxColumns.FitOptions(db, StoredOptions.Of(options, payload)),
+            Room = sender.Owner.Room,
+            IsEarly = sender.Owner.IsEarly ? true : null,
         };
         OutboxColumns.RequireRoom(db, row);
-        sender.RequireRelay(db, scope);
-        sender.WakeWhenSaved(db);
+        sender.PrepareTables(db);
+        sender.Owner.RequireRelay(db, scope);
+        sender.Saved.Watch(db);
         if (options.DeduplicationKey is { } key)
-            return CallerKeys.Add(db, row, key, stored.Room);
+            return CallerKeys.Add(db, row, key);
         TrackedRows.Add(db, row);
         return row.Id;
     }
 
     private async Task<int> RetryAsync(TContext db, IQueryable<OutboxMessage> rows, bool renew, byte[]? payload, CancellationToken cancel)
     {
-        DateTimeOffset now = _service.Time.GetUtcNow();
-        int count = await rows.Where(row => row.State == OutboxState.Failed).ExecuteUpdateAsync(
-            set =>
-            {
-                set.SetProperty(row => row.State, OutboxState.Retrying).SetProperty(row => row.Error, (string?)null)
-                    .SetProperty(row => row.Retries, row => row.Retries + 1);
-                if (renew)
-                    set.SetProperty(row => row.CreatedAt, now);
-                if (payload is not null)
-                    set.SetProperty(row => row.Payload, payload);
-            },
-            cancel);
+        int count = await RowRequests.RetryAsync(db, rows, renew ? _service.Time.GetUtcNow() : null, payload, cancel);
         SenderOf(db).Wake();
         return count;
     }

@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Options for the outbox of one context. Each duration is between one millisecond and one day.</summary>
+/// <summary>Options for the outbox of one context. Each timeout and interval is between one millisecond and one day.</summary>
 public sealed class MeshOutboxOptions
 {
     /// <summary>The mesh that sends the messages, if the host has several.</summary>
@@ -32,6 +32,18 @@ public sealed class MeshOutboxOptions
     /// default is 10 minutes.
     /// </summary>
     public TimeSpan StallTimeout { get; set => field = Check(value); } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// How long an event stays in the table from its creation, so that <see cref="IMeshQueue.ReplayAsync"/> can send it again: up to 100 years. By
+    /// default it is deleted when its subscribers have handled it.
+    /// </summary>
+    public TimeSpan? KeepEvents
+    {
+        get;
+        set => field = value is null || (value > TimeSpan.Zero && value <= TimeSpan.FromDays(36_525))
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "KeepEvents must be positive and at most 100 years, or null to keep none");
+    }
 
     private static TimeSpan Check(TimeSpan value, [CallerMemberName] string name = "") =>
         value >= TimeSpan.FromMilliseconds(1) && value <= TimeSpan.FromDays(1)

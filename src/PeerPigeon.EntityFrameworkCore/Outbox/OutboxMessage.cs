@@ -31,13 +31,19 @@ public class OutboxMessage
     /// <summary>When it was added or renewed. For a scheduled message, when it is due.</summary>
     public DateTimeOffset CreatedAt { get; internal set; }
 
+    /// <summary>Its <see cref="Actors.CallOptions.NotBefore"/>, if that was in the future; otherwise null.</summary>
+    public DateTimeOffset? DueAt { get; internal set; }
+
+    /// <summary>Its <see cref="Actors.CallOptions.OrderingKey"/>.</summary>
+    public string? OrderingKey { get; internal set; }
+
     /// <summary>How far it has come.</summary>
     public OutboxState State { get; internal set; }
 
     /// <summary>How often it has been retried through the outbox.</summary>
     public int Retries { get; internal set; }
 
-    /// <summary>Its id in the queue of the peer that has last enqueued it; otherwise null.</summary>
+    /// <summary>Its id in the queue of the peer that has last enqueued it; otherwise, and for an event, null.</summary>
     public string? MessageId { get; internal set; }
 
     /// <summary>Why it has failed, keeps failing at its receiver, or cannot be enqueued yet; otherwise null.</summary>
@@ -46,18 +52,36 @@ public class OutboxMessage
     /// <summary>The JSON of <see cref="StoredOptions"/>.</summary>
     internal string Options { get; set; } = "";
 
+    /// <summary>The <see cref="RoomRows.Tag"/> of the room that has added it; null for a declared mesh.</summary>
+    internal string? Room { get; set; }
+
+    /// <summary>True if its room had just opened, and had not yet discarded the rows of a deleted predecessor; otherwise null.</summary>
+    internal bool? IsEarly { get; set; }
+
+    /// <summary>True for an event whose subscribers have their <see cref="DeliveryRow"/>; otherwise null.</summary>
+    internal bool? IsSelected { get; set; }
+
+    /// <summary>For a failed row, the attempts that its message has had. It is null while the mesh may still change the outcome.</summary>
+    internal int? Attempts { get; set; }
+
+    /// <summary>True if it has failed because it was rejected; otherwise null.</summary>
+    internal bool? IsRejected { get; set; }
+
+    /// <summary>Null if a release before 0.8.0 has saved it, until <see cref="FormerMessages"/> has filled the other nullable columns.</summary>
+    internal int? Layout { get; set; } = OutboxSchema.Layout;
+
     /// <summary>The transaction in which it was added to its context, if any.</summary>
     [NotMapped]
     internal RowTransaction? Transaction { get; set; }
 }
 
-/// <summary>The state of a row of the outbox. A handled message has no row. The values are stored.</summary>
+/// <summary>The state of a row of the outbox. A handled message has no row, unless it is a kept event. The values are stored.</summary>
 public enum OutboxState
 {
     /// <summary>It waits to be enqueued.</summary>
     Pending = 0,
 
-    /// <summary>The mesh has it, and it waits for its receipt.</summary>
+    /// <summary>It waits for its receipt. The mesh has it, or for an event, its subscribers are selected.</summary>
     Enqueued = 1,
 
     /// <summary>It was rejected, is a dead letter, or is invalid. It waits to be retried or discarded.</summary>
@@ -69,6 +93,9 @@ public enum OutboxState
     /// <summary>It has been discarded, and is about to be cancelled and deleted.</summary>
     Discarding = 4,
 
-    /// <summary>It becomes pending at its <see cref="OutboxMessage.CreatedAt"/>. Version 0.6.0 leaves it alone.</summary>
+    /// <summary>It becomes pending at its <see cref="OutboxMessage.CreatedAt"/>.</summary>
     Scheduled = 5,
+
+    /// <summary>It is an event that no subscriber owes any more, and is kept for <see cref="MeshOutboxOptions.KeepEvents"/>.</summary>
+    Handled = 6,
 }

@@ -15,10 +15,11 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
     private readonly IServiceProvider _root;
     private readonly OutboxEnvironment _environment;
     private readonly MeshRegistry _registry;
+    private readonly SharedDatabases _databases;
     private readonly RoomOutboxes? _rooms;
 
     // MeshName can name a room, which may open after another one has created this service. A failure is not cached.
-    private readonly Lazy<DeclaredOutbox<TContext>> _declared;
+    private readonly Lazy<OutboxSender> _declared;
     private volatile bool _hasDeclared;
 
     public OutboxService(IServiceProvider root, OutboxEnvironment environment)
@@ -26,11 +27,12 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         _root = root;
         _environment = environment;
         _registry = root.GetRequiredService<MeshRegistry>();
+        _databases = new(environment);
         _declared = new(CreateDeclared, LazyThreadSafetyMode.PublicationOnly);
         if (Options.UseRooms == true && IsMeshNamed)
             throw new InvalidOperationException($"the outbox of {typeof(TContext).Name} has both UseRooms and a MeshName; remove one of them");
         if (Options.UseRooms ?? !IsMeshNamed)
-            _rooms = new(_registry, environment);
+            _rooms = new(_registry, _databases, environment);
         _hasDeclared = _rooms is null || (Options.UseRooms is null && _registry.Options.Count > 0);
     }
 
@@ -40,7 +42,9 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
 
     private bool IsMeshNamed => Options.MeshName != MeshRegistry.DefaultName;
 
-    private DeclaredOutbox<TContext>? Declared => _hasDeclared ? _declared.Value : null;
+    private OutboxSender? Declared => _hasDeclared ? _declared.Value : null;
+
+    private OutboxNetworks<TContext> DeclaredNetworks => ((DeclaredOwner<TContext>)_declared.Value.Owner).Networks;
 
     private IServiceScopeFactory Scopes => _root.GetRequiredService<IServiceScopeFactory>();
 
@@ -80,7 +84,9 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
 
     public async Task<HealthCheckResult> CheckAsync(IServiceProvider scope, CancellationToken cancel)
     {
-        OutboxReport declared = Declared is { } outbox ? await outbox.CheckAsync(scope, cancel) : OutboxReport.Empty;
+        OutboxReport declared = Declared is { } outbox
+            ? await outbox.CheckAsync(_environment.ContextOf(scope), DeclaredNetworks.FindRefusal(outbox.Home), cancel)
+            : OutboxReport.Empty;
         return declared.Plus(_rooms?.Report() ?? OutboxReport.Empty).ToHealth();
     }
 
@@ -89,15 +95,21 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         if (_hasDeclared)
             CheckDeclared();
         Tables.RequireInModel<TContext, OutboxMessage>(Scopes, nameof(MeshModelExtensions.AddMeshOutbox));
-        Declared?.RequireProtection();
+        RequireMigration();
+        if (Declared is { } declared)
+        {
+            DeclaredNetworks.RequireProtection(declared.Home);
+            declared.Attach();
+        }
+
         return base.StartAsync(cancellationToken);
     }
 
     Task IRoomParticipant.CheckListedAsync(MeshHandle room, CancellationToken cancellationToken) =>
-        _rooms?.Get(room).RequireFormerKeyAsync(cancellationToken) ?? Task.CompletedTask;
+        _rooms?.OwnerOf(room).RequireFormerKeyAsync(cancellationToken) ?? Task.CompletedTask;
 
     Task<bool> IRoomParticipant.WasDeletedAsync(MeshHandle room, CancellationToken cancellationToken) =>
-        _rooms?.Get(room).WasDeletedAsync(cancellationToken) ?? Task.FromResult(false);
+        _rooms?.OwnerOf(room).WasDeletedAsync(cancellationToken) ?? Task.FromResult(false);
 
     void IRoomParticipant.OnOpening(MeshHandle room) => _rooms?.Add(room);
 
@@ -130,7 +142,15 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
         _hasDeclared = false;
     }
 
-    private DeclaredOutbox<TContext> CreateDeclared()
+    // A database of a room is checked when the room opens, and then only that room fails.
+    private void RequireMigration()
+    {
+        using IServiceScope scope = Scopes.CreateScope();
+        if (Tables.FindWithoutRoom<TContext>(scope.ServiceProvider) is { } db && OutboxSchema.TryExtend(db) == SchemaState.Outdated)
+            throw OutboxSchema.MissingMigration(db);
+    }
+
+    private OutboxSender CreateDeclared()
     {
         if (!IsMeshNamed && !_registry.Options.ContainsKey(MeshRegistry.DefaultName))
         {
@@ -140,9 +160,7 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
 
         // The application may have decorated the default mesh.
         var mesh = (PeerPigeonMesh)_registry.Get(Options.MeshName);
-        return new(IsMeshNamed ? mesh : _root.GetRequiredService<IPeerPigeonMesh>(), mesh, _environment, Scopes)
-        {
-            IsBesideRooms = _rooms is not null,
-        };
+        DeclaredOwner<TContext> owner = new(mesh, Scopes, isBesideRooms: _rooms is not null);
+        return new(IsMeshNamed ? mesh : _root.GetRequiredService<IPeerPigeonMesh>(), mesh, owner, _databases, _environment);
     }
 }

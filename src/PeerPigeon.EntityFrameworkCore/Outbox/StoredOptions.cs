@@ -7,33 +7,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>The options and the trace context of a row. They share one JSON column, so that a new option needs no migration.</summary>
+/// <summary>The options and the trace context of a row. They share one JSON column. What queries need also has a column.</summary>
 internal sealed partial record StoredOptions(
     IReadOnlyDictionary<string, string>? Headers, int? MaxAttempts, bool StrictOrder, bool AcceptChangedId, TimeSpan? WorkTimeout,
     string? TraceParent, string? TraceState, bool? CancelOnWorkTimeout)
 {
-    /// <summary>Ends the JSON of a row with an ordering key. Version 0.6.0 would ignore the key, but cannot parse this, and fails the row.</summary>
-    public const string KeyedSuffix = ",\"strictOrder\":\"by orderingKey\"}";
-
-    /// <summary>Ends the JSON of a row that <see cref="IsScheduled"/>, which has no ordering key.</summary>
-    public const string ScheduledSuffix = "\"isScheduled\":true}";
-
-    /// <summary>The <see cref="RoomRows.Tag"/> of the room that has added the row. Queries expect it at the start of the JSON.</summary>
-    [JsonPropertyOrder(-2)]
-    public string? Room { get; init; }
-
-    /// <summary>Whether the room had just opened, and had not yet discarded the rows of a deleted predecessor. Queries expect it second.</summary>
-    [JsonPropertyOrder(-1)]
-    public bool Early { get; init; }
-
     public string? OrderingKey { get; init; }
-
-    /// <summary>The subscribers that have handled an event, so that the next sender of its row leaves them out.</summary>
-    public string[]? HandledBy { get; init; }
-
-    /// <summary>Whether the row was added with a due time, which its state no longer shows once it is due. Queries expect it last.</summary>
-    [JsonPropertyOrder(1)]
-    public bool IsScheduled { get; init; }
 
     /// <summary>Whether no earlier row of its addressee may be left out when it is enqueued.</summary>
     [JsonIgnore]
@@ -48,26 +27,10 @@ internal sealed partial record StoredOptions(
     };
 
     /// <exception cref="JsonException">The text is malformed.</exception>
-    /// <exception cref="FormatException">The same for a row with an ordering key, so that it is not taken for one that 0.6.0 has failed.</exception>
-    public static StoredOptions Parse(string json)
-    {
-        if (!json.EndsWith(KeyedSuffix, StringComparison.Ordinal))
-            return Deserialize(json);
-        try
-        {
-            return Deserialize($"{json[..^KeyedSuffix.Length]}}}");
-        }
-        catch (JsonException error)
-        {
-            throw new FormatException(error.Message, error);
-        }
-    }
+    public static StoredOptions Parse(string json) =>
+        JsonSerializer.Deserialize(FormerOptions.Unwrap(json), Json.Default.StoredOptions) ?? throw new JsonException("the options are null");
 
-    public string ToJson()
-    {
-        string json = JsonSerializer.Serialize(this, Json.Default.StoredOptions);
-        return OrderingKey is null ? json : json[..^1] + KeyedSuffix;
-    }
+    public string ToJson() => JsonSerializer.Serialize(this, Json.Default.StoredOptions);
 
     /// <exception cref="ArgumentException">A value is not valid.</exception>
     public CallOptions ToCallOptions(OutboxMessage row, NetworkName network) => Initial() with
@@ -84,7 +47,6 @@ internal sealed partial record StoredOptions(
         DeduplicationKey = $"{OutboxKey.Of(row.Id)}/{row.Retries.ToString(CultureInfo.InvariantCulture)}",
         ReceiverKey = OutboxKey.Of(row.Id),
         CreatedAt = row.CreatedAt,
-        HandledBy = [.. (HandledBy ?? []).Where(name => TopicInterest.ValidateSubscriber(name) is null).Distinct()],
         Network = network,
     };
 
@@ -92,9 +54,6 @@ internal sealed partial record StoredOptions(
     public Activity? StartSpan() => ActivityContext.TryParse(TraceParent, TraceState, out ActivityContext parent)
         ? MeshActivities.Source.StartActivity("peerpigeon.outbox", ActivityKind.Internal, parent)
         : null;
-
-    private static StoredOptions Deserialize(string json) =>
-        JsonSerializer.Deserialize(json, Json.Default.StoredOptions) ?? throw new JsonException("the options are null");
 
     // Setting the timeout, even to its default, would also limit the handler of a named message.
     private CallOptions Initial() => WorkTimeout is { } limit ? new() { WorkTimeout = limit } : CallOptions.Default;

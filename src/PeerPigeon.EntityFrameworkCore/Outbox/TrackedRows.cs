@@ -23,23 +23,32 @@ internal static class TrackedRows
     public static OutboxMessage? FindUnsaved(DbContext db, Guid id) =>
         Find<OutboxMessage, Guid>(db, nameof(OutboxMessage.Id), id) is { State: EntityState.Added } entry ? entry.Entity : null;
 
+    public static List<OutboxMessage> FindUnsaved(DbContext db) =>
+        [.. EntriesOf(db).Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity)];
+
+    /// <summary>Whether a context has stored these messages, and tracks no others.</summary>
+    public static bool AreOnlySaved(DbContext db, List<OutboxMessage> messages) => EntriesOf(db) is var tracked && tracked.Count == messages.Count
+        && tracked.TrueForAll(entry => entry.State == EntityState.Unchanged && messages.Contains(entry.Entity));
+
     /// <summary>Makes a context forget a message and its key.</summary>
     public static void Detach(DbContext db, Guid id)
     {
         EntityEntry<OutboxMessage>? message = Find<OutboxMessage, Guid>(db, nameof(OutboxMessage.Id), id);
         message?.State = EntityState.Detached;
-        EntityEntry<LeaseRow>? key = Find<LeaseRow, Guid>(db, nameof(LeaseRow.Version), id);
+        EntityEntry<KeyRow>? key = Find<KeyRow, Guid>(db, nameof(KeyRow.RowId), id);
         key?.State = EntityState.Detached;
     }
 
     public static EntityEntry<TRow>? Find<TRow, TValue>(DbContext db, string property, TValue value)
         where TRow : class => WithoutDetection(db, () => db.Set<TRow>().Local.FindEntry(property, value));
 
+    private static List<EntityEntry<OutboxMessage>> EntriesOf(DbContext db) =>
+        WithoutDetection(db, () => db.ChangeTracker.Entries<OutboxMessage>().ToList());
+
     private static void DropRolledBack(object? sender, SavingChangesEventArgs saving)
     {
         var db = (DbContext)sender!;
-        List<EntityEntry<OutboxMessage>> tracked = WithoutDetection(db, () => db.ChangeTracker.Entries<OutboxMessage>().ToList());
-        OutboxMessage[] unsaved = [.. tracked.Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity)];
+        OutboxMessage[] unsaved = [.. FindUnsaved(db)];
         if (Array.Find(unsaved, message => message.Transaction?.HasEndedUnseen(db) == true) is { } uncertain)
         {
             throw new InvalidOperationException(
@@ -65,7 +74,7 @@ internal static class TrackedRows
     }
 
     private static HashSet<object> ChangesOf(DbContext db) => db.ChangeTracker.Entries()
-        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not (OutboxMessage or LeaseRow))
+        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not (OutboxMessage or KeyRow))
         .Select(entry => entry.Entity).ToHashSet(ReferenceEqualityComparer.Instance);
 
     // Otherwise each search would scan all tracked entities for changes.

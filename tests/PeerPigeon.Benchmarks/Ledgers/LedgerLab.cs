@@ -23,7 +23,7 @@ internal sealed class LedgerLab(SectionRun run, string settings) : IAsyncDisposa
         return File.Exists(path) ? path : throw new MissingToolException($"`tests/{WolverineProject}` has no Release build");
     }
 
-    public async Task<Pair> StartMeshAsync()
+    public async Task<Pair> StartMeshAsync(LedgerSetUp setUp)
     {
         PostgresServer server = Keep(await PostgresServer.StartAsync(run));
         HubServer hub = Keep(await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] }));
@@ -33,18 +33,17 @@ internal sealed class LedgerLab(SectionRun run, string settings) : IAsyncDisposa
         async Task<ClientProcess> StartAsync(string role)
         {
             string connection = await server.CreateDatabaseAsync(role, run.Stop) + settings;
-            string state = Path.Combine(_directory.Path, role);
-            return await StartClientAsync(typeof(LedgerLab).Assembly.Location, [ClientOption, role, connection, hub.Urls[0], state]);
+            string state = Path.Combine(_directory.Path, $"{role}-{(int)setUp}");
+            return await StartClientAsync(typeof(LedgerLab).Assembly.Location, [ClientOption, role, connection, hub.Urls[0], state, $"{setUp}"]);
         }
     }
 
-    /// <param name="polls">Whether the receiver polls its queue every 50 ms, instead of being notified.</param>
-    public async Task<Pair> StartWolverineAsync(bool polls)
+    public async Task<Pair> StartWolverineAsync(LedgerSetUp setUp)
     {
         PostgresServer server = Keep(await PostgresServer.StartAsync(run));
         string connection = await server.CreateDatabaseAsync("shared", run.Stop) + settings;
-        ClientProcess receiver = await StartClientAsync(FindWolverine(), [LedgerClient.Receiver, connection, $"{polls}"]);
-        ClientProcess sender = await StartClientAsync(FindWolverine(), [LedgerClient.Sender, connection, $"{polls}"]);
+        ClientProcess receiver = await StartClientAsync(FindWolverine(), [LedgerClient.Receiver, connection, $"{setUp}"]);
+        ClientProcess sender = await StartClientAsync(FindWolverine(), [LedgerClient.Sender, connection, $"{setUp}"]);
         return new(sender, receiver, server);
     }
 

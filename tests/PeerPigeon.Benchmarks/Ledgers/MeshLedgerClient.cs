@@ -1,3 +1,4 @@
+using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -6,8 +7,8 @@ using PeerPigeon.EntityFrameworkCore;
 
 namespace PeerPigeon.Benchmarks.Ledgers;
 
-/// <summary>PeerPigeon's outbox and inbox, with their default options.</summary>
-internal sealed class MeshLedgerClient(string role, string connection, string hub, string directory) : LedgerClient
+/// <summary>PeerPigeon's outbox and inbox, with their default options apart from the isolation level.</summary>
+internal sealed class MeshLedgerClient(string role, string connection, string hub, string directory, LedgerSetUp setUp) : LedgerClient
 {
     private const string Topic = "sales";
 
@@ -37,7 +38,7 @@ internal sealed class MeshLedgerClient(string role, string connection, string hu
         if (row is not null)
             db.Add(row);
         for (var i = 0; i < sales; i++)
-            outbox.Add(db, Addressee, Topic, NewSale());
+            outbox.Add(db, setUp.HasFlag(LedgerSetUp.Parallel) ? To.Any : Addressee, Topic, NewSale());
         return db.SaveChangesAsync();
     }
 
@@ -49,7 +50,14 @@ internal sealed class MeshLedgerClient(string role, string connection, string hu
         if (role == Sender)
             services.AddMeshOutbox<Ledger>();
         else
-            services.AddMeshInbox<Ledger>(inbox => inbox.ConsumerName = Receiver).AddMeshHandler(Topic, BookAsync);
+            services.AddMeshInbox<Ledger>(ConfigureInbox).AddMeshHandler(Topic, BookAsync);
+    }
+
+    private void ConfigureInbox(MeshInboxOptions inbox)
+    {
+        inbox.ConsumerName = Receiver;
+        if (!setUp.HasFlag(LedgerSetUp.Serializable))
+            inbox.IsolationLevel = IsolationLevel.ReadCommitted;
     }
 
     private async Task BookAsync(TopicMessage<Sale> sale, Ledger db, MeshInbox<Ledger> inbox, CancellationToken cancel)

@@ -41,7 +41,7 @@ public sealed class ListedRoomTests(Postgres postgres) : RoomSpec(postgres)
 
         List(tenant with { Key = NetworkKey.Create().ToText() });
         await first.Rooms.ReopenAsync("acme");
-        await UntilAsync(() => tenant.Database.Use(db => db.Set<LeaseRow>().Any(row => row.Version == Guid.Empty)));
+        await UntilAsync(() => tenant.Database.Use(db => db.Set<RoomRow>().Any(row => row.Network == null)));
         await second.Rooms.RefreshAsync();
 
         Assert.Equal(MeshRegistry.Problem.OtherNetwork, Assert.Single(second.Rooms.GetProblems()).Code);

@@ -25,7 +25,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         foreach (Tenant tenant in tenants)
             await backend.OpenAsync(tenant, connects: false);
         await backend.StartAsync();
-        await UntilAsync(() => shared.Use(db => db.Set<LeaseRow>().Count()) > tenants.Length);
+        await UntilAsync(() => shared.Use(db => db.Set<RoomRow>().Count()) == tenants.Length);
         await UntilPolledAsync(backend, 10);
 
         (int All, int Polls) before = backend.Commands.Counts;
@@ -76,7 +76,7 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         Tenant globex = AddTenant("globex", await NewDatabaseAsync(provider));
         Site till = await StartTillAsync(globex);
         Backend backend = await StartBackendAsync(acme, globex);
-        await UntilAsync(() => acme.Database.Use(db => db.Set<LeaseRow>().Count()) == 2);
+        await UntilAsync(() => acme.Database.Use(db => db.Set<RoomRow>().Any()));
 
         acme.Database.Execute("""ALTER TABLE "PeerPigeonOutbox" RENAME TO "Away" """);
         string problem = await UntilHealthAsync(backend, HealthStatus.Degraded);

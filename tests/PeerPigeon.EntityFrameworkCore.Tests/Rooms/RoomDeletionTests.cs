@@ -30,7 +30,7 @@ public sealed class RoomDeletionTests(Postgres postgres) : RoomSpec(postgres)
         OutboxMessage left = Assert.Single(shared.Outbox);
         Assert.Equal(kept[0], left.Id);
         Assert.Equal([left.Network], LeasesOf(shared));
-        Assert.Equal(kept, shared.Use(db => db.Set<LeaseRow>().Where(row => row.Network.StartsWith("key:")).Select(row => row.Version).ToArray()));
+        Assert.Equal(kept, shared.Use(db => db.Set<KeyRow>().Select(row => row.RowId).ToArray()));
     }
 
     [Theory, OnSqlite, OnPostgres]
@@ -141,5 +141,5 @@ public sealed class RoomDeletionTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     private static string[] LeasesOf(Database database) =>
-        database.Use(db => db.Set<LeaseRow>().Select(row => row.Network).Where(name => name.StartsWith("pk1-")).ToArray());
+        database.Use(db => db.Set<LeaseRow>().Select(row => row.Network).ToArray());
 }

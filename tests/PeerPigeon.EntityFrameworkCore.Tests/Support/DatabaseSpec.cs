@@ -8,7 +8,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFixture<Postgres>
 {
     // Generous enough for a busy machine; only a hang takes this long.
-    protected static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
+    internal static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
 
     private readonly List<Site> _sites = [];
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-ef-").FullName;
@@ -46,6 +46,14 @@ public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFi
         await using Store db = database.Open();
         await db.Database.EnsureCreatedAsync();
         return database;
+    }
+
+    protected async Task<(Database, CommandCounter)> NewCountedDatabaseAsync(Provider provider)
+    {
+        CommandCounter commands = new();
+        Database database = await NewDatabaseAsync(
+            provider, options => new Store(new DbContextOptionsBuilder<Store>(options).AddInterceptors(commands).Options));
+        return (database, commands);
     }
 
     /// <summary>Adds a site that has not started yet.</summary>

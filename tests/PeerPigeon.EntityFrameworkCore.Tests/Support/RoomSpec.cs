@@ -55,7 +55,7 @@ public abstract class RoomSpec(Postgres postgres) : DatabaseSpec(postgres)
     protected static async Task CrashAsync(Backend backend, Database database)
     {
         await using Store db = database.Open();
-        LeaseRow[] leases = [.. db.Set<LeaseRow>().AsNoTracking().AsEnumerable().Where(row => !row.Network.Contains(':', StringComparison.Ordinal))];
+        LeaseRow[] leases = [.. db.Set<LeaseRow>().AsNoTracking()];
         Assert.NotEmpty(leases);
         await backend.Machine.StopAsync();
         db.AddRange(leases);

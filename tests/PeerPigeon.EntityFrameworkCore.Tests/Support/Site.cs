@@ -11,6 +11,9 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 /// <summary>A host with an outbox, and with a handler that books the numbers on <c>sales.*</c> through an inbox.</summary>
 public sealed class Site(TestMachine machine, Database database)
 {
+    /// <summary>The topic of the events.</summary>
+    public const string Paid = "order.paid";
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     public TestMachine Machine => machine;
@@ -31,6 +34,8 @@ public sealed class Site(TestMachine machine, Database database)
 
     public TimeSpan LeaseTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
+    public TimeSpan? KeepEvents { get; set; }
+
     /// <summary>Runs inside the effect, after the booking has been saved.</summary>
     public Action<TopicMessage<int>>? OnBooking { get; set; }
 
@@ -38,6 +43,9 @@ public sealed class Site(TestMachine machine, Database database)
     public ConcurrentQueue<TopicMessage<int>> Received { get; } = [];
 
     public WarningLog Warnings { get; } = [];
+
+    internal OutboxSender Sender =>
+        database.Use(db => machine.Services.GetRequiredService<OutboxService<Store>>().SenderOf(new(machine.Services, Current: null), db).Sender);
 
     public async Task StartAsync()
     {
@@ -52,6 +60,7 @@ public sealed class Site(TestMachine machine, Database database)
                 outbox.PollInterval = PollInterval;
                 outbox.RetryDelay = RetryDelay;
                 outbox.LeaseTimeout = LeaseTimeout;
+                outbox.KeepEvents = KeepEvents;
             })
             .AddMeshHandler("sales.*", BookAsync)
             .AddHealthChecks().AddMeshOutbox<Store>();
@@ -74,6 +83,23 @@ public sealed class Site(TestMachine machine, Database database)
         db.SaveChanges();
         return ids;
     });
+
+    /// <summary>Books each number on <see cref="Paid"/> with an offset, through the inbox.</summary>
+    public async Task<IAsyncDisposable> SubscribeAsync(string subscriber, int offset)
+    {
+        var inbox = machine.Services.GetRequiredService<MeshInbox<Store>>();
+        IAsyncDisposable handler = Mesh.Handle<int, bool>(Paid, BookEventAsync, new ReceiveOptions { Subscriber = subscriber });
+        await Mesh.Queue.WaitUntilSubscribedAsync().WaitAsync(DatabaseSpec.HangGuard);
+        return handler;
+
+        async Task<bool> BookEventAsync(int number, TopicMessage<int> message, CancellationToken cancel)
+        {
+            Received.Enqueue(message);
+            OnBooking?.Invoke(message);
+            await using Store db = database.Open();
+            return await inbox.HandleAsync(db, message, token => db.AddAsync(new Booking(offset + number), token).AsTask(), cancel);
+        }
+    }
 
     public async Task<T> OperateAsync<T>(Func<MeshOutbox<Store>, Store, Task<T>> action)
     {

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -23,4 +24,20 @@ public sealed record FailedQuery
     /// <summary>A topic or a pattern. The default, null, selects all topics.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadTopic"/>.</exception>
     public string? Topic { get; init => field = value is null ? null : Payloads.CheckTopic(value, allowsWildcards: true); }
+
+    /// <inheritdoc cref="QueueQuery.Since" />
+    public DateTimeOffset? Since { get; init; }
+
+    /// <inheritdoc cref="QueueQuery.Until" />
+    public DateTimeOffset? Until { get; init; }
+
+    internal bool HasTimes => ToListQuery().HasTimes;
+
+    /// <summary>A query for at least its messages.</summary>
+    internal QueueQuery ToListQuery() => new() { To = To, From = From, State = State, Since = Since, Until = Until };
+
+    /// <summary>Whether it selects a result of <see cref="ToListQuery"/>.</summary>
+    internal bool Selects(QueuedMessage message) =>
+        message is { HasContent: true, State: QueueState.Dead or QueueState.Rejected or QueueState.Expired }
+        && (Topic is null || Topics.Matches(Topic, message.Topic));
 }

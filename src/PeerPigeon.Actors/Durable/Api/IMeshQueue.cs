@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Inspects and manages the durable messages that this peer has enqueued (docs/build/durable-messages.md). It also works offline.</summary>
+/// <remarks>With an EF Core outbox, it also has the rows of its table, at every replica. They are listed after the peer's own messages.</remarks>
 public interface IMeshQueue
 {
     /// <summary>Lists waiting messages, failed messages and recently finished messages, oldest first.</summary>
@@ -97,6 +98,22 @@ public interface IMeshQueue
     /// <see cref="MeshErrors.Forbidden"/>: this member is no admin, and may not subscribe to it.
     /// </exception>
     Task<IReadOnlyList<string>> DeleteSubscriberAsync(string subscriber, string? topic = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Sends a subscriber the events that this peer's outbox has kept, in their order, and ahead of its later events.</summary>
+    /// <remarks>
+    /// It completes when the database has the request. A subscriber that has not registered yet gets the events when it does.
+    /// <see cref="SubscriberStatus.Replay"/> shows the progress.
+    /// </remarks>
+    /// <param name="subscriber">Its <see cref="ReceiveOptions.Subscriber"/>.</param>
+    /// <param name="since">The earliest <see cref="TopicMessage{T}.CreatedAt"/>.</param>
+    /// <param name="bookAgain">Whether its inbox also runs the events that it has booked. By default it skips them.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: no outbox keeps events, or the subscriber has a replay.</exception>
+    Task ReplayAsync(string subscriber, DateTimeOffset since, bool bookAgain = false, CancellationToken cancellationToken = default);
+
+    /// <summary>Ends the replay of a subscriber, whose later events then go on.</summary>
+    /// <returns>False if it has none.</returns>
+    Task<bool> CancelReplayAsync(string subscriber, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The state of a durable message, as its sender knows it.</summary>
@@ -144,6 +161,12 @@ public sealed record QueueQuery
     /// <summary>Selects the parts of an event or of a message to every member, by the id of the whole.</summary>
     public string? ParentId { get; init; }
 
+    /// <summary>The earliest <see cref="QueuedMessage.EnqueuedAt"/>. The default, null, is no limit.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>The first <see cref="QueuedMessage.EnqueuedAt"/> that is too late. The default, null, is no limit.</summary>
+    public DateTimeOffset? Until { get; init; }
+
     /// <summary>The id of the last message of the previous page.</summary>
     public string? After { get; init; }
 
@@ -153,6 +176,10 @@ public sealed record QueueQuery
         get;
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "Limit must be at least 1");
     } = 1000;
+
+    internal bool HasTimes => Since is not null || Until is not null;
+
+    internal bool IncludesTime(DateTimeOffset time) => !(time < Since) && !(time >= Until);
 }
 
 /// <summary>A durable message of this peer. Its times are on this peer's clock.</summary>
@@ -220,9 +247,6 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 
     /// <summary>For an event that is waiting or has failed, the subscribers that have handled it.</summary>
     internal IReadOnlyList<string> HandledBy { get; init; } = [];
-
-    /// <summary>Why an event has failed for one subscriber, even if it still waits for another; otherwise null.</summary>
-    internal string? PartialFailure { get; init; }
 }
 
 /// <summary>The durable messages that a peer stores. Each list starts with the largest user.</summary>

@@ -21,4 +21,14 @@ public sealed record SubscriberStatus(string Name, IReadOnlyList<string> Topics)
 
     /// <summary>The number of this peer's events that have failed for it, and can be retried.</summary>
     public int Failed { get; init; }
+
+    /// <summary>Its replay; null if none is running.</summary>
+    public ReplayStatus? Replay { get; init; }
 }
+
+/// <summary>The progress of <see cref="IMeshQueue.ReplayAsync"/>.</summary>
+/// <param name="Since">The time from which events are replayed.</param>
+/// <param name="BooksAgain">Whether an inbox also runs the events that it has booked.</param>
+/// <param name="Total">The number of its events; null until the subscriber has registered, and they have all been found.</param>
+/// <param name="Remaining">How many of those that were found have no outcome yet.</param>
+public sealed record ReplayStatus(DateTimeOffset Since, bool BooksAgain, int? Total, int Remaining);

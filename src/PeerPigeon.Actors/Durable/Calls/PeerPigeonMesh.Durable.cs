@@ -8,7 +8,10 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
-    IMeshQueue IPeerPigeonMesh.Queue => field ??= new QueueCalls(_calls, _view);
+    IMeshQueue IPeerPigeonMesh.Queue => field ??= new MeshQueue(OwnQueue, _view.Queue);
+
+    /// <summary>This peer's queue, without the rows of its outboxes.</summary>
+    internal QueueCalls OwnQueue => field ??= new(_calls, _view);
 
     internal QueueView QueueView => _view.Queue;
 
@@ -23,11 +26,21 @@ public sealed partial class PeerPigeonMesh
     internal Task RestoreRegistryAsync(NetworkName home, RestoreRegistry stored, CancellationToken cancellationToken) =>
         CallQueuesAsync<Done>(stored, home, cancellationToken);
 
+    /// <inheritdoc cref="GetAudience" />
+    internal Task<AudienceSnapshot> GetAudienceAsync(NetworkName home, CancellationToken cancellationToken) =>
+        CallQueuesAsync<AudienceSnapshot>(new GetAudience(), home, cancellationToken);
+
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(messageId);
         using MeshShutdown.CallScope scope = _view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
         using IDisposable? loan = RequestHandler.CurrentTurn?.Lend(HandlerTurns.Receipts);
+        if (_view.Queue.Host.Outboxes.FirstOrDefault(outbox => outbox.Owns(messageId)) is { } owner)
+        {
+            await QueueCalls.AwaitChangeAsync(owner.WaitAsync(messageId, scope.Token), scope.Token, cancellationToken);
+            return;
+        }
+
         while (await AskQueuesAsync<ReceiptState>(new GetReceipt(messageId), cancellationToken) is { Changed: { } changed })
             await QueueCalls.AwaitChangeAsync(changed, scope.Token, cancellationToken);
     }

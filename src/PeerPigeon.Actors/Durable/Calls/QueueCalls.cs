@@ -7,16 +7,16 @@ using static PeerPigeon.Actors.Durable.DurableProtocol;
 
 namespace PeerPigeon.Actors.Durable;
 
-/// <summary>Implements <see cref="IMeshQueue"/> with calls to the durable actor.</summary>
-internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
+/// <summary>The calls of <see cref="IMeshQueue"/> that the durable actor answers. They ignore the times of a query.</summary>
+internal sealed class QueueCalls(MeshCalls calls, MeshView view)
 {
-    public async Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default) =>
-        await AskAsync<QueuedMessage[]>(new ListQueue(query ?? new()), cancellationToken);
+    public async Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery query, CancellationToken cancellationToken) =>
+        await AskAsync<QueuedMessage[]>(new ListQueue(query), cancellationToken);
 
-    public Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default) =>
+    public Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken) =>
         AskAsync<QueuedMessage>(new GetMessage(Required(messageId)), cancellationToken);
 
-    public async Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default)
+    public async Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken)
     {
         TopicPayload payload = await AskAsync<TopicPayload>(new GetContent(Required(messageId)), cancellationToken);
         return new(payload.Bytes, view.Serializer)
@@ -26,34 +26,28 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
         };
     }
 
-    public Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default) =>
+    public Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken) =>
         AskAsync<QueueUsage>(new GetQueueUsage(), cancellationToken);
 
-    public Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default) =>
+    public Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken) =>
         AskAsync<QueueState>(new CancelMessage(Required(messageId)), cancellationToken);
 
-    public Task RejectAsync(string messageId, CancellationToken cancellationToken = default) =>
+    public Task RejectAsync(string messageId, CancellationToken cancellationToken) =>
         AskAsync<QueueState>(new RejectMessage(Required(messageId)), cancellationToken);
 
-    public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
-        AskAsync<Total>(new RetryMessages(Required(messageId), new FailedQuery(), Lifetime: null), cancellationToken);
+    public Task RetryAsync(string messageId, TimeSpan? expiresIn, CancellationToken cancellationToken) =>
+        AskAsync<Total>(new RetryMessages(Required(messageId), new FailedQuery(), LifetimeOf(expiresIn)), cancellationToken);
 
-    public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default)
-    {
-        RetryMessages command = new(MessageId: null, query ?? new(), expiresIn is { } lifetime ? DurableId.LifetimeOf(lifetime) : null);
-        return (int)(await AskAsync<Total>(command, cancellationToken)).Value;
-    }
+    public async Task<int> RetryAllAsync(FailedQuery query, TimeSpan? expiresIn, CancellationToken cancellationToken) =>
+        (int)(await AskAsync<Total>(new RetryMessages(MessageId: null, query, LifetimeOf(expiresIn)), cancellationToken)).Value;
 
-    public Task PurgeAsync(string messageId, CancellationToken cancellationToken = default) =>
+    public Task PurgeAsync(string messageId, CancellationToken cancellationToken) =>
         AskAsync<Total>(new PurgeMessages(Required(messageId), new FailedQuery()), cancellationToken);
 
-    public Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default) =>
-        PurgeFailedAsync(new FailedQuery { To = to, State = QueueState.Dead }, cancellationToken);
+    public async Task<int> PurgeFailedAsync(FailedQuery query, CancellationToken cancellationToken) =>
+        (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, query), cancellationToken)).Value;
 
-    public async Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) =>
-        (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, query ?? new()), cancellationToken)).Value;
-
-    public async Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default)
+    public async Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(oldKey);
         var total = 0;
@@ -62,7 +56,7 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
         return total;
     }
 
-    public async Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default)
+    public async Task WaitUntilSubscribedAsync(CancellationToken cancellationToken)
     {
         using MeshShutdown.CallScope scope = view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
         while (await AskAsync<ReceiptState>(new GetRegistration(), cancellationToken) is { Changed: { } changed })
@@ -70,7 +64,7 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
     }
 
     public async Task<IReadOnlyList<string>> DeleteSubscriberAsync(
-        string subscriber, string? topic = null, CancellationToken cancellationToken = default)
+        string subscriber, string? topic, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
         DeleteSubscriber command = new(To.Subscriber(subscriber), topic is null ? null : Payloads.CheckTopic(topic, allowsWildcards: true));
@@ -91,6 +85,8 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
             throw MeshShutdown.HasEnded();
         }
     }
+
+    private static long? LifetimeOf(TimeSpan? expiresIn) => expiresIn is { } lifetime ? DurableId.LifetimeOf(lifetime) : null;
 
     private static string Required(string messageId) => messageId ?? throw new ArgumentNullException(nameof(messageId));
 

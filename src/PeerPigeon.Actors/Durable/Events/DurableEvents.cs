@@ -76,6 +76,17 @@ internal sealed class DurableEvents
         _context.Journal.AfterCommit(then);
     }
 
+    /// <inheritdoc cref="DurableProtocol.GetAudience" />
+    public AudienceSnapshot DescribeAudience()
+    {
+        OnPublishing();
+
+        // A leaf learns of a replica only by sending to it.
+        bool isLeaf = _context.Mesh.Settings.NodeType == NodeType.Leaf;
+        IEnumerable<SubscriberStatus> present = Reports.DescribeAll().Where(subscriber => isLeaf || subscriber.Replicas.Count > 0);
+        return new([.. _audience.Topics], [.. _audience.Deleted], [.. present.Select(subscriber => subscriber.Name)], IsCaughtUp());
+    }
+
     /// <summary>Call it when the members, the links or the roster have changed.</summary>
     public void Review()
     {

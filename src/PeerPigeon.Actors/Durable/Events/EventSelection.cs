@@ -44,13 +44,9 @@ internal sealed class EventSelection
     public required Action OnPublishing { get; init; }
 
     /// <summary>The consumers of a new event.</summary>
-    /// <param name="topic">Its topic.</param>
-    /// <param name="handledBy">See <see cref="CallOptions.HandledBy"/>.</param>
-    public ImmutableArray<To> Select(string topic, IReadOnlyList<string> handledBy)
+    public ImmutableArray<To> Select(string topic)
     {
         ImmutableArray<To> selected = _audience.Match(topic);
-        if (handledBy.Count > 0)
-            selected = selected.RemoveRange(handledBy.Select(To.ParseSubscriber));
         return selected.IsEmpty || !_isCaughtUp() ? selected.Add(To.Subscribers) : selected;
     }
 

@@ -27,10 +27,9 @@ internal sealed class SubscriberReports(
 
     /// <summary>A subscriber that is only expected is listed once it has a backlog, because its name comes from another room.</summary>
     public SubscriberStatus[] Measure() =>
-    [
-        .. audience.Topics.GroupBy(topic => topic.Subscriber, topic => topic.Pattern).Select(Describe)
-            .Where(subscriber => subscriber.Waiting + subscriber.Failed > 0 || IsRegistered(subscriber)),
-    ];
+        [.. DescribeAll().Where(subscriber => subscriber.Waiting + subscriber.Failed > 0 || IsRegistered(subscriber))];
+
+    public IEnumerable<SubscriberStatus> DescribeAll() => audience.Topics.GroupBy(topic => topic.Subscriber, topic => topic.Pattern).Select(Describe);
 
     /// <summary>Describes the first problem; null if there is none.</summary>
     public Diagnosis? Review(IReadOnlyList<SubscriberStatus> subscribers)

@@ -111,8 +111,6 @@ internal sealed class LogReports
             Attempts = listed.Select(part => part.Attempts).DefaultIfEmpty().Max(),
             Reason = listed.Where(part => part.State == state).Select(part => part.Outcome.Reason).FirstOrDefault(reason => reason.Length > 0),
             HandledBy = [.. handled.Select(part => part.To.SubscriberName!)],
-            PartialFailure = listed.Where(part => part.IsFailed)
-                .Select(part => $"it has failed for the subscriber '{part.To.SubscriberName}': {part.Outcome.Reason}").FirstOrDefault(),
             Bytes = entry.Size,
             HasContent = whole.HasContent,
             EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(entry.EnqueuedAt),

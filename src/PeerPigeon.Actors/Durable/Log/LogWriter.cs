@@ -155,7 +155,7 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
         };
         if (request.To.IsForSubscribers)
         {
-            planned.Parts = events.Select(entry.Topic, request.Options.HandledBy);
+            planned.Parts = request.Options.OnlyFor is { } subscriber ? [subscriber] : events.Select(entry.Topic);
             planned.Count = planned.Parts.Length;
             planned.Growth += planned.Count * QueueQuota.Overhead;
         }
@@ -186,12 +186,6 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
     {
         foreach (To subscriber in planned.Parts)
             AddWaiting(whole.Segment.GetConsumer(subscriber), whole);
-        foreach (string handler in planned.Request.Options.HandledBy)
-        {
-            Progress progress = whole.Segment.GetConsumer(To.ParseSubscriber(handler));
-            progress.Members |= Bits.Of(whole.Index);
-            progress.Unlisted |= Bits.Of(whole.Index);
-        }
     }
 
     private static void AddWaiting(Progress progress, LogMessage message)

@@ -61,7 +61,7 @@ internal sealed class Enqueuer
     private void MakeRoom(PlannedMessage[] messages)
     {
         _context.RequireDisk();
-        _outbox.Table.Quota.Memory.Require(messages.Sum(planned => planned.Count));
+        _outbox.Table.Quota.Memory.Require(messages.Sum(planned => planned.Count), messages.Sum(planned => (long)planned.Growth));
         if (CheckInTurn(messages, static (quota, planned) => planned.Growth <= 0 || quota.HasFreeRoom(planned.To, planned.Growth)))
             return;
 

@@ -13,7 +13,7 @@ internal sealed class OutgoingQuota(QueueContext context, Func<To, string> descr
     /// <summary>Each finds its oldest message that may be evicted.</summary>
     public List<Func<EvictionSearch, Eviction?>> Sources { get; } = [];
 
-    public Meter MeterOf(To to) => new(_all.MeterOf(context.Self, to), _pinned.MeterOf(context.Self, to));
+    public Meter MeterOf(To to) => new(_all.MeterOf(context.Self, to), _pinned.MeterOf(context.Self, to), Memory);
 
     /// <summary>Counts bytes that were added or, with negative sizes, removed.</summary>
     /// <param name="to">The addressee or the selection.</param>
@@ -23,6 +23,7 @@ internal sealed class OutgoingQuota(QueueContext context, Func<To, string> descr
     {
         _all.Count(context.Self, to, size);
         _pinned.Count(context.Self, to, pinnedSize);
+        Memory.CountBodies(size);
     }
 
     /// <inheritdoc cref="QueueQuota.FindShortage" />
@@ -61,11 +62,12 @@ internal sealed class OutgoingQuota(QueueContext context, Func<To, string> descr
         + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
 
     /// <summary>Counts for one selection, without a lookup.</summary>
-    public sealed class Meter(QueueQuota.Meter all, QueueQuota.Meter pinned)
+    public sealed class Meter(QueueQuota.Meter all, QueueQuota.Meter pinned, BacklogMemory memory)
     {
         public void Count(long size, bool isPinned)
         {
             all.Count(size);
+            memory.CountBodies(size);
             if (isPinned)
                 pinned.Count(size);
         }

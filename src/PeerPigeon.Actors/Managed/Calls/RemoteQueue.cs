@@ -8,6 +8,7 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
     public async Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default)
     {
         query ??= new();
+        RefuseTimes(query.HasTimes);
         List<QueuedMessage> all = [];
         IReadOnlyList<QueuedMessage> page;
         do
@@ -37,6 +38,7 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
 
     public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default)
     {
+        RefuseTimes(query is { HasTimes: true });
         RemoteRequest request = new(RemoteRequest.RetryAll) { Failed = query, ExpiresIn = expiresIn };
         return (await RunAsync(request, cancellationToken)).Count ?? throw Incomplete();
     }
@@ -61,6 +63,18 @@ internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue
 
     public Task WaitUntilSubscribedAsync(CancellationToken cancellationToken = default) => Task.FromException(new MeshException(
         MeshErrors.Forbidden, $"only a replica can wait for its registrations; run this at the {member}, or list them with GetUsageAsync"));
+
+    public Task ReplayAsync(string subscriber, DateTimeOffset since, bool bookAgain = false, CancellationToken cancellationToken = default) =>
+        Refuse<int>("replayed");
+
+    public Task<bool> CancelReplayAsync(string subscriber, CancellationToken cancellationToken = default) => Refuse<bool>("replayed");
+
+    // A member of version 0.7.0 would ignore them, and select more than was asked for.
+    private void RefuseTimes(bool hasTimes)
+    {
+        if (hasTimes)
+            throw new MeshException(MeshErrors.Forbidden, $"the messages of another member cannot be selected by time; run this at the {member}");
+    }
 
     private Task<RemoteReply> RunAsync(RemoteRequest request, CancellationToken cancellationToken) =>
         calls.RunAsync(member, request, cancellationToken);

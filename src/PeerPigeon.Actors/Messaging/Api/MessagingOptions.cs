@@ -132,8 +132,11 @@ public sealed record CallOptions
     /// <summary>The key that the receiver of such a message sees. It stays the same when a retry changes <see cref="DeduplicationKey"/>.</summary>
     internal string? ReceiverKey { get; init; }
 
-    /// <summary>If such a message is an event, the subscribers that have handled it when it was sent before.</summary>
-    internal IReadOnlyList<string> HandledBy { get; init; } = [];
+    /// <summary>If such a message is an event, its one subscriber. The outbox has selected them, and sends each a copy.</summary>
+    internal To? OnlyFor { get; init; }
+
+    /// <summary>If such an event is replayed, the <see cref="TopicMessage{T}.ReplayRound"/> that its receiver sees.</summary>
+    internal string? ReplayRound { get; init; }
 
     /// <summary>The network for which such a message was saved. Enqueueing fails in any other home network.</summary>
     internal NetworkName? Network { get; init; }

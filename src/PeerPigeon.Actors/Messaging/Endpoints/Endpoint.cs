@@ -110,6 +110,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             Handle = isPublication ? new() { ReachesEveryReplica = receiver.Options.Group is null } : new(this),
             DeduplicationKey = MessageMetadata.KeyOf(this),
             CreatedAt = MessageId is null ? null : MessageMetadata.CreationOf(Payload) ?? CreatedAt,
+            ReplayRound = MessageMetadata.ReplayRoundOf(this),
             Headers = MessageMetadata.Strip(Payload.Headers),
             Missed = Missed,
             TimeLeft = timeLeft,

@@ -7,14 +7,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Messaging;
 
 /// <summary>
-/// The baggage, deduplication key and creation time of a message. They travel as reserved headers, and are hidden
+/// The baggage, deduplication key, creation time and replay of a message. They travel as reserved headers, and are hidden
 /// from <see cref="TopicMessage{T}.Headers"/>.
 /// </summary>
 internal static class MessageMetadata
 {
     private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key", CreatedHeader = "peerpigeon-created-at";
 
-    private const string TimeLimitHeader = "peerpigeon-time-limit";
+    private const string TimeLimitHeader = "peerpigeon-time-limit", ReplayHeader = "peerpigeon-replay";
 
     // The sizes that W3C Baggage requires a platform to propagate.
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
@@ -30,6 +30,7 @@ internal static class MessageMetadata
         {
             headers = AddRequired(headers, KeyHeader, options.ReceiverKey ?? options.DeduplicationKey);
             headers = AddRequired(headers, CreatedHeader, Format(options.CreatedAt));
+            headers = AddRequired(headers, ReplayHeader, options.ReplayRound);
         }
 
         if (isDurable && options.TimeLimit is { } limit)
@@ -42,11 +43,14 @@ internal static class MessageMetadata
 
     /// <summary>The application's own headers.</summary>
     public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
-        headers.IsEmpty ? headers : headers.Remove(TimeLimitHeader).Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader);
+        headers.IsEmpty ? headers : headers.Remove(TimeLimitHeader).Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader).Remove(ReplayHeader);
 
     public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : KeyOf(delivery.Payload);
 
     public static string? KeyOf(TopicPayload payload) => payload.Headers.GetValueOrDefault(KeyHeader);
+
+    public static string? ReplayRoundOf(Delivery delivery) =>
+        delivery.Subscriber is null ? null : delivery.Payload.Headers.GetValueOrDefault(ReplayHeader);
 
     /// <summary>The time at which an outbox saved the message; null if it has none, or the header is malformed.</summary>
     public static DateTimeOffset? CreationOf(TopicPayload payload) =>

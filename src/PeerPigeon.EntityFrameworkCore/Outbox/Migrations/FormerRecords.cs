@@ -1,0 +1,170 @@
+using System.Globalization;
+using Microsoft.EntityFrameworkCore;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Moves what releases before 0.8.0 have kept in the table of the leases into the tables of its own. A prefix tells the kinds apart.</summary>
+/// <remarks>
+/// A replica of 0.7.0 reads these records, and adds further ones, until a deployment has replaced it. Each kind is therefore moved when it is
+/// first needed, and the keys, which <see cref="CallerKeys"/> finds in both places, an hour after the start.
+/// </remarks>
+internal static class FormerRecords
+{
+    public const string KeyPrefix = "key:";
+
+    private const string Gone = "key:gone:", Sweep = "key:sweep:", Subscriber = "sub:", Room = "room:", Relay = "relay:", Database = "database:";
+
+    // The expiry of a key whose message has a row.
+    private const string Never = "99999999999999";
+    private const int HashLength = 32;
+
+    /// <summary>Moves the subscribers and the withdrawals.</summary>
+    public static async Task MoveNewsAsync(DbContext db, CancellationToken cancel)
+    {
+        IQueryable<LeaseRow> news = db.AllRows<LeaseRow>().Where(row => row.Network.Substring(0, Subscriber.Length) == Subscriber
+            || row.Network.Substring(0, Gone.Length) == Gone || row.Network.Substring(0, Sweep.Length) == Sweep);
+        await MoveAllAsync(db, news, cancel);
+    }
+
+    /// <summary>Moves the record of a room.</summary>
+    public static Task MoveRoomAsync(DbContext db, string tag, CancellationToken cancel) => MoveAllAsync(db, RecordOf(db, tag), cancel);
+
+    /// <summary>Moves the keys of a room, which is about to be deleted.</summary>
+    public static Task MoveKeysAsync(DbContext db, string tag, CancellationToken cancel) => MoveAllAsync(db, WithPrefix(db, KeyPrefix + tag), cancel);
+
+    /// <summary>Moves a page of records of any kind.</summary>
+    /// <returns>Whether more may be left.</returns>
+    public static async Task<bool> MoveSomeAsync(DbContext db, CancellationToken cancel)
+    {
+        foreach (string prefix in (string[])[KeyPrefix, Subscriber, Room, Relay, Database])
+        {
+            if (await MovePageAsync(db, WithPrefix(db, prefix), cancel))
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>The record of a room that has not been moved; null if there is none. It needs none of the new tables.</summary>
+    public static async Task<RoomRow?> FindRoomAsync(DbContext db, string tag, CancellationToken cancel) =>
+        await RecordOf(db, tag).AsNoTracking().SingleOrDefaultAsync(cancel) is { } record ? RoomOf(record) : null;
+
+    /// <summary>The id of the message that has a key, as a query of at most one row.</summary>
+    public static IQueryable<Guid> FindKey(DbContext db, string name) =>
+        db.AllRows<LeaseRow>().Where(row => row.Network == name).Select(row => row.Version);
+
+    public static Task FreeKeysAsync(DbContext db, List<Guid> messages, CancellationToken cancel) =>
+        db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => row.Holder == Never && messages.Contains(row.Version)), cancel);
+
+    private static IQueryable<LeaseRow> WithPrefix(DbContext db, string prefix) =>
+        db.AllRows<LeaseRow>().Where(row => row.Network.Substring(0, prefix.Length) == prefix);
+
+    private static IQueryable<LeaseRow> RecordOf(DbContext db, string tag)
+    {
+        string name = Room + tag;
+        return db.AllRows<LeaseRow>().Where(row => row.Network == name);
+    }
+
+    private static async Task MoveAllAsync(DbContext db, IQueryable<LeaseRow> records, CancellationToken cancel)
+    {
+        bool hasMore;
+        do
+            hasMore = await MovePageAsync(db, records, cancel);
+        while (hasMore);
+    }
+
+    // The deletion comes first, so that a replica that has read the same page waits, and then finds nothing left to move.
+    private static async Task<bool> MovePageAsync(DbContext db, IQueryable<LeaseRow> records, CancellationToken cancel)
+    {
+        List<LeaseRow> page = await records.AsNoTracking().OrderBy(row => row.Network).Take(Pages.MaxRows).ToListAsync(cancel);
+        if (page.Count > 0)
+            await db.InTransactionAsync(MoveAsync, cancel);
+        return page.Count == Pages.MaxRows;
+
+        async Task MoveAsync(CancellationToken token)
+        {
+            List<string> names = page.ConvertAll(row => row.Network);
+            if (await db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => names.Contains(row.Network)), token) > 0)
+                await InsertAsync(db, page.ConvertAll(Convert), token);
+        }
+    }
+
+    private static async Task InsertAsync(DbContext db, List<object?> rows, CancellationToken cancel)
+    {
+        await InsertMissingAsync(db, rows.OfType<KeyRow>(), row => row.Id, cancel);
+        await InsertMissingAsync(db, rows.OfType<WithdrawalRow>(), row => row.Id, cancel);
+        await InsertMissingAsync(db, rows.OfType<SubscriberRow>(), row => row.Id, cancel);
+        foreach (RoomRow room in rows.OfType<RoomRow>())
+            await MergeAsync(db, room, cancel);
+    }
+
+    private static async Task InsertMissingAsync<TRow>(DbContext db, IEnumerable<TRow> rows, Func<TRow, Guid> idOf, CancellationToken cancel)
+        where TRow : class
+    {
+        Guid[] ids = [.. rows.Select(idOf)];
+        if (ids.Length == 0)
+            return;
+        IQueryable<Guid> all = db.AllRows<TRow>().Select(row => EF.Property<Guid>(row, nameof(KeyRow.Id)));
+        List<Guid> stored = await all.Where(id => ids.Contains(id)).ToListAsync(cancel);
+        await db.InsertAllAsync([.. rows.ExceptBy(stored, idOf)], cancel);
+    }
+
+    // If both tables have the room, a replica of 0.7.0 has opened or deleted it since, so that record is the later one.
+    private static async Task MergeAsync(DbContext db, RoomRow former, CancellationToken cancel)
+    {
+        IQueryable<RoomRow> stored = db.AllRows<RoomRow>().Where(row => row.Tag == former.Tag);
+        if (await stored.AsNoTracking().SingleOrDefaultAsync(cancel) is not { } known)
+        {
+            await db.InsertAllAsync([former], cancel);
+            return;
+        }
+
+        NetworkKind kind = known.IsDeleted || former.Kind > known.Kind ? former.Kind : known.Kind;
+        Guid? network = !known.IsDeleted && known.Network == former.Network ? known.Network : null;
+        await stored.ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.Kind, kind).SetProperty(row => row.Network, network).SetProperty(row => row.IsDeleted, former.IsDeleted),
+            cancel);
+    }
+
+    /// <returns>Null for a record that is malformed, or that each relay writes anew.</returns>
+    private static object? Convert(LeaseRow record) => record.Network.Split(':') switch
+    {
+        ["key", "gone", _] => new WithdrawalRow { Id = record.Version, ExpiresAt = ExpiryOf(record) ?? DateTimeOffset.MaxValue },
+        ["key", "sweep", var network] when Guid.TryParseExact(network, "N", out Guid hash) =>
+            new WithdrawalRow { Id = record.Version, Network = hash, ExpiresAt = ExpiryOf(record) ?? DateTimeOffset.MaxValue },
+        ["key", var name] => new KeyRow
+        {
+            Id = Tables.Hash(record.Network), Room = name.Length > HashLength ? name[..^HashLength] : null, RowId = record.Version,
+            ExpiresAt = ExpiryOf(record),
+        },
+        ["sub", "mesh", _] => SubscriberOf(record, room: null),
+        ["sub", { Length: >= RoomRows.TagLength } name] => SubscriberOf(record, name[..RoomRows.TagLength]),
+        ["room", _] => RoomOf(record),
+        _ => null,
+    };
+
+    private static DateTimeOffset? ExpiryOf(LeaseRow record) => DateTimeOffset.TryParseExact(
+        record.Holder, "yyyyMMddHHmmss", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expiry)
+        ? expiry
+        : null;
+
+    private static SubscriberRow? SubscriberOf(LeaseRow record, string? room) =>
+        record.Holder.Split(' ') is [var digits, var name, var pattern] && long.TryParse(digits, CultureInfo.InvariantCulture, out long version)
+            ? SubscriberRow.Of(room, record.Version, name, pattern, version)
+            : null;
+
+    private static RoomRow RoomOf(LeaseRow record)
+    {
+        bool isDeleted = record.Holder == "Deleted";
+        return new()
+        {
+            Tag = record.Network[Room.Length..],
+            IsDeleted = isDeleted,
+            Kind = isDeleted ? NetworkKind.Open : KindOf(record),
+            Network = record.Version == Guid.Empty ? null : record.Version,
+        };
+    }
+
+    // A damaged value counts as the most closed kind.
+    private static NetworkKind KindOf(LeaseRow record) => Enum.TryParse(record.Holder, out NetworkKind kind) ? kind : NetworkKind.Managed;
+}

@@ -1,0 +1,60 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Deletes what has expired in one database, and converts what replicas of an earlier version have left, at intervals.</summary>
+internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environment)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(15);
+
+    // A deployment has replaced the replicas of the previous version by then.
+    private static readonly TimeSpan DeploymentTime = TimeSpan.FromHours(1);
+
+    private readonly long _startedAt = environment.Time.GetTimestamp();
+    private readonly Dictionary<MaintenanceTask, long> _finishedAt = [];
+
+    private TimeProvider Time => environment.Time;
+
+    /// <summary>Does a page of each task that is due.</summary>
+    public async Task RunAsync(DbContext db, CancellationToken stop)
+    {
+        await RunIfDueAsync(MaintenanceTask.DeleteExpiredKeys, DeleteKeysAsync);
+        await RunIfDueAsync(MaintenanceTask.ConvertFormerRows, ConvertAsync);
+
+        // Without the option nothing is deleted, because it may only be missing at this replica.
+        if (environment.Options.KeepEvents is not null)
+            await RunIfDueAsync(MaintenanceTask.DeleteKeptEvents, DeleteEventsAsync);
+
+        Task RunIfDueAsync(MaintenanceTask task, Func<DbContext, CancellationToken, Task<bool>> runSome)
+        {
+            bool isDue = !_finishedAt.TryGetValue(task, out long last) || Time.GetElapsedTime(last) >= Interval;
+            return isDue ? maintenance.RunWholeAsync(task, db, RunSomeAsync, stop) : Task.CompletedTask;
+
+            async Task RunSomeAsync()
+            {
+                if (!await runSome(db, stop))
+                    _finishedAt[task] = Time.GetTimestamp();
+            }
+        }
+    }
+
+    private async Task<bool> DeleteKeysAsync(DbContext db, CancellationToken stop)
+    {
+        bool hasMoreKeys = await CallerKeys.CleanUpSomeAsync(db, Time.GetUtcNow(), stop);
+        return await Withdrawals.CleanUpSomeAsync(db, Time.GetUtcNow(), stop) || hasMoreKeys;
+    }
+
+    private async Task<bool> ConvertAsync(DbContext db, CancellationToken stop)
+    {
+        await FormerRecords.MoveNewsAsync(db, stop);
+        bool hasMoreMessages = await FormerMessages.ConvertSomeAsync(db, stop);
+        return hasMoreMessages || (Time.GetElapsedTime(_startedAt) >= DeploymentTime && await FormerRecords.MoveSomeAsync(db, stop));
+    }
+
+    private Task<bool> DeleteEventsAsync(DbContext db, CancellationToken stop)
+    {
+        DateTimeOffset limit = Time.GetUtcNow() - environment.Options.KeepEvents!.Value;
+        return db.AllRows<OutboxMessage>().Where(row => row.State == OutboxState.Handled && row.CreatedAt < limit)
+            .ChangePageAsync(row => row.CreatedAt, row => row.Sequence, page => db.DeleteAsync(page, stop), stop);
+    }
+}
