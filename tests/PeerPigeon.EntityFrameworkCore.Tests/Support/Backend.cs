@@ -44,6 +44,12 @@ public sealed class Backend(TestMachine machine, Func<string, Database> database
     /// <summary>Registers services before the usual ones.</summary>
     public Action<IServiceCollection>? Configure { get; set; }
 
+    /// <summary>Replaces the short intervals.</summary>
+    public Action<MeshOutboxOptions>? ConfigureOutbox { get; set; }
+
+    /// <summary>Replaces the handler of each room.</summary>
+    public Action<MeshHandle>? SetUp { get; set; }
+
     public bool HasDefaultMesh { get; set; }
 
     public Task StartAsync() => (_host ?? Build()).StartAsync();
@@ -68,7 +74,7 @@ public sealed class Backend(TestMachine machine, Func<string, Database> database
         }
 
         builder.Services.AddMeshInbox<Store>(inbox => inbox.ConsumerName = "backend")
-            .AddMeshOutbox<Store>(outbox => (outbox.PollInterval, outbox.RetryDelay, outbox.LeaseTimeout) = (Interval, 4 * Interval, LeaseTimeout))
+            .AddMeshOutbox<Store>(ConfigureOutbox ?? Hasten)
             .AddHealthChecks().AddMeshOutbox<Store>();
         _host = builder.Build();
         return _host;
@@ -82,7 +88,7 @@ public sealed class Backend(TestMachine machine, Func<string, Database> database
         };
         if (tenant.Key is not null)
             options.NetworkKey = tenant.Key;
-        return Rooms.OpenAsync(tenant.Name, options, room => room.AddHandler("orders", BookAsync));
+        return Rooms.OpenAsync(tenant.Name, options, SetUp ?? (room => room.AddHandler("orders", BookAsync)));
     }
 
     /// <summary>Saves one message for each number, as a web request of the tenant would.</summary>
@@ -104,6 +110,13 @@ public sealed class Backend(TestMachine machine, Func<string, Database> database
 
     public async Task<HealthReportEntry> CheckHealthAsync() =>
         (await Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-outbox"];
+
+    private void Hasten(MeshOutboxOptions outbox)
+    {
+        outbox.PollInterval = Interval;
+        outbox.RetryDelay = 4 * Interval;
+        outbox.LeaseTimeout = LeaseTimeout;
+    }
 
     private Task<bool> BookAsync(
         TopicMessage<int> order, CurrentRoom room, Store db, MeshInbox<Store> inbox, MeshOutbox<Store> outbox, CancellationToken cancel)

@@ -34,7 +34,13 @@ internal static class Listing
     /// <summary>Lists the outbox of a database that no host uses.</summary>
     public static async Task<List<string>> OfOutboxAsync(DbContext db)
     {
-        List<OutboxMessage> rows = await db.Set<OutboxMessage>().OrderBy(row => row.Sequence).ToListAsync();
+        // No host has extended the table yet.
+        var rows = await db.Set<OutboxMessage>().OrderBy(row => row.Sequence)
+            .Select(row => new
+            {
+                row.Id, row.Network, row.Addressee, row.Topic, row.State, row.CreatedAt, row.Retries, row.MessageId, row.Error, row.Payload,
+            })
+            .ToListAsync();
         return [.. rows.Select(row => Line(
             $"row {row.Id} in {row.Network} to {row.Addressee} on {row.Topic}: {row.State}",
             ("created", Time(row.CreatedAt)), ("retries", row.Retries), ("message", row.MessageId), ("error", row.Error),
