@@ -84,6 +84,7 @@ public sealed class RoomOptionTests
         await using ApiHost host = await ApiHost.StartAsync(static _ => { }, static _ => { });
 
         await ExpectAsync(host, 1, "AuthorizeRoom", "status", "--room", "acme");
+        await ExpectAsync(host, 2, "works in one room", "queue", "--all-rooms", "cancel", "id");
     }
 
     [Theory]

@@ -75,11 +75,11 @@ internal sealed class RoomOutboxes(MeshRegistry registry, SharedDatabases databa
         }
         catch (Exception error) when (SqlErrors.MayBeMissingDatabase(error))
         {
+            // As an inner exception, a pooler's failed login would be taken for the cause.
             throw new InvalidOperationException(
                 $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; this server or pooler does not say "
                 + "whether the database is down or gone. Repeat the call, and delete a room before you drop its database; if you have dropped it, "
-                + "create an empty one for this call",
-                error);
+                + "create an empty one for this call");
         }
         catch (Exception error) when (!cancel.IsCancellationRequested)
         {

@@ -81,7 +81,8 @@ internal sealed class OutboxMonitor(PeerPigeonMesh mesh, OutboxEnvironment envir
         if (failed > 0)
         {
             string? first = await FirstErrorAsync(OutboxState.Failed);
-            problems.Add(new($"{failed} outbox messages have failed (the first: {first})", "see pigeon queue list, and then retry or purge them"));
+            problems.Add(new(
+                $"{failed} outbox messages have failed (the first: {first})", "see pigeon queue list --state failed, and retry or purge them"));
         }
 
         if (failing > 0)
