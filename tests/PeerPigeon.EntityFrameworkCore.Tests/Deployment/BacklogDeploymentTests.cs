@@ -47,7 +47,7 @@ public sealed class BacklogDeploymentTests(Postgres postgres, ITestOutputHelper 
         await deployed.CancelAsync();
         int orders = await ordering;
         output.WriteLine($"{DateTime.UtcNow:T} the replicas are replaced");
-        await World.WaitUntilAsync(() => shared.Use(db => db.Set<DeliveryRow>().Count() == backlog && !db.Set<ReplayRow>().Any()), LongGuard);
+        await World.WaitUntilAsync(() => shared.Use(db => !db.Set<ReplayRow>().Any() && db.Set<DeliveryRow>().Count() == backlog), LongGuard);
         await UntilAsync(() => shared.Booked.Count(number => number < SearchOffset) == orders);
 
         int[] booked = shared.Booked;
@@ -117,6 +117,9 @@ public sealed class BacklogDeploymentTests(Postgres postgres, ITestOutputHelper 
             await PublishAsync(_replicas[^1], tenant, Archived, page);
         await World.WaitUntilAsync(
             () => _billed.Count == PastOrders && tenant.Database.Use(db => db.Set<DeliveryRow>().Count()) == backlog, LongGuard);
+
+        // A real backlog grows for hours, during which the server does this by itself.
+        tenant.Database.Execute("VACUUM ANALYZE");
     }
 
     /// <returns>The number of all orders.</returns>

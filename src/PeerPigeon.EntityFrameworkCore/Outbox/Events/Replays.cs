@@ -10,6 +10,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <param name="environment">The options, the clock and the log.</param>
 internal sealed class Replays(Func<string, SubscriberLane> laneOf, DeliveryRequests requests, OutboxEnvironment environment)
 {
+    private const int RowsPerSearch = 2000;
+
     // Since when the lane of each has been paused.
     private readonly Dictionary<Guid, long> _pausedAt = [];
     private List<ReplayRow> _running = [];
@@ -71,18 +73,20 @@ internal sealed class Replays(Func<string, SubscriberLane> laneOf, DeliveryReque
         // An event that has found no subscriber at all is also a past event of this one.
         var page = await table.Messages.Rows.Where(row => row.Sequence > replay.Cursor && row.CreatedAt >= replay.Since)
             .Where(row => row.IsSelected == true || (row.State == OutboxState.Failed && row.Error == Failure.NoSubscriber))
-            .OrderBy(row => row.Sequence).Take(OutboxTable.PageSize).Select(row => new { row.Sequence, row.Id, row.Topic }).ToListAsync(cancel);
+            .OrderBy(row => row.Sequence).Take(RowsPerSearch).Select(row => new { row.Sequence, row.Id, row.Topic }).ToListAsync(cancel);
+        var matches = page.Where(row => audience.Subscribes(replay.Subscriber, row.Topic)).Take(OutboxTable.PageSize).ToList();
         try
         {
-            await table.EditAsync([.. page.Where(row => audience.Subscribes(replay.Subscriber, row.Topic)).Select(row => row.Id)], Add, cancel);
+            await table.EditAsync([.. matches.Select(row => row.Id)], Add, cancel);
         }
         catch (SelectionOvertakenException)
         {
             return true;
         }
 
-        long cursor = page.Count == 0 ? replay.Cursor : page[^1].Sequence;
-        int? total = page.Count < OutboxTable.PageSize ? await RemainingOf(table, replay).CountAsync(cancel) : null;
+        bool isCut = matches.Count == OutboxTable.PageSize;
+        long cursor = (isCut ? matches : page).LastOrDefault()?.Sequence ?? replay.Cursor;
+        int? total = !isCut && page.Count < RowsPerSearch ? await RemainingOf(table, replay).CountAsync(cancel) : null;
         await All(table).Where(row => row.Id == replay.Id)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Cursor, cursor).SetProperty(row => row.Total, total), cancel);
         laneOf(replay.Subscriber).MayHaveMore = true;

@@ -14,6 +14,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
     private readonly StallWatch _stall;
     private readonly Maintenance _maintenance;
     private readonly Cleanup _cleanup;
+    private readonly RowSummaries _summaries;
     private readonly Task _run;
     private long _polls;
     private long? _newsReadAt;
@@ -24,6 +25,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
         _stall = new(environment.Time);
         _maintenance = new(environment);
         _cleanup = new(_maintenance, environment);
+        _summaries = new(environment);
 
         // It outlives the room that has created it, and must not keep that room's log scope.
         using (ExecutionContext.SuppressFlow())
@@ -72,27 +74,6 @@ internal sealed class OutboxPoller : IAsyncDisposable
             sender.Wake();
     }
 
-    // It reads only indexes. The states are added up here, because a convention may store them as text.
-    private async Task<Dictionary<string, RowSummary>> SummarizeAsync(DbContext db, CancellationToken stop)
-    {
-        DateTimeOffset now = _environment.Time.GetUtcNow();
-        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
-        IQueryable<OutboxMessage> due = db.AllRows<OutboxMessage>().Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now);
-        var groups = await db.AllRows<OutboxMessage>().Where(OutboxTable.IsUnfinished).GroupBy(row => new { row.Network, row.State })
-            .Select(rows => new
-            {
-                rows.Key.Network, rows.Key.State, Count = rows.Count(), LastSequence = rows.Max(row => row.Sequence),
-                IsLeased = leases.Any(lease => lease.Network == rows.Key.Network), HasDue = due.Any(row => row.Network == rows.Key.Network),
-            })
-            .ToListAsync(stop);
-        return groups.GroupBy(group => group.Network, StringComparer.Ordinal).ToDictionary(
-            network => network.Key,
-            network => new RowSummary(
-                network.Sum(group => group.Count), network.Max(group => group.LastSequence), network.Sum(group => group.Count * (long)group.State),
-                network.First().IsLeased, network.First().HasDue),
-            StringComparer.Ordinal);
-    }
-
     private async Task RunAsync(CancellationToken stop)
     {
         while (true)
@@ -129,7 +110,7 @@ internal sealed class OutboxPoller : IAsyncDisposable
             return;
         }
 
-        Dictionary<string, RowSummary> networks = await SummarizeAsync(db, stop);
+        Dictionary<string, RowSummary> networks = await _summaries.ReadAsync(db, [.. senders.Select(sender => sender.Home.WireName)], stop);
         foreach (OutboxSender sender in senders)
             sender.OnPolled(networks.GetValueOrDefault(sender.Home.WireName));
         await ReadNewsIfDueAsync(db, senders, stop);
@@ -149,6 +130,3 @@ internal sealed class OutboxPoller : IAsyncDisposable
         _newsReadAt = _environment.Time.GetTimestamp();
     }
 }
-
-/// <summary>Changes when a row of a network is added or deleted, gets another state, or becomes due.</summary>
-internal sealed record RowSummary(int Count, long LastSequence, long SumOfStates, bool IsLeased, bool HasDue);

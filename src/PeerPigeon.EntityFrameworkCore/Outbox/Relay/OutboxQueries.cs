@@ -24,14 +24,22 @@ internal sealed class OutboxQueries
     private static readonly ConditionalWeakTable<IModel, OutboxQueries> Known = [];
 
     /// <summary>It reads only indexes, and not all of a backlog. Its arguments are the network, its hash and the time.</summary>
+    /// <remarks>
+    /// Only one index has the order by <see cref="OutboxMessage.IsSelected"/>. Without it, PostgreSQL may expect an early match, and scan the
+    /// whole table for a kind of row that is absent.
+    /// </remarks>
     public Func<DbContext, string, Guid, DateTimeOffset, CancellationToken, Task<RowKinds?>> ReadKindsAsync { get; } = EF.CompileAsyncQuery(
         (DbContext db, string network, Guid hash, DateTimeOffset now, CancellationToken cancel) => db.Set<DatabaseRow>().IgnoreQueryFilters()
             .OrderBy(database => database.Id)
             .Select(_ => new RowKinds(
-                db.Set<OutboxMessage>().Any(row => row.Network == network && row.State == OutboxState.Pending && row.IsSelected == null),
-                db.Set<OutboxMessage>().Any(row => row.Network == network && row.State == OutboxState.Enqueued && row.IsSelected == null),
-                db.Set<OutboxMessage>().Any(row => row.Network == network && row.State == OutboxState.Failed && row.IsSelected == null),
-                db.Set<OutboxMessage>().Any(row => row.Network == network && row.State == OutboxState.Scheduled),
+                db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Pending && row.IsSelected == null)
+                    .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence).Select(row => (long?)row.Sequence).FirstOrDefault() != null,
+                db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Enqueued && row.IsSelected == null)
+                    .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence).Select(row => (long?)row.Sequence).FirstOrDefault() != null,
+                db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Failed && row.IsSelected == null)
+                    .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence).Select(row => (long?)row.Sequence).FirstOrDefault() != null,
+                db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Scheduled && row.IsSelected == null)
+                    .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence).Select(row => (long?)row.Sequence).FirstOrDefault() != null,
                 db.Set<OutboxMessage>().Any(row => row.Network == network && row.State == OutboxState.Scheduled && row.CreatedAt <= now),
                 db.Set<OutboxMessage>()
                     .Any(row => row.Network == network && (row.State == OutboxState.Retrying || row.State == OutboxState.Discarding)),
@@ -44,7 +52,7 @@ internal sealed class OutboxQueries
     public Func<DbContext, string, IAsyncEnumerable<PendingRow>> ReadPending { get; } = EF.CompileAsyncQuery(
         (DbContext db, string network) => db.Set<OutboxMessage>().IgnoreQueryFilters()
             .Where(row => row.Network == network && row.State == OutboxState.Pending && row.IsSelected == null)
-            .OrderBy(row => row.Sequence)
+            .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence)
             .Take(OutboxTable.PageSize)
             .Select(ToPendingRow));
 

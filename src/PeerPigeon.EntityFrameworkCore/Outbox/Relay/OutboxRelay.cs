@@ -32,7 +32,7 @@ internal sealed class OutboxRelay : IAsyncDisposable
     // When each was deferred.
     private readonly Dictionary<RowQueue, long> _deferred = [];
     private QueueQuery? _cancelledPage = new() { State = QueueState.Cancelled, Limit = OutboxTable.PageSize };
-    private bool _isReset;
+    private bool _isReset, _hasFailedRows;
 
     // Whether the last step has put every pending row into a batch, and has left no other work.
     private bool _hasTakenAll;
@@ -88,6 +88,7 @@ internal sealed class OutboxRelay : IAsyncDisposable
         }
 
         _isReset = true;
+        _hasFailedRows = kinds.HasFailed;
 
         Events.BeginStep(kinds);
         bool hasMore = kinds.HasDue && await MaintainAsync(MaintenanceTask.ReleaseDueRows, ReleaseDueAsync);
@@ -257,7 +258,7 @@ internal sealed class OutboxRelay : IAsyncDisposable
         if (!IsCheckUrgent && _checkedAt is { } last && _environment.Time.GetElapsedTime(last) < _environment.Options.PollInterval / 2)
             return false;
         Volatile.Write(ref _uncheckedOutcomes, 0);
-        List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, cancel);
+        List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, _hasFailedRows, cancel);
         (RowHead Row, QueuedMessage? Message)[] found = await FindMessagesAsync(rows, cancel);
 
         // After a switch, the answers came from the queue of another network, which knows none of these messages.

@@ -16,7 +16,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class OutboxSender(
     IPeerPigeonMesh mesh, PeerPigeonMesh peer, IOutboxOwner owner, SharedDatabases databases, OutboxEnvironment environment)
 {
-    private const int PollsBeforeWatching = 3;
+    private const int PollsBeforeWatching = 3, RowsPerRetryDelay = 10_000, MaxRetryDelaysPerCheck = 6;
 
     private readonly StoredSubscribers _subscribers = new(owner.Room, peer);
     private readonly StallWatch _stall = new(environment.Time);
@@ -52,6 +52,9 @@ internal sealed class OutboxSender(
     public OutboxRelay? Relay => _relay?.Current;
 
     private MeshOutboxOptions Options => environment.Options;
+
+    // A check reads all rows of the network.
+    private TimeSpan CheckInterval => Options.RetryDelay * Math.Clamp(Monitor.Latest.Messages / RowsPerRetryDelay, 1, MaxRetryDelaysPerCheck);
 
     public void Wake() => Signal.Wake();
 
@@ -227,7 +230,7 @@ internal sealed class OutboxSender(
             }
         }
 
-        if (_checkedAt is not { } last || environment.Time.GetElapsedTime(last) >= Options.RetryDelay)
+        if (_checkedAt is not { } last || environment.Time.GetElapsedTime(last) >= CheckInterval)
             await Maintenance.RunWholeAsync(MaintenanceTask.FindProblems, db, FindProblemsAsync, stop);
         return progress == RelayProgress.Ready ? progress : RelayProgress.Waiting;
 

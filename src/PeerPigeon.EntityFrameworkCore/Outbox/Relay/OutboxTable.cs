@@ -54,7 +54,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         IQueryable<OutboxMessage> pending = Without(Unselected.Where(row => row.State == OutboxState.Pending), skipped);
         List<PendingRow> page = skipped.Count == 0
             ? await OutboxQueries.Of(db).ReadPending(db, _network).ToListAsync(cancel)
-            : await pending.OrderBy(row => row.Sequence).Take(PageSize).Select(OutboxQueries.ToPendingRow).ToListAsync(cancel);
+            : await InOrder(pending).Take(PageSize).Select(OutboxQueries.ToPendingRow).ToListAsync(cancel);
         if (page.Exists(IsScheduled))
             page = await SortScheduledAsync(page, pending, cancel);
         List<OutboxMessage> chosen = [];
@@ -83,10 +83,16 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         cancel);
 
     /// <summary>Reads a page of the rows whose outcome the mesh may know.</summary>
-    public Task<List<RowHead>> ReadSentAsync(long after, CancellationToken cancel) => ReadHeadsAsync(
-        Unselected.Where(row => row.Sequence > after)
-            .Where(row => row.State == OutboxState.Enqueued || (row.State == OutboxState.Failed && row.MessageId != null && row.Attempts == null)),
-        cancel);
+    public async Task<List<RowHead>> ReadSentAsync(long after, bool hasFailed, CancellationToken cancel)
+    {
+        IQueryable<OutboxMessage> later = Unselected.Where(row => row.Sequence > after);
+        List<RowHead> enqueued = await ReadHeadsAsync(later.Where(row => row.State == OutboxState.Enqueued), cancel);
+        if (!hasFailed)
+            return enqueued;
+        List<RowHead> failed =
+            await ReadHeadsAsync(later.Where(row => row.State == OutboxState.Failed && row.MessageId != null && row.Attempts == null), cancel);
+        return [.. enqueued.Concat(failed).OrderBy(row => row.Sequence).Take(PageSize)];
+    }
 
     /// <summary>Reads at most a page of rows.</summary>
     public Task<List<RowHead>> ReadAsync(Guid[] ids, CancellationToken cancel) => ReadHeadsAsync(Rows.Where(row => ids.Contains(row.Id)), cancel);
@@ -145,6 +151,9 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
 
         return rows;
     }
+
+    /// <inheritdoc cref="OutboxQueries.ReadKindsAsync" path="/remarks" />
+    private static IQueryable<OutboxMessage> InOrder(IQueryable<OutboxMessage> rows) => rows.OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence);
 
     private static IQueryable<OutboxMessage> ByDueTime(IQueryable<OutboxMessage> rows) =>
         rows.OrderBy(row => row.CreatedAt).ThenBy(row => row.Sequence);
@@ -224,7 +233,7 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     // EF Core makes an SQL parameter of a captured variable, but would inline a constant.
     private static Expression ParameterOf<T>(T value) => ((Expression<Func<T>>)(() => value)).Body;
 
-    private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
+    private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => InOrder(rows)
         .Take(PageSize)
         .Select(row => new RowHead(row.Sequence, row.Id, row.Addressee, row.Topic, row.State, row.Retries, row.MessageId, row.Error))
         .ToListAsync(cancel);

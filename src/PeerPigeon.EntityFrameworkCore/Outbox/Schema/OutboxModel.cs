@@ -75,7 +75,7 @@ internal static class OutboxModel
         table.HasIndex(row => new { row.Network, row.State, row.Sequence });
 
         // With it, neither kept events nor a subscriber's backlog slow down the searches for other rows.
-        table.HasIndex(row => new { row.State, row.Network, row.IsSelected, row.Sequence });
+        table.HasIndex(row => new { row.IsSelected, row.State, row.Network, row.Sequence });
         table.HasIndex(row => new { row.State, row.CreatedAt });
         table.HasIndex(row => new { row.Layout, row.Room });
     }
