@@ -55,7 +55,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <summary>Whether it is a past event, which <see cref="IMeshQueue.ReplayAsync"/> has sent again.</summary>
     public bool IsReplay => ReplayRound is not null;
 
-    /// <summary>Null unless it is replayed. It is empty if an inbox should skip an event that it has booked, and otherwise names the replay.</summary>
+    /// <summary>Null unless it is replayed. It is empty if an inbox should skip what it has booked, and otherwise names the replay.</summary>
     internal string? ReplayRound { get; init; }
 
     internal DeliveryHandle Handle { get; init; }

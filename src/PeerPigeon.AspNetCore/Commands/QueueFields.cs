@@ -82,8 +82,9 @@ internal static class QueueFields
             throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'subscriber', 'subscribers', 'from' and 'all'");
         if (request.MessageId is not null)
         {
-            string? extra = MessagingFields.Given(("state", request.State), ("topic", request.Topic), ("since", request.Since), ("until", request.Until))
-                .Concat(others).FirstOrDefault();
+            string[] narrowing =
+                MessagingFields.Given(("state", request.State), ("topic", request.Topic), ("since", request.Since), ("until", request.Until));
+            string? extra = narrowing.Concat(others).FirstOrDefault();
             return extra is null ? null : throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
         }
 

@@ -193,7 +193,8 @@ internal static partial class QueueCommand
         return DateTimeOffset.TryParseExact(withOffset, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset time)
             ? time.ToUnixTimeMilliseconds()
             : throw Usage.Error(
-                verb, $"{option.Name} is '{CliOptions.Shown(text)}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
+                verb,
+                $"{option.Name} is '{CliOptions.Shown(text)}'; give a time with its offset, such as 2030-05-01T09:00+02:00 or 2030-05-01T07:00Z");
     }
 
     private static EnqueueRequest ReadMessage(string verb, MessagesQuery addressee, ParseResult parsed) =>

@@ -109,8 +109,10 @@ internal static partial class QueueCommand
         foreach (SubscriberBody row in subscribers)
         {
             if (row.Replay is { } replay)
-                env.Out.WriteLine($"replay of {NodeText.Of(row.Name)}: {(replay.Total is { } total ? $"{replay.Remaining} of {total} left" : "starting")}");
+                env.Out.WriteLine($"replay of {NodeText.Of(row.Name)}: {ProgressOf(replay)}");
         }
+
+        static string ProgressOf(ReplayBody replay) => replay.Total is { } total ? $"{replay.Remaining} of {total} left" : "starting";
     }
 
     private static string Join(string[] texts) => NodeText.Join(texts) ?? "none";

@@ -336,12 +336,12 @@ internal static partial class QueueCommand
 
         long now = env.Time.GetUtcNow().ToUnixTimeMilliseconds();
         bool areIncoming = messages is [{ Sender: not null }, ..];
+        string[] room = env.Room is null ? [] : [NodeText.Of(env.Room)];
         string[] header =
-            [.. env.Room is null ? [] : (string[])["room"], "id", areIncoming ? "sender" : "addressee", "topic", "state", "attempts", "age", "reason"];
+            [.. room.Select(_ => "room"), "id", areIncoming ? "sender" : "addressee", "topic", "state", "attempts", "age", "reason"];
         WriteTable(env, header, messages.Select(message => (string[])
         [
-            .. env.Room is null ? [] : (string[])[NodeText.Of(env.Room)],
-            NodeText.Of(message.MessageId), NodeText.Of(areIncoming ? message.Sender : message.Addressee), NodeText.Of(message.Topic),
+            .. room, NodeText.Of(message.MessageId), NodeText.Of(areIncoming ? message.Sender : message.Addressee), NodeText.Of(message.Topic),
             NodeText.Of(message.State), $"{message.Attempts}", Duration(now - message.EnqueuedAt), ReasonOf(message),
         ]));
     }

@@ -54,7 +54,8 @@ internal static class CallerKeys
         DateTimeOffset? expiry = now + Retention;
         bool hasExpired = await expired.ChangePageAsync(row => row.ExpiresAt, row => row.Id, page => db.DeleteAsync(page, cancel), cancel);
         bool hasUndated = await undated.ChangePageAsync(
-            row => row.ExpiresAt, row => row.Id, page => page.ExecuteUpdateAsync(set => set.SetProperty(row => row.ExpiresAt, expiry), cancel), cancel);
+            row => row.ExpiresAt, row => row.Id, page => page.ExecuteUpdateAsync(set => set.SetProperty(row => row.ExpiresAt, expiry), cancel),
+            cancel);
         return hasExpired || hasUndated;
     }
 

@@ -74,8 +74,8 @@ public sealed class MeshOutbox<TContext>
         return sender.Owner.RowsOf(db, sender.Home).Where(row => row.State != OutboxState.Handled).AsNoTracking();
     }
 
-    /// <summary>Sends a failed message again, and an event only to the subscribers for which it has failed. It changes the database at once, without <c>SaveChanges</c>.</summary>
-    /// <param name="db">Any instance of the context.</param>
+    /// <summary>Sends a failed message again, and an event only to the subscribers for which it has failed.</summary>
+    /// <param name="db">Any instance of the context. The database changes at once, without <c>SaveChanges</c>.</param>
     /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
     /// <param name="renew">
     /// Sets its creation time to now, so that an inbox no longer finds it too old. If it did run long ago, it may run again.

@@ -39,7 +39,8 @@ internal static class WolverineBenchmark
     private static async Task RunAsync(SectionRun run)
     {
         string library = Path.Combine(Path.GetDirectoryName(LedgerLab.FindWolverine())!, "Wolverine.dll");
-        run.Notes.Add($"Compared with Wolverine {AssemblyName.GetAssemblyName(library).Version!.ToString(3)}. It needs version 10 of EF Core and Npgsql.");
+        string version = AssemblyName.GetAssemblyName(library).Version!.ToString(3);
+        run.Notes.Add($"Compared with Wolverine {version}. It needs version 10 of EF Core and Npgsql.");
         foreach (Row row in Rows.Where(row => run.Includes(row.Name)))
         {
             ResultTable table = run.AddTable(row.Title, (Ours, Rival), (OurDefault, Rival));

@@ -17,7 +17,9 @@ internal sealed class MeshQueue(QueueCalls own, QueueView view) : IMeshQueue
 
         // The rows follow the queue's messages, so the id of a row means that all of those have been listed.
         IOutboxQueue? begun = OwnerOf(query.After);
-        List<QueuedMessage> found = begun is null ? await ListOwnAsync(query, cancellationToken).Take(query.Limit).ToListAsync(cancellationToken) : [];
+        List<QueuedMessage> found = begun is null
+            ? await ListOwnAsync(query, cancellationToken).Take(query.Limit).ToListAsync(cancellationToken)
+            : [];
         if (query is not { From: null, ParentId: null })
             return found;
         foreach (IOutboxQueue outbox in Outboxes.SkipWhile(outbox => begun is not null && outbox != begun).TakeWhile(_ => found.Count < query.Limit))

@@ -43,7 +43,7 @@ internal static class MessageMetadata
 
     /// <summary>The application's own headers.</summary>
     public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
-        headers.IsEmpty ? headers : headers.Remove(TimeLimitHeader).Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader).Remove(ReplayHeader);
+        headers.IsEmpty ? headers : headers.RemoveRange([TimeLimitHeader, BaggageHeader, KeyHeader, CreatedHeader, ReplayHeader]);
 
     public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : KeyOf(delivery.Payload);
 

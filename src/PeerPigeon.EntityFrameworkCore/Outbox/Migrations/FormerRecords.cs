@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Moves what releases before 0.8.0 have kept in the table of the leases into the tables of its own. A prefix tells the kinds apart.</summary>
+/// <summary>Moves what releases before 0.8.0 have kept in the table of the leases into its own tables. A prefix tells the kinds apart.</summary>
 /// <remarks>
 /// A replica of 0.7.0 reads these records, and adds further ones, until a deployment has replaced it. Each kind is therefore moved when it is
 /// first needed, and the keys, which <see cref="CallerKeys"/> finds in both places, an hour after the start.
@@ -122,7 +122,8 @@ internal static class FormerRecords
         NetworkKind kind = known.IsDeleted || former.Kind > known.Kind ? former.Kind : known.Kind;
         Guid? network = !known.IsDeleted && known.Network == former.Network ? known.Network : null;
         await stored.ExecuteUpdateAsync(
-            set => set.SetProperty(row => row.Kind, kind).SetProperty(row => row.Network, network).SetProperty(row => row.IsDeleted, former.IsDeleted),
+            set => set.SetProperty(row => row.Kind, kind).SetProperty(row => row.Network, network)
+                .SetProperty(row => row.IsDeleted, former.IsDeleted),
             cancel);
     }
 

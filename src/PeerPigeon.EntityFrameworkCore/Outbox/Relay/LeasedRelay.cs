@@ -26,13 +26,17 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
     private readonly OutboxLease _lease = new(network, sender.Mesh.PeerId, environment.Options.LeaseTimeout, environment.Time);
     private volatile OutboxRelay? _relay;
-    private long _readAt, _wakesAtRead;
+    private long _readAt, _wakesAtRead, _savesAtRead;
 
-    // A save that has begun after this wake cannot have had its rows taken by a step.
-    private long _wakesAtWork = long.MaxValue;
+    // No step can have taken the rows of a later save than this one.
+    private long _savesAtWork = long.MaxValue;
 
     /// <summary>Null unless this instance holds the lease. Any thread may ask.</summary>
     public OutboxRelay? Current => _relay;
+
+    private bool HasNews => sender.Signal.Wakes != _wakesAtRead || sender.Signal.Saves != _savesAtRead;
+
+    private bool IsReadFresh => environment.Time.GetElapsedTime(_readAt) < environment.Options.PollInterval / 2;
 
     public async Task<RelayProgress> StepAsync(DbContext db, CancellationToken stop)
     {
@@ -76,18 +80,20 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
             await OnLeaseLostAsync(stop);
 
         if (sender.Saved.Take() is { } saved && TrySendFromMemory(saved))
-            return sender.Signal.Wakes == _wakesAtRead ? RelayProgress.Waiting : RelayProgress.Ready;
+            return HasNews ? RelayProgress.Ready : RelayProgress.Waiting;
+        if (await TryClearSaveAsync(table, stop))
+            return RelayProgress.Waiting;
 
         // Otherwise the rows that have just been enqueued would look pending, and cause a search.
         bool hasSentAll = _relay is not null && await _relay.RecordBatchesAsync(table, stop);
 
         // After a lone message, another read would find nothing. The rows of other instances wait for the next poll, as they always may.
-        bool isReadFresh = environment.Time.GetElapsedTime(_readAt) < environment.Options.PollInterval / 10;
-        if (hasSentAll && isReadFresh && sender.Signal.Wakes == _wakesAtRead)
+        if (hasSentAll && IsReadFresh && !HasNews)
             return RelayProgress.Waiting;
-        long wakesAtWork = _wakesAtWork;
-        _wakesAtWork = long.MaxValue;
+        long savesAtWork = _savesAtWork;
+        _savesAtWork = long.MaxValue;
         _wakesAtRead = sender.Signal.Wakes;
+        _savesAtRead = sender.Signal.Saves;
         _readAt = environment.Time.GetTimestamp();
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
@@ -99,13 +105,25 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
         _relay ??= new(sender, network, environment);
         bool hasMore = await _relay.StepAsync(table, kinds, stop);
         bool hadWork = hasMore || kinds.HasPending || kinds.HasDue || kinds.HasRequests;
-        _wakesAtWork = hadWork ? sender.Signal.Wakes : Math.Min(wakesAtWork, sender.Signal.Wakes);
+        _savesAtWork = hadWork ? sender.Signal.Saves : Math.Min(savesAtWork, sender.Signal.Saves);
         return hasMore ? RelayProgress.Ready : RelayProgress.Waiting;
+    }
+
+    /// <summary>Answers the announcement of a save with a smaller query than that of a whole step.</summary>
+    /// <returns>Whether no row is pending, and nothing else is due.</returns>
+    private async Task<bool> TryClearSaveAsync(OutboxTable table, CancellationToken stop)
+    {
+        long saves = sender.Signal.Saves;
+        bool isOnlyNews = saves != _savesAtRead && sender.Signal.Wakes == _wakesAtRead;
+        if (!isOnlyNews || !IsReadFresh || _relay is not { IsIdle: true } || await table.HasPendingAsync(stop))
+            return false;
+        _savesAtRead = saves;
+        return true;
     }
 
     private bool TrySendFromMemory(CommittedRows saved)
     {
-        bool isFirst = saved.Wake > _wakesAtWork && saved.Wake <= _wakesAtRead;
+        bool isFirst = saved.Save > _savesAtWork && saved.Save <= _savesAtRead;
         if (isFirst && _relay?.TrySend(saved.Rows) == true)
             return true;
         sender.Wake();

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>The two queries between the commit of a row and its message. They are compiled, which EF Core ties to one model.</summary>
+/// <summary>The queries between the commit of a row and its message. They are compiled, which EF Core ties to one model.</summary>
 /// <remarks>Otherwise EF Core would build, walk and hash their large expression trees for each message.</remarks>
 internal sealed class OutboxQueries
 {
@@ -46,6 +46,14 @@ internal sealed class OutboxQueries
                 db.Set<OutboxMessage>().Any(row => row.Network == network && row.IsSelected == true
                     && (row.State == OutboxState.Pending || row.State == OutboxState.Enqueued || row.State == OutboxState.Failed)),
                 db.Set<ReplayRow>().Any(replay => replay.Network == hash)))
+            .FirstOrDefault());
+
+    /// <summary>The sequence number of a network's first pending row.</summary>
+    public Func<DbContext, string, CancellationToken, Task<long?>> FindPendingAsync { get; } = EF.CompileAsyncQuery(
+        (DbContext db, string network, CancellationToken cancel) => db.Set<OutboxMessage>().IgnoreQueryFilters()
+            .Where(row => row.Network == network && row.State == OutboxState.Pending && row.IsSelected == null)
+            .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence)
+            .Select(row => (long?)row.Sequence)
             .FirstOrDefault());
 
     /// <summary>The first page of a network's pending rows.</summary>

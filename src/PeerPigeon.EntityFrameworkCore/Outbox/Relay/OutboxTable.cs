@@ -34,9 +34,13 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
         await OutboxQueries.Of(db).ReadKindsAsync(db, _network, NetworkHash, now, cancel)
         ?? throw new InvalidOperationException("the table PeerPigeonOutboxDatabase is empty; the outbox fills it at its next attempt");
 
+    public async Task<bool> HasPendingAsync(CancellationToken cancel) =>
+        await OutboxQueries.Of(db).FindPendingAsync(db, _network, cancel) is not null;
+
     /// <summary>Makes enqueued rows pending again.</summary>
     /// <returns>Whether more may be left.</returns>
-    public Task<bool> ResetSomeAsync(CancellationToken cancel) => MakePendingAsync(Unselected.Where(row => row.State == OutboxState.Enqueued), cancel);
+    public Task<bool> ResetSomeAsync(CancellationToken cancel) =>
+        MakePendingAsync(Unselected.Where(row => row.State == OutboxState.Enqueued), cancel);
 
     /// <summary>Makes scheduled rows pending, those with the earliest time first.</summary>
     /// <inheritdoc cref="ResetSomeAsync" />
@@ -153,7 +157,8 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     }
 
     /// <inheritdoc cref="OutboxQueries.ReadKindsAsync" path="/remarks" />
-    private static IQueryable<OutboxMessage> InOrder(IQueryable<OutboxMessage> rows) => rows.OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence);
+    private static IQueryable<OutboxMessage> InOrder(IQueryable<OutboxMessage> rows) =>
+        rows.OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence);
 
     private static IQueryable<OutboxMessage> ByDueTime(IQueryable<OutboxMessage> rows) =>
         rows.OrderBy(row => row.CreatedAt).ThenBy(row => row.Sequence);

@@ -7,8 +7,8 @@ namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Rows that one <c>SaveChanges</c> has committed.</summary>
 /// <param name="Rows">The rows, in their order.</param>
-/// <param name="Wake">The <see cref="SenderSignal.Wakes"/> when the save began. A read that has counted it has seen all earlier commits.</param>
-internal sealed record CommittedRows(List<OutboxMessage> Rows, long Wake);
+/// <param name="Save">Its number in <see cref="SenderSignal.Saves"/>. A read that has counted it has seen all earlier commits.</param>
+internal sealed record CommittedRows(List<OutboxMessage> Rows, long Save);
 
 /// <summary>Tells a sender of the rows that the application saves, and hands it those that it need not read back. It is thread-safe.</summary>
 /// <remarks>
@@ -47,7 +47,7 @@ internal sealed class SavedRows(OutboxSender sender)
             return;
         List<OutboxMessage> rows = TrackedRows.FindUnsaved(db);
         if (rows.Count is > 0 and <= MemoryWindow.MaxRows && rows.TrueForAll(IsSmallMessage))
-            _saving.Add(db, new CommittedRows(rows, sender.Signal.Wake()));
+            _saving.Add(db, new CommittedRows(rows, sender.Signal.AnnounceSave()));
     }
 
     private void OnSaved(object? context, SavedChangesEventArgs saved)

@@ -9,18 +9,28 @@ internal sealed class SenderSignal(TimeProvider time)
     private readonly Channel<bool> _signal =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private long _wakes;
+    private long _wakes, _saves;
 
     /// <summary>The number of calls of <see cref="Wake"/>.</summary>
     public long Wakes => Interlocked.Read(ref _wakes);
 
+    /// <summary>The number of calls of <see cref="AnnounceSave"/>.</summary>
+    public long Saves => Interlocked.Read(ref _saves);
+
     /// <summary>The table may have changed.</summary>
-    /// <returns>The number of this call.</returns>
-    public long Wake()
+    public void Wake()
     {
-        long wakes = Interlocked.Increment(ref _wakes);
-        _signal.Writer.TryWrite(true);
-        return wakes;
+        Interlocked.Increment(ref _wakes);
+        WakeWithoutChange();
+    }
+
+    /// <summary>Rows are about to be handed over, and need a search for earlier ones.</summary>
+    /// <returns>The number of this call.</returns>
+    public long AnnounceSave()
+    {
+        long saves = Interlocked.Increment(ref _saves);
+        WakeWithoutChange();
+        return saves;
     }
 
     /// <summary>A batch has ended, or rows have been handed over, which needs no search.</summary>

@@ -40,7 +40,8 @@ internal record DeliveryRow
     /// <summary>A key for a subscriber, so that the length of its name and the database's collation do not matter.</summary>
     public static Guid LaneOf(string subscriber) => Tables.Hash(subscriber);
 
-    public DeliveryRow Retried() => this with { State = DeliveryState.Waiting, Retries = Retries + 1, Attempts = 0, IsRejected = false, Error = null };
+    public DeliveryRow Retried() =>
+        this with { State = DeliveryState.Waiting, Retries = Retries + 1, Attempts = 0, IsRejected = false, Error = null };
 }
 
 /// <summary>The state of a <see cref="DeliveryRow"/>. The values are stored.</summary>
