@@ -229,6 +229,25 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
         Assert.Equal(Enumerable.Range(0, 2 * Count), shop.Database.Booked);
     }
 
+    [Theory, OnSqlite, OnPostgres, Trait("Tier", "Commit")]
+    public async Task Clean_stop_leaves_waiting_events_to_a_new_replica_and_not_to_one_of_version_0_7_0(Provider provider)
+    {
+        Site first = await StartSiteAsync("first", provider);
+        await (await first.SubscribeAsync("shipping", offset: 0)).DisposeAsync();
+        first.Send(To.Subscribers, [1], Paid);
+        await UntilAsync(() => Owing(first.Database).Contains("shipping"));
+
+        await first.Machine.StopAsync();
+
+        // That version takes a lease at once only if it is missing or offered.
+        Assert.Equal(OutboxLease.Nobody, first.Database.Use(db => db.Set<LeaseRow>().Single().Holder));
+        Site second = AddSite("second", first.Database);
+        second.LeaseTimeout = TimeSpan.FromDays(1);
+        await second.StartAsync();
+        await second.SubscribeAsync("shipping", offset: 0);
+        await UntilEmptyAsync(second);
+    }
+
     private static string[] Owing(Database database) =>
         database.Use(db => db.Set<DeliveryRow>().Where(part => part.State != DeliveryState.Finished).Select(part => part.Subscriber).ToArray());
 

@@ -108,6 +108,23 @@ public sealed class ReplayTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.Equal(later, shop.Database.Outbox[0].Id);
     }
 
+    [Fact]
+    public async Task Replica_without_the_option_keeps_the_events_of_a_replay_that_it_continues()
+    {
+        Site first = await StartKeepingAsync("first", await NewDatabaseAsync());
+        await PublishAsync(first, [1, 2]);
+        first.OnBooking = order => Assert.False(order.IsReplay);
+        await first.Mesh.Queue.ReplayAsync("billing", Beginning);
+        await UntilAsync(() => first.Received.Any(order => order.IsReplay));
+        await first.Machine.StopAsync();
+
+        Site second = await StartSiteAsync("second", database: first.Database);
+        await second.SubscribeAsync("billing", offset: 0);
+        await UntilEndedAsync(second, "billing");
+
+        Assert.Equal([OutboxState.Handled, OutboxState.Handled], second.Database.Outbox.Select(row => row.State));
+    }
+
     [Fact, Trait("Tier", "Commit")]
     public async Task Replay_without_kept_events_is_refused_with_the_option()
     {

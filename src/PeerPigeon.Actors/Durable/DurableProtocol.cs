@@ -74,6 +74,12 @@ internal static class DurableProtocol
     /// <summary>Asks for the subscribers, as an event would select them now. Answered with <see cref="AudienceSnapshot"/>.</summary>
     public sealed record GetAudience : IQueueCommand;
 
+    /// <summary>Finds an event in the log by its deduplication key. Answered with <see cref="FoundEvent"/>.</summary>
+    public sealed record FindEvent(string Topic, string Key) : IQueueCommand;
+
+    /// <param name="MessageId">Null if there is none.</param>
+    public sealed record FoundEvent(string? MessageId);
+
     /// <summary>Adds the registrations and the expected subscribers that an outbox has kept. Answered with <see cref="Done"/>.</summary>
     public sealed record RestoreRegistry(IReadOnlyDictionary<SubscriberTopic, long> Versions, SubscriberTopic[] Expected) : IQueueCommand;
 

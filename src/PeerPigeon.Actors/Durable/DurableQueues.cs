@@ -79,10 +79,11 @@ internal sealed class DurableQueues
         context.Looped += OnLooped;
         context.Journal.Failed += OnCommitFailed;
         _notes.Failed += _monitor.OnCommitFailed;
+        LogWriter writer = new(context, _log, _outbox, _events.Selection);
         Commands = new(context)
         {
             Addresses = _addresses, Notes = _notes, Former = _former, Events = _events, FanOuts = new(context, _addresses, _outbox),
-            Enqueuer = new(context, _outbox, new LogWriter(context, _log, _outbox, _events.Selection)), Reports = _reports, Jobs = jobs,
+            Enqueuer = new(context, _outbox, writer), Writer = writer, Reports = _reports, Jobs = jobs,
             Outgoing = new(context, _outbox, _reports, new LogCommands(context, _log, jobs)), Incoming = incoming, Predecessor = predecessor,
             Monitor = _monitor, StoreUnconfirmed = StoreUnconfirmed, Migration = Migration, Forwarder = _forwarder,
         };

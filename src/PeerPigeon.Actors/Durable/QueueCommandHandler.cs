@@ -18,6 +18,8 @@ internal sealed class QueueCommandHandler(QueueContext context)
 
     public required Enqueuer Enqueuer { get; init; }
 
+    public required LogWriter Writer { get; init; }
+
     public required FanOutSender FanOuts { get; init; }
 
     public required DurableEvents Events { get; init; }
@@ -195,6 +197,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
             case ForgetMembers m: Former.Forget(m.Members, reply); break;
             case GetRegistration: reply(Events.Own.GetState()); break;
             case GetAudience: ReplyAfterCommit(Events.DescribeAudience(), reply); break;
+            case FindEvent m: reply(new FoundEvent(Writer.Find(m)?.ToString())); break;
             case DeleteSubscriber m: Events.Deletions.Delete(m, reply); break;
             case RestoreRegistry m: Events.Restore(m, () => reply(new Done())); break;
             case CommitQueue: CommitAll(reply); break;

@@ -106,13 +106,21 @@ internal static partial class QueueCommand
             NodeText.Of(row.Name), $"{row.Waiting}", ProgressText.Bytes(row.Bytes), Duration(row.OldestAgeMs), $"{row.Failed}", Join(row.Topics),
             Join([.. row.Replicas.Select(replica => replica.Name ?? replica.PeerId)]),
         ]));
-        foreach (SubscriberBody row in subscribers)
-        {
-            if (row.Replay is { } replay)
-                env.Out.WriteLine($"replay of {NodeText.Of(row.Name)}: {ProgressOf(replay)}");
-        }
+        WriteReplays(subscribers, env);
+    }
 
-        static string ProgressOf(ReplayBody replay) => replay.Total is { } total ? $"{replay.Remaining} of {total} left" : "starting";
+    private static void WriteReplays(SubscriberBody[] subscribers, CliEnvironment env)
+    {
+        foreach (SubscriberBody row in subscribers.Where(row => row.Replay is not null))
+        {
+            string progress = row switch
+            {
+                { Replay: { Total: { } total, Remaining: var remaining } } => $"{remaining} of {total} left",
+                { Topics: [] } => "waits for the subscriber to register",
+                _ => "starting",
+            };
+            env.Out.WriteLine($"{env.RoomPrefix()}replay of {NodeText.Of(row.Name)}: {progress}");
+        }
     }
 
     private static string Join(string[] texts) => NodeText.Join(texts) ?? "none";

@@ -131,6 +131,7 @@ internal static partial class QueueCommand
         if (env.Room is not null)
         {
             env.Out.WriteLine(env.RoomPrefix() + Summarize(usage).Summary);
+            WriteReplays(usage.Subscribers, env);
             return;
         }
 

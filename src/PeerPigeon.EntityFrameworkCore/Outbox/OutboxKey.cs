@@ -7,6 +7,9 @@ internal static class OutboxKey
 
     public static string Of(Guid id) => $"{Prefix}{id:D}";
 
+    /// <summary>The key in the sender's queue. With that of the failed message, the mesh might take a retry for a repetition.</summary>
+    public static string OfCopy(OutboxMessage row) => FormattableString.Invariant($"{Of(row.Id)}/{row.Retries}");
+
     public static bool Matches(string key) => TryParse(key, out _);
 
     public static bool TryParse(string key, out Guid id)

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using PeerPigeon.Actors;
@@ -42,9 +41,7 @@ internal sealed partial record StoredOptions(
         AcceptChangedId = AcceptChangedId,
         CancelOnWorkTimeout = CancelOnWorkTimeout == false ? false : null,      // the default, true, is refused without a timeout
         Serializer = PayloadSerializer.Raw,
-
-        // With the key of the failed message, the mesh might take a retry for a repetition.
-        DeduplicationKey = $"{OutboxKey.Of(row.Id)}/{row.Retries.ToString(CultureInfo.InvariantCulture)}",
+        DeduplicationKey = OutboxKey.OfCopy(row),
         ReceiverKey = OutboxKey.Of(row.Id),
         CreatedAt = row.CreatedAt,
         Network = network,

@@ -74,7 +74,7 @@ public sealed class OutboxVerbTests : IAsyncLifetime
         await UntilAsync(() => _handled.Contains(("acme", true)));
 
         Assert.Equal(2, (await RunJsonAsync("replay", "search", "--since", Past, "--all-rooms")).Length);
-        Assert.Contains("replay of search: starting", await RunAsync("--room", "globex"));
+        Assert.Contains("globex: replay of search: waits for the subscriber to register", await RunAsync("--all-rooms"));
         Assert.Contains("replay of search: cancelled", await RunAsync("replay", "search", "--cancel", "--room", "globex"));
         Assert.Single(_handled, delivery => delivery.IsReplay);
     }

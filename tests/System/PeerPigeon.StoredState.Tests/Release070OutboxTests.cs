@@ -22,8 +22,6 @@ public sealed class Release070OutboxTests() : SampleTests("0.7.0/outboxes")
     private static readonly string[] Tenants = [Depot, "acme", "globex"];
     private static readonly Dictionary<string, string> Headers = new(StringComparer.Ordinal) { ["Region"] = "süd" };
 
-    private readonly ConcurrentDictionary<string, bool> _deliveredEvents = [];
-
     protected override DateTimeOffset Written => Facts.Written;
 
     private Facts Facts => field ??= Sample.ReadJson<Facts>("facts.json");
@@ -328,11 +326,7 @@ public sealed class Release070OutboxTests() : SampleTests("0.7.0/outboxes")
         {
             string text = $"{message.Value.Text} for {message.Subscriber}";
             bool isNew = await inbox.HandleAsync(db, message, async token => await db.AddAsync(new TenantBooking(room.Name, text), token));
-
-            // The backend's queue still has its own copy of a converted event, so that can arrive twice.
-            bool isFirst = _deliveredEvents.TryAdd($"{room.Name}: {text}", true);
-            if (isNew || isFirst)
-                Deliveries.Add($"{room.Name}: {text}{(isNew ? "" : " (known)")}{FaultsOf(message, machine, room.Name)}");
+            Deliveries.Add($"{room.Name}: {text}{(isNew ? "" : " (known)")}{FaultsOf(message, machine, room.Name)}");
         }
     }
 

@@ -26,6 +26,10 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view)
         };
     }
 
+    /// <returns>The id of the event with a deduplication key; null if there is none.</returns>
+    public async Task<string?> FindEventAsync(string topic, string key, CancellationToken cancellationToken) =>
+        (await AskAsync<FoundEvent>(new FindEvent(topic, key), cancellationToken)).MessageId;
+
     public Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken) =>
         AskAsync<QueueUsage>(new GetQueueUsage(), cancellationToken);
 

@@ -7,6 +7,8 @@ namespace PeerPigeon.Actors.Durable;
 /// <summary>Deduplicates and encodes the work and the events of a call, and then appends them to the log.</summary>
 internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox outbox, EventSelection events)
 {
+    private static readonly string EventAddressee = $"\n{To.Subscribers.Label}";
+
     private readonly Dictionary<UInt128, PlannedJob> _byKey = [];      // in the call that is being planned
 
     /// <summary>Plans a message as if those before it in its call were enqueued, but changes nothing.</summary>
@@ -19,13 +21,16 @@ internal sealed class LogWriter(QueueContext context, WorkLog log, DurableOutbox
             events.OnPublishing();
         if (request.Options.DeduplicationKey is null)
             return PlanNew(request, dueAt, keyHash: 0, earlier: null);
-        UInt128 keyHash = DurableOutbox.HashOf(isEvent ? $"\n{To.Subscribers.Label}" : request.To.Label, request);
+        UInt128 keyHash = DurableOutbox.HashOf(isEvent ? EventAddressee : request.To.Label, request);
         if (_byKey.TryGetValue(keyHash, out PlannedJob? first))
             return DuplicateOf(request, first.Id, first.ExpiresAt);
         PlannedJob planned = isEvent ? PlanEvent(request, dueAt, keyHash) : PlanWork(request, dueAt, keyHash);
         _byKey[keyHash] = planned;
         return planned;
     }
+
+    /// <inheritdoc cref="FindEvent" />
+    public DurableId? Find(FindEvent query) => FindByKey(DurableOutbox.HashOf(EventAddressee, query.Topic, query.Key))?.Entry.Id;
 
     public void EndPlanning() => _byKey.Clear();
 

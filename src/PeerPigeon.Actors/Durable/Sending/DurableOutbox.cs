@@ -341,10 +341,12 @@ internal sealed class DurableOutbox
     public static MeshProtocol.Refused NotStored(string error) => new(MeshErrors.StoreFull, $"the durable message was not enqueued: {error}");
 
     /// <returns>0 if the call has no deduplication key.</returns>
-    public static UInt128 HashOf(string addressee, Enqueue call) => call.Options.DeduplicationKey is { } key
-        ? BinaryPrimitives.ReadUInt128BigEndian(
-            SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
-        : 0;
+    public static UInt128 HashOf(string addressee, Enqueue call) =>
+        call.Options.DeduplicationKey is { } key ? HashOf(addressee, call.Payload.Topic, key) : 0;
+
+    /// <inheritdoc cref="HashOf(string, Enqueue)" />
+    public static UInt128 HashOf(string addressee, string topic, string key) =>
+        BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(topic)}\n{key}")));
 
     /// <returns>See <see cref="OutgoingMessage.DueAt"/>.</returns>
     /// <exception cref="MeshException">The options contradict each other, or the message would expire first.</exception>

@@ -56,7 +56,10 @@ internal sealed class DeliveryTable(OutboxTable table, OutboxEnvironment environ
             StoredEvent one = new(row, table.NetworkHash, before[row.Id]);
             edit(one);
             (OutboxState state, string? error) = one.Settle();
-            edited.Add((one, new RowValues(row.State, row.IsSelected, state, !one.IsUnheard, Fit<OutboxMessage>(error))));
+
+            // Another instance has kept a replayed event, even if this one lacks the option.
+            bool isKept = environment.Options.KeepEvents is not null || before[row.Id].Any(part => part.ReplayId is not null);
+            edited.Add((one, new RowValues(row.State, row.IsSelected, state, !one.IsUnheard, Fit<OutboxMessage>(error), isKept)));
         }
 
         // The rows come first. Their locks make another instance that has also taken the lease wait.
@@ -76,7 +79,7 @@ internal sealed class DeliveryTable(OutboxTable table, OutboxEnvironment environ
         bool? wasSelected = values.WasSelected ? true : null;
         IQueryable<OutboxMessage> rows =
             Db.AllRows<OutboxMessage>().Where(row => ids.Contains(row.Id) && row.State == values.Before && row.IsSelected == wasSelected);
-        int count = values.State == OutboxState.Handled && environment.Options.KeepEvents is null
+        int count = values is { State: OutboxState.Handled, IsKept: false }
             ? await Db.DeleteAsync(rows, cancel)
             : await SetAsync(rows, values, cancel);
 
@@ -127,7 +130,7 @@ internal sealed class DeliveryTable(OutboxTable table, OutboxEnvironment environ
 
     private string? Fit<TRow>(string? error) => error is null ? null : OutboxColumns.FitError<TRow>(Db, error);
 
-    private sealed record RowValues(OutboxState Before, bool WasSelected, OutboxState State, bool IsSelected, string? Error)
+    private sealed record RowValues(OutboxState Before, bool WasSelected, OutboxState State, bool IsSelected, string? Error, bool IsKept)
     {
         public bool Changes(RowHead row) => State != Before || IsSelected != WasSelected || Error != row.Error;
     }

@@ -38,7 +38,9 @@ internal sealed class EventRelay
     }
 
     /// <summary>False while new events have to stay pending.</summary>
-    public bool CanSelect => !_selector.IsPassing && !_sender.Maintenance.IsPaused(MaintenanceTask.SelectSubscribers);
+    public bool CanSelect => _selector is { IsPassing: false, IsPaused: false } && !_sender.Maintenance.IsPaused(MaintenanceTask.SelectSubscribers);
+
+    public bool MayHaveDeliveries => _kinds.HasSelected || _hasSelected;
 
     /// <summary>Whether a subscriber has come or gone since the last step. Any thread may ask.</summary>
     public bool HasOtherReplicas => !FindReplicas().SequenceEqual(_seenReplicas, StringComparer.Ordinal);

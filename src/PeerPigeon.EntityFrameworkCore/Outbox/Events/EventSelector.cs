@@ -12,14 +12,21 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// </remarks>
 internal sealed class EventSelector(QueueCalls queue, OutboxEnvironment environment)
 {
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(15);
+
     // The topics for which all open events have their deliveries; null if that is unknown.
     private SubscriberTopic[]? _passedFor;
     private SubscriberTopic[]? _passingFor;
     private int _passed;
 
+    // When a former copy was first and last found on its way to a subscriber.
+    private long? _firstPauseAt, _pausedAt;
+
     public bool MayHaveOpen { get; private set; } = true;
 
     public bool IsPassing => _passingFor is not null;
+
+    public bool IsPaused => _pausedAt is { } since && environment.Time.GetElapsedTime(since) < environment.Options.PollInterval / 2;
 
     /// <summary>Call it when the network has no deliveries.</summary>
     public void OnEmpty()
@@ -48,10 +55,13 @@ internal sealed class EventSelector(QueueCalls queue, OutboxEnvironment environm
             return false;
 
         Dictionary<Guid, long> positions = await PositionsOfAsync(table, rows, cancel);
-        Dictionary<Guid, string[]> handlers = [];
-        foreach (OutboxMessage row in rows)
-            handlers[row.Id] = await FindFormerHandlersAsync(row, cancel);
         Dictionary<string, string[]> matches = rows.Select(row => row.Topic).Distinct().ToDictionary(topic => topic, audience.Match);
+        QueuedMessage?[] copies = await Task.WhenAll(rows.Select(row => FindFormerCopyAsync(row, cancel)));
+        Dictionary<Guid, string[]> handlers =
+            rows.Zip(copies).ToDictionary(one => one.First.Id, one => FormerHandlersOf(one.First, one.Second, matches[one.First.Topic]));
+        if (rows.Zip(copies).Any(one => IsOnItsWay(one.First, one.Second)) && TryPause())
+            return false;
+
         MayHaveOpen |= !audience.IsComplete;
         _passedFor = audience.Known;
         try
@@ -63,11 +73,13 @@ internal sealed class EventSelector(QueueCalls queue, OutboxEnvironment environm
             return false;
         }
 
-        foreach (OutboxMessage row in rows.Where(row => row.MessageId is not null))
-            await queue.WithdrawAsync(row.MessageId!, cancels: true, cancel);
+        await Task.WhenAll(copies.OfType<QueuedMessage>().Select(copy => queue.WithdrawAsync(copy.MessageId, cancels: true, cancel)));
         foreach (OutboxMessage row in rows.Where(row => audience.IsComplete && matches[row.Topic].Length + handlers[row.Id].Length == 0))
             environment.Logger.OutboxMessageFailed(row.Id, row.Topic, Failure.NoSubscriber);
         return true;
+
+        bool IsOnItsWay(OutboxMessage row, QueuedMessage? copy) =>
+            copy is { State: QueueState.Waiting } && matches[row.Topic].Except(handlers[row.Id]).Intersect(audience.Present).Any();
 
         void Select(StoredEvent one)
         {
@@ -124,11 +136,26 @@ internal sealed class EventSelector(QueueCalls queue, OutboxEnvironment environm
         return rows.ToDictionary(row => row.Id, row => row.DueAt is null ? row.Sequence : Math.Max(last, row.Sequence));
     }
 
-    /// <summary>Version 0.7.0 has enqueued one copy for all subscribers, and has noted in the row which of them have handled it.</summary>
-    private async Task<string[]> FindFormerHandlersAsync(OutboxMessage row, CancellationToken cancel)
+    /// <summary>Version 0.7.0 has noted in the row, and in its copy, which subscribers have handled it.</summary>
+    private static string[] FormerHandlersOf(OutboxMessage row, QueuedMessage? copy, string[] subscribers)
     {
-        QueuedMessage? copy = row.MessageId is null ? null : await queue.FindAsync(row.MessageId, cancel);
         IEnumerable<string> noted = FormerOptions.Parse(row.Options).HandledBy ?? [];
-        return [.. noted.Where(name => name is not null && TopicInterest.ValidateSubscriber(name) is null).Union(copy?.HandledBy ?? [])];
+        IEnumerable<string> ofCopy = copy is { State: QueueState.Handled } ? subscribers : copy?.HandledBy ?? [];
+        return [.. noted.Where(name => name is not null && TopicInterest.ValidateSubscriber(name) is null).Union(ofCopy)];
     }
+
+    /// <summary>Gives former copies some time to finish, because one that is replaced while its handler runs is delivered twice.</summary>
+    private bool TryPause()
+    {
+        _firstPauseAt ??= environment.Time.GetTimestamp();
+        if (environment.Time.GetElapsedTime(_firstPauseAt.Value) >= MaxPause)
+            return false;
+        _pausedAt = environment.Time.GetTimestamp();
+        return true;
+    }
+
+    /// <summary>That version has enqueued one copy for all subscribers. The row has the id of the last one, which may be another peer's.</summary>
+    private async Task<QueuedMessage?> FindFormerCopyAsync(OutboxMessage row, CancellationToken cancel) => row.MessageId is null
+        ? null
+        : await queue.FindAsync(await queue.FindEventAsync(row.Topic, OutboxKey.OfCopy(row), cancel) ?? row.MessageId, cancel);
 }

@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -57,13 +59,14 @@ internal sealed class RoomOutboxes(MeshRegistry registry, SharedDatabases databa
         (string Room, OutboxReport Report)[] troubled =
             [.. all.Where(one => one.Report.Problems.Length > 0).OrderBy(one => one.Room, StringComparer.Ordinal)];
         List<Diagnosis> problems =
-            [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(problem => problem.WithPrefix($"room '{one.Room}': ")))];
+            [.. troubled.Take(MaxNamedRooms).SelectMany(one => one.Report.Problems.Select(problem => InRoom(one.Room, problem)))];
         if (troubled.Length > MaxNamedRooms)
             problems.Add(new($"{troubled.Length - MaxNamedRooms} more rooms have problems with their outbox"));
         return all.Aggregate(OutboxReport.Empty, (sum, one) => sum.Plus(one.Report with { Problems = [] })) with { Problems = [.. problems] };
     }
 
     /// <exception cref="InvalidOperationException">The rows may still exist.</exception>
+    [SuppressMessage("Design", "MA0054", Justification = "As an inner exception, a pooler's failed login would be taken for the cause.")]
     public async Task DeleteAsync(string room, IServiceProvider scope, CancellationToken cancel)
     {
         foreach (RoomOwner owner in _outboxes.Select(entry => (RoomOwner)entry.Value.Owner).Where(owner => owner.Name == room))
@@ -75,7 +78,6 @@ internal sealed class RoomOutboxes(MeshRegistry registry, SharedDatabases databa
         }
         catch (Exception error) when (SqlErrors.MayBeMissingDatabase(error))
         {
-            // As an inner exception, a pooler's failed login would be taken for the cause.
             throw new InvalidOperationException(
                 $"the outbox rows of the room '{room}' were not deleted: {error.GetBaseException().Message}; this server or pooler does not say "
                 + "whether the database is down or gone. Repeat the call, and delete a room before you drop its database; if you have dropped it, "
@@ -89,6 +91,9 @@ internal sealed class RoomOutboxes(MeshRegistry registry, SharedDatabases databa
                 error);
         }
     }
+
+    private static Diagnosis InRoom(string room, Diagnosis problem) =>
+        (problem.Remedy is { } remedy ? problem with { Remedy = RoomAdvice.For(room, remedy) } : problem).WithPrefix($"room '{room}': ");
 
     private KeyValuePair<OutboxSender, Task>[] Snapshot()
     {

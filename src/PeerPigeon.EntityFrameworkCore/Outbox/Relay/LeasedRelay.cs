@@ -27,6 +27,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
     private readonly OutboxLease _lease = new(network, sender.Mesh.PeerId, environment.Options.LeaseTimeout, environment.Time);
     private volatile OutboxRelay? _relay;
     private long _readAt, _wakesAtRead, _savesAtRead;
+    private bool _isEmpty;
 
     // No step can have taken the rows of a later save than this one.
     private long _savesAtWork = long.MaxValue;
@@ -49,6 +50,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
     /// <summary>Stops sending, and lets another instance take over at once. It never fails.</summary>
     public async Task ReleaseAsync()
     {
+        bool hasDeliveries = !_isEmpty && _relay?.Events.MayHaveDeliveries == true;
         await EndRelayAsync();
         if (!_lease.NamesThisPeer)
             return;
@@ -60,7 +62,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
             // SQLite ignores the token while it waits for a lock.
             db.Database.SetCommandTimeout(ReleaseTimeout);
-            await _lease.ReleaseAsync(db, limit.Token);
+            await (hasDeliveries ? _lease.VacateAsync(db, limit.Token) : _lease.ReleaseAsync(db, limit.Token));
         }
         catch (Exception error)
         {
@@ -98,7 +100,8 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
         RowKinds kinds = await table.ReadKindsAsync(environment.Time.GetUtcNow(), stop);
-        if (kinds == RowKinds.None)
+        _isEmpty = kinds == RowKinds.None;
+        if (_isEmpty)
             return RelayProgress.Empty;
         if (!await _lease.TryHoldAsync(db, stop))
             return RelayProgress.Waiting;

@@ -11,6 +11,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// </remarks>
 internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan timeout, TimeProvider time)
 {
+    /// <summary>The holder of a lease that any instance but one of version 0.7.0 can take at once.</summary>
+    public const string Nobody = "nobody";
+
     private const string OfferPrefix = "off:";
 
     private readonly string _self = self.ToString();
@@ -87,9 +90,17 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     public Task ReleaseAsync(DbContext db, CancellationToken cancel) =>
         db.DeleteAsync(RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer), cancel);
 
+    /// <summary>The same, while events have deliveries. A relay of version 0.7.0 would fail those, and send later ones of their keys.</summary>
+    public Task VacateAsync(DbContext db, CancellationToken cancel)
+    {
+        var next = Guid.NewGuid();
+        return RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer)
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, Nobody).SetProperty(row => row.Version, next), cancel);
+    }
+
     private bool IsAvailable(TimeSpan age)
     {
-        if (_seen is not { Holder: var holder } || age >= timeout)
+        if (_seen is not { Holder: var holder } || holder == Nobody || age >= timeout)
             return true;
         if (_isLinked && holder.StartsWith(OfferPrefix, StringComparison.Ordinal))
             return true;

@@ -36,11 +36,13 @@ internal sealed class RowSummaries(OutboxEnvironment environment)
         return all;
     }
 
+    private static IQueryable<LeaseRow> HeldLeases(DbContext db) => db.AllRows<LeaseRow>().Where(lease => lease.Holder != OutboxLease.Nobody);
+
     private async Task<Dictionary<string, RowSummary>> ReadWithoutBacklogsAsync(DbContext db, string[] networks, CancellationToken cancel)
     {
         Dictionary<string, RowSummary> found = await SummarizeAsync(db, db.AllRows<OutboxMessage>().Where(row => row.IsSelected == null), cancel);
         HashSet<string> leased =
-            await db.AllRows<LeaseRow>().Select(lease => lease.Network).Where(network => networks.Contains(network)).ToHashSetAsync(cancel);
+            await HeldLeases(db).Select(lease => lease.Network).Where(network => networks.Contains(network)).ToHashSetAsync(cancel);
         foreach (string network in leased.Union(_leased))
             found.TryAdd(network, new RowSummary(Count: 0, LastSequence: 0, SumOfStates: 0, leased.Contains(network), HasDue: false));
         _leased = leased;
@@ -51,7 +53,7 @@ internal sealed class RowSummaries(OutboxEnvironment environment)
     private async Task<Dictionary<string, RowSummary>> SummarizeAsync(DbContext db, IQueryable<OutboxMessage> counted, CancellationToken cancel)
     {
         DateTimeOffset now = environment.Time.GetUtcNow();
-        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>();
+        IQueryable<LeaseRow> leases = HeldLeases(db);
         IQueryable<OutboxMessage> due = db.AllRows<OutboxMessage>().Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now);
         var groups = await counted.GroupBy(row => new { row.Network, row.State })
             .Select(rows => new
