@@ -19,9 +19,13 @@ internal sealed record MessageFilter(QueueDepth? Addressee = null, QueueState? S
         + (Search.Length > 0 ? $" with '{Search}' in the topic or id" : "");
 
     // An outbox knows only the name of a member to which this peer has not sent yet.
-    public static To SelectorOf(QueueDepth addressee) => addressee.Id is { } id ? Actors.To.Peer(id)
-        : Actors.To.ParseGroup(addressee.Member) is var group && group.Label == addressee.Member ? group
-        : Actors.To.Name(addressee.Member);
+    public static To SelectorOf(QueueDepth addressee)
+    {
+        if (addressee.Id is { } id)
+            return Actors.To.Peer(id);
+        To group = Actors.To.ParseGroup(addressee.Member);
+        return group.Label == addressee.Member ? group : Actors.To.Name(addressee.Member);
+    }
 
     public static string LabelOf(string addressee) => addressee switch
     {

@@ -27,8 +27,13 @@ internal static class TrackedRows
         [.. EntriesOf(db).Where(entry => entry.State == EntityState.Added).Select(entry => entry.Entity)];
 
     /// <summary>Whether a context has stored these messages, and tracks no others.</summary>
-    public static bool AreOnlySaved(DbContext db, List<OutboxMessage> messages) => EntriesOf(db) is var tracked && tracked.Count == messages.Count
-        && tracked.TrueForAll(entry => entry.State == EntityState.Unchanged && messages.Contains(entry.Entity));
+    public static bool AreOnlySaved(DbContext db, List<OutboxMessage> messages)
+    {
+        List<EntityEntry<OutboxMessage>> tracked = EntriesOf(db);
+        if (tracked.Count != messages.Count)
+            return false;
+        return tracked.TrueForAll(entry => entry.State == EntityState.Unchanged && messages.Contains(entry.Entity));
+    }
 
     /// <summary>Makes a context forget a message and its key.</summary>
     public static void Detach(DbContext db, Guid id)

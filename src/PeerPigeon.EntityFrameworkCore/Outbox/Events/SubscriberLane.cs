@@ -109,7 +109,12 @@ internal sealed class SubscriberLane(
     {
         OnlyFor = To.Subscriber(subscriber),
         DeduplicationKey = FormattableString.Invariant($"{options.ReceiverKey}/{part.Lane:N}/{part.Retries}/{part.ReplayId:N}"),
-        ReplayRound = part.ReplayId is null ? null : part.BooksAgain ? $"{part.ReplayId:N}" : "",
+        ReplayRound = part switch
+        {
+            { ReplayId: null } => null,
+            { BooksAgain: true } => $"{part.ReplayId:N}",
+            _ => "",
+        },
     };
 
     private async Task<(List<(DeliveryRow, OutboxMessage)> Next, bool HasMore)> ReadNextAsync(

@@ -64,8 +64,12 @@ internal static class FormerMessages
         bool isUnreadKey = options.OrderingKey is not null && error.StartsWith(nameof(JsonException), StringComparison.Ordinal);
         bool isRejected = error.StartsWith($"{MeshErrors.Rejected}:", StringComparison.Ordinal);
         return new(
-            options.Room, options.Early ? true : null, options.OrderingKey, isRejected ? true : null, row.State == OutboxState.Scheduled,
-            isUnreadEvent || isUnreadKey);
+            options.Room,
+            IsEarly: options.Early ? true : null,
+            options.OrderingKey,
+            IsRejected: isRejected ? true : null,
+            IsScheduled: row.State == OutboxState.Scheduled,
+            WasUnread: isUnreadEvent || isUnreadKey);
     }
 
     private sealed record FormerRow(long Sequence, string Addressee, OutboxState State, string? Error, string Options);

@@ -127,7 +127,7 @@ internal static class FormerRecords
             cancel);
     }
 
-    /// <returns>Null for a record that is malformed, or that each relay writes anew.</returns>
+    /// <returns>Null for a record that is malformed, or that each relay recreates at its start.</returns>
     private static object? Convert(LeaseRow record) => record.Network.Split(':') switch
     {
         ["key", "gone", _] => new WithdrawalRow { Id = record.Version, ExpiresAt = ExpiryOf(record) ?? DateTimeOffset.MaxValue },

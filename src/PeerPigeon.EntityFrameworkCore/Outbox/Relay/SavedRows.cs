@@ -32,7 +32,7 @@ internal sealed class SavedRows(OutboxSender sender)
         db.SavedChanges += OnSaved;
     }
 
-    /// <summary>Whoever takes rows must send them, or read the table.</summary>
+    /// <summary>Removes the committed rows, if any. The caller must send them, or read the table.</summary>
     public CommittedRows? Take() => Interlocked.Exchange(ref _committed, null);
 
     // An open connection may have a transaction that EF Core does not know, and a savepoint can undo a part of one that it knows.
