@@ -40,6 +40,8 @@ public sealed class BacklogDeploymentTests(Postgres postgres, ITestOutputHelper 
         {
             Backend oldest = _replicas[0];
             _replicas = [.. _replicas[1..], await StartReplicaAsync(tenants, hasSearch: true)];
+
+            // The oldest replica gets no more orders, and needs time to finish saving its last one.
             await Task.Delay(10 * OrderInterval);
             await oldest.Machine.StopAsync();
         }
@@ -129,6 +131,8 @@ public sealed class BacklogDeploymentTests(Postgres postgres, ITestOutputHelper 
         for (; !stop.IsCancellationRequested; order++)
         {
             await PublishAsync(_replicas[order % ReplicaCount], TenantOf(order, tenants), Site.Paid, [order]);
+
+            // This sets the rate of the load. No assertion depends on it.
             await Task.Delay(OrderInterval, CancellationToken.None);
         }
 
