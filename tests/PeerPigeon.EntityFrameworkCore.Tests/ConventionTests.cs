@@ -24,8 +24,9 @@ public sealed class ConventionTests(Postgres postgres) : DatabaseSpec(postgres)
 
         Assert.Empty(missing);
 
-        // A column may have joined an index, or got a successor.
+        // A column may have joined an index or an alternate key, or got a successor.
         static IEnumerable<string> LinesOf(string text) => text.ReplaceLineEndings("\n").Split('\n')
+            .Select(line => line.Replace(" AlternateKey AfterSave:Throw", "", StringComparison.Ordinal))
             .Select(line => line.Replace(" Index", "", StringComparison.Ordinal).Trim().TrimEnd(',')).Where(line => line.Length > 0);
     }
 

@@ -239,8 +239,8 @@ public sealed class EventTests(Postgres postgres) : RoomSpec(postgres)
 
         await first.Machine.StopAsync();
 
-        // That version takes a lease at once only if it is missing or offered.
         Assert.Equal(OutboxLease.Nobody, first.Database.Use(db => db.Set<LeaseRow>().Single().Holder));
+        Assert.False(first.Database.TryTakeLeaseAsFormerVersion());
         Site second = AddSite("second", first.Database);
         second.LeaseTimeout = TimeSpan.FromDays(1);
         await second.StartAsync();

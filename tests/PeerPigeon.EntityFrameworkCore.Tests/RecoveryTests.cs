@@ -157,7 +157,7 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         await using Store unsaved = shop.Database.Open();
         shop.Outbox.Add(unsaved, anyOffice, "sales.a", 3);
 
-        await SwitchAsync("other");
+        await shop.SwitchAsync("other");
         await unsaved.SaveChangesAsync();
         shop.Send(anyOffice, [4]);
         await UntilStatesAsync(shop, Enqueued, Enqueued, Pending);
@@ -166,20 +166,13 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.True(await shop.OperateAsync((outbox, db) => outbox.DiscardAsync(db, ids[1])));
         Assert.Equal(2, shop.Database.Outbox.Length);
 
-        await SwitchAsync("chain");
+        await shop.SwitchAsync("chain");
         Site office = AddSite("office", await NewDatabaseAsync());
         office.Machine.Settings["PeerPigeon:Tags:role"] = "office";
         await office.StartAsync();
         await UntilEmptyAsync(shop);
         Assert.Equal([4], stranger.Database.Booked);
         Assert.Superset(new HashSet<int> { 1, 3 }, office.Database.Booked.ToHashSet());
-
-        async Task SwitchAsync(string network)
-        {
-            await shop.Mesh.DisconnectAsync();
-            shop.Mesh.SetNetworkName(network);
-            await shop.Mesh.ConnectAsync();
-        }
     }
 
     [Theory]

@@ -125,6 +125,47 @@ public sealed class ReplayTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.Equal([OutboxState.Handled, OutboxState.Handled], second.Database.Outbox.Select(row => row.State));
     }
 
+    [Theory, OnSqlite, OnPostgres, Trait("Tier", "Commit")]
+    public async Task Longest_retention_applies_at_every_replica_until_a_day_after_its_last_one(Provider provider)
+    {
+        Site first = await StartKeepingAsync("first", await NewDatabaseAsync(provider));
+        await UntilAsync(() => first.Database.Use(db => db.Set<DatabaseRow>().Any(row => row.Retention != null)));
+        await first.Machine.StopAsync();
+
+        Site without = await StartSiteAsync("without", database: first.Database);
+        await PublishAsync(without, [1]);
+        await using Store db = first.Database.Open();
+        await EventRetention.ApplyAsync(db, TimeSpan.FromMinutes(1), DateTimeOffset.UtcNow.AddHours(1), default);
+        Assert.Equal(OutboxState.Handled, Assert.Single(first.Database.Outbox).State);
+
+        await EventRetention.ApplyAsync(db, TimeSpan.FromMinutes(1), DateTimeOffset.UtcNow + EventRetention.Validity, default);
+        Assert.Empty(first.Database.Outbox);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Replay_stays_in_its_network_while_the_publisher_is_in_another(Provider provider)
+    {
+        Site shop = await StartKeepingAsync("shop", await NewDatabaseAsync(provider));
+        await PublishAsync(shop, [1, 2]);
+        Site stranger = AddSite("stranger", await NewDatabaseAsync());
+        stranger.Machine.Settings["PeerPigeon:NetworkName"] = "other";
+        await stranger.StartAsync();
+        await stranger.SubscribeAsync("search", offset: 0);
+        await shop.Mesh.Queue.ReplayAsync("search", Beginning);
+
+        await shop.SwitchAsync("other");
+        shop.Send(To.Subscribers, [3], Site.Paid, Keyed);
+        await UntilAsync(() => stranger.Database.Booked.Contains(3));
+        await shop.SwitchAsync("chain");
+        Site search = await StartSiteAsync("search");
+        await search.SubscribeAsync("search", offset: 0);
+        await UntilAsync(() => search.Database.Booked.Length >= 2);
+        await UntilEndedAsync(shop, "search");
+
+        Assert.Equal([1, 2], search.Database.Booked);
+        Assert.Equal([3], stranger.Database.Booked);
+    }
+
     [Fact, Trait("Tier", "Commit")]
     public async Task Replay_without_kept_events_is_refused_with_the_option()
     {

@@ -98,6 +98,47 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
         Assert.Equal([1], till.Database.Booked);
     }
 
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Former_replica_cannot_take_the_lease_of_waiting_events_after_a_crash(Provider provider)
+    {
+        Database shared = await NewDatabaseAsync(provider);
+        Downgrade(shared);
+        Site first = await StartSiteAsync("first", database: shared);
+        await (await first.SubscribeAsync("shipping", offset: 0)).DisposeAsync();
+        first.Send(To.Subscribers, [1], Site.Paid);
+        await UntilAsync(() => shared.Use(db => db.Set<DeliveryRow>().Any()));
+        Guid version = shared.Use(db => db.Set<LeaseRow>().Single().Version);
+        await UntilAsync(() => shared.Use(db => db.Set<LeaseRow>().Single().Version) != version);
+
+        await first.Machine.CrashAsync();
+
+        Assert.False(shared.TryTakeLeaseAsFormerVersion());
+        Site second = await StartSiteAsync("second", database: shared);
+        await second.SubscribeAsync("shipping", offset: 0);
+        await UntilEmptyAsync(second);
+        await UntilAsync(() => shared.Use(db => !db.Set<FenceRow>().Any()));
+        Assert.Equal([1], shared.Booked);
+    }
+
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Former_replica_finds_a_key_that_a_new_one_has_saved_during_the_deployment(Provider provider)
+    {
+        Database shared = await NewDatabaseAsync(provider);
+        shared.Use(db =>
+        {
+            db.Add(new LeaseRow { Network = "relay:1", Holder = "0.7.0" });
+            return db.SaveChanges();
+        });
+        Site shop = await StartSiteAsync("shop", database: shared);
+        shop.Send(shop.Address, [1]);
+        await UntilEmptyAsync(shop);
+
+        Guid[] sent = shop.Send(To.Name("absent"), [2, 2], options: new CallOptions { DeduplicationKey = "2" });
+
+        string name = $"key:{Tables.Hash($"{shop.Mesh.OriginalNetworkName.WireName}\nname:absent\nsales.a\n2"):N}";
+        Assert.Equal(sent.Distinct(), shared.Use(db => FormerRecords.FindKey(db, name).ToArray()));
+    }
+
     private static void SaveFormerRows(Database database, string network, string options, string addressee, params int[] numbers)
     {
         using Store db = database.Open();
@@ -122,6 +163,10 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
             database.Execute($"ALTER TABLE \"{Messages}\" DROP COLUMN \"{column}\"");
         foreach (string table in tables.Select(table => table.Name).Except(FormerTables))
             database.Execute($"DROP TABLE \"{table}\"");
+        database.Execute("""DROP TABLE "PeerPigeonOutboxLease" """);
+        database.Execute("""
+            CREATE TABLE "PeerPigeonOutboxLease" ("Network" varchar(64) PRIMARY KEY, "Holder" text NOT NULL, "Version" uuid NOT NULL)
+            """);
     }
 
     /// <summary>A database whose last migration is one of version 0.7.0.</summary>

@@ -194,9 +194,6 @@ internal sealed record ReplayChangeBody(
     [property: Description("The subscriber.")] string Subscriber,
     [property: Description("requested, cancelled, or none if there was no replay to cancel.")] string Replay) : IBody;
 
-[Description("The open rooms that the caller may use.")]
-internal sealed record RoomsBody([property: Description("Their names, in order.")] string[] Rooms) : IBody;
-
 [Description("A member that runs a subscriber.")]
 internal sealed record ReplicaBody(
     [property: Description("Its id.")] string PeerId,

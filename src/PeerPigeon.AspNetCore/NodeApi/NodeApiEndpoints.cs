@@ -70,6 +70,13 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         endpoint.RequestDelegate = http => _guard.RunAsync(http, serve);
     });
 
+    /// <exception cref="MeshException">The operation needs the API's token at this peer, and the request lacks it.</exception>
+    public void RequireTokenFor(Operation operation, HttpContext http)
+    {
+        if (operation.Token == TokenNeed.Always || (operation.Token == TokenNeed.InManagedNetwork && _mesh.FindRoster() is not null))
+            RequireToken(http, "administration");
+    }
+
     public void Dispose()
     {
         _history.Dispose();
@@ -85,8 +92,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         string[] pathFields = operation.PathFields;
         return new(operation, async http =>
         {
-            if (operation.Token == TokenNeed.Always || (operation.Token == TokenNeed.InManagedNetwork && _mesh.FindRoster() is not null))
-                RequireToken(http, "administration");
+            RequireTokenFor(operation, http);
             CommandFields fields = operation.Body is null ? QueryOf(http) : _commands.WithNames(await RequestFields.BodyAsync(http));
 
             // Routing leaves an encoded '/' encoded.

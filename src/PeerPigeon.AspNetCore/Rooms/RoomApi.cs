@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Mime;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using PeerPigeon.Actors;
@@ -9,33 +8,33 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Serves the node API of each open room under <c>/rooms/NAME</c>, to the callers that the application authorizes for it.</summary>
 internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, ValueTask<bool>> authorize, NodeAccess access, TimeProvider time)
 {
-    public const string ListPath = "/api/rooms";
-
     private readonly ConcurrentDictionary<MeshHandle, Lazy<ServedRoom>> _served = [];
 
     public void Map(IEndpointRouteBuilder host)
     {
         RequestGuard guard = new(access, time);
-        ApiMapping.Map(host, NodeApiEndpoints.Describe().Where(route => route.IsForRooms).Select(ForRooms).Append(ListRoute()), guard);
+        ApiMapping.Map(host, NodeApiEndpoints.Describe().Where(route => route.IsForRooms).Select(ForRooms), guard);
+        ApiMapping.Map(host, new AllRoomsApi(this).Routes(), guard);
         ApiMapping.MapRest(host, $"{RoomPath.Pattern}/api", NodeApiEndpoints.UnknownRoute, guard);
     }
 
-    private ApiRoute ListRoute() => new(HttpMethods.Get, ListPath, "List the open rooms that the caller may use", ListAsync)
+    /// <summary>The caller's rooms, in order. It includes those that are listed, but could not be opened.</summary>
+    public async Task<List<string>> FindAllowedAsync(HttpContext http)
     {
-        Responses = [(StatusCodes.Status200OK, typeof(RoomsBody), MediaTypeNames.Application.Json)],
-    };
-
-    private async Task ListAsync(HttpContext http)
-    {
+        IEnumerable<string> troubled = registry.GetProblems().Select(problem => problem.Room).OfType<string>();
         List<string> allowed = [];
-        foreach (string name in registry.Rooms.Select(room => room.Name).Order(StringComparer.Ordinal))
+        foreach (string name in registry.Rooms.Select(room => room.Name).Union(troubled).Order(StringComparer.Ordinal))
         {
             if (await authorize(http, name))
                 allowed.Add(name);
         }
 
-        await Problems.WriteJsonAsync(http, StatusCodes.Status200OK, new RoomsBody([.. allowed]).ToJson());
+        return allowed;
     }
+
+    /// <exception cref="MeshException">The room is not open.</exception>
+    public ServedRoom Require(string name) =>
+        _served.GetOrAdd(registry.FindRoom(name) ?? throw NotOpen(name), opened => new Lazy<ServedRoom>(() => Serve(opened))).Value;
 
     // No route is open, because a health probe would tell anybody that the room exists.
     private ApiRoute ForRooms(ApiRoute route) => route with
@@ -53,8 +52,7 @@ internal sealed class RoomApi(MeshRegistry registry, Func<HttpContext, string, V
         if (!await authorize(http, name))
             throw new MeshException(MeshErrors.Forbidden, $"this caller may not use the room '{Printable.Brief(name)}'; ask the host's operator");
 
-        MeshHandle room = registry.FindRoom(name) ?? throw NotOpen(name);
-        await _served.GetOrAdd(room, opened => new Lazy<ServedRoom>(() => Serve(opened))).Value.ServeAsync(http, route);
+        await Require(name).ServeAsync(http, route);
     }
 
     private MeshException NotOpen(string name)

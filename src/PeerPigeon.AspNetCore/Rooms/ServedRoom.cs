@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -30,11 +31,23 @@ internal sealed class ServedRoom : IDisposable
         {
             await (route.IsStreaming(http.Request) ? StreamAsync(http, serve) : serve(http));
         }
-        catch (Exception fault) when (fault is OperationCanceledException or ObjectDisposedException && _room.Closed.IsCompleted)
+        catch (Exception fault) when (IsClosing(fault))
         {
-            throw new MeshException(
-                MeshErrors.NotConnected,
-                $"the room '{Printable.Brief(_room.Name)}' has closed; the command was cancelled, but may have taken effect");
+            throw HasClosed();
+        }
+    }
+
+    /// <summary>Runs an operation whose fields have been read once for several rooms.</summary>
+    public async Task<JToken> RunAsync(HttpContext http, Operation operation, CommandFields fields)
+    {
+        _api.RequireTokenFor(operation, http);
+        try
+        {
+            return await operation.RunAsync(_commands, _commands.WithNames(fields), http.RequestAborted);
+        }
+        catch (Exception fault) when (IsClosing(fault))
+        {
+            throw HasClosed();
         }
     }
 
@@ -44,6 +57,11 @@ internal sealed class ServedRoom : IDisposable
         _events.Dispose();
         _commands.Dispose();
     }
+
+    private bool IsClosing(Exception fault) => fault is OperationCanceledException or ObjectDisposedException && _room.Closed.IsCompleted;
+
+    private MeshException HasClosed() =>
+        new(MeshErrors.NotConnected, $"the room '{Printable.Brief(_room.Name)}' has closed; the command was cancelled, but may have taken effect");
 
     // A stream ends with its room. A client that reconnects is authorized again, and reaches the room that has the name by then.
     private async Task StreamAsync(HttpContext http, RequestDelegate serve)

@@ -56,9 +56,9 @@ internal static class AllRooms
     {
         try
         {
-            return (await node.GetAsync<RoomsBody>(RoomApi.ListPath.TrimStart('/'))).Rooms is [_, ..] rooms
+            return (await node.GetAsync<RoomsBody>(AllRoomsApi.ListPath.TrimStart('/'))).Rooms is [_, ..] rooms
                 ? rooms
-                : throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the node has no open room that this caller may use");
+                : throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the node has no room that this caller may use");
         }
         catch (CliException failure) when (failure.ErrorCode == MeshErrors.NotFound)
         {

@@ -13,8 +13,12 @@ internal static class CallerKeys
     private static readonly TimeSpan Retention = TimeSpan.FromHours(24);
 
     /// <summary>Adds a message and its key to a context, unless the context or its database has the key.</summary>
+    /// <param name="db">The caller's context.</param>
+    /// <param name="message">The new row.</param>
+    /// <param name="key">The caller's key.</param>
+    /// <param name="isBeingUpgraded">Whether the caller's repetition may reach a replica of version 0.7.0.</param>
     /// <returns>The id of the message that has the key.</returns>
-    public static Guid Add(DbContext db, OutboxMessage message, string key)
+    public static Guid Add(DbContext db, OutboxMessage message, string key, bool isBeingUpgraded)
     {
         // Its hash is stored, so the formula must never change.
         string name = $"{FormerRecords.KeyPrefix}{message.Room}{Tables.Hash($"{message.Network}\n{message.Addressee}\n{message.Topic}\n{key}"):N}";
@@ -32,6 +36,8 @@ internal static class CallerKeys
         if (stored is [var id, ..])
             return id;
         db.Add(new KeyRow { Id = hash, Room = message.Room, RowId = message.Id });
+        if (isBeingUpgraded)
+            db.Add(FormerRecords.KeyOf(name, message.Id));
         TrackedRows.Add(db, message);
         return message.Id;
     }

@@ -180,7 +180,7 @@ public sealed class MeshOutbox<TContext>
         sender.Owner.RequireRelay(db, scope);
         sender.Saved.Watch(db);
         if (options.DeduplicationKey is { } key)
-            return CallerKeys.Add(db, row, key);
+            return CallerKeys.Add(db, row, key, sender.IsBeingUpgraded);
         TrackedRows.Add(db, row);
         return row.Id;
     }

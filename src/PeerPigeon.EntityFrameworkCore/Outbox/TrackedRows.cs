@@ -42,6 +42,8 @@ internal static class TrackedRows
         message?.State = EntityState.Detached;
         EntityEntry<KeyRow>? key = Find<KeyRow, Guid>(db, nameof(KeyRow.RowId), id);
         key?.State = EntityState.Detached;
+        EntityEntry<LeaseRow>? formerKey = Find<LeaseRow, Guid>(db, nameof(LeaseRow.Version), id);
+        formerKey?.State = EntityState.Detached;
     }
 
     public static EntityEntry<TRow>? Find<TRow, TValue>(DbContext db, string property, TValue value)
@@ -79,7 +81,7 @@ internal static class TrackedRows
     }
 
     private static HashSet<object> ChangesOf(DbContext db) => db.ChangeTracker.Entries()
-        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not (OutboxMessage or KeyRow))
+        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not (OutboxMessage or KeyRow or LeaseRow))
         .Select(entry => entry.Entity).ToHashSet(ReferenceEqualityComparer.Instance);
 
     // Otherwise each search would scan all tracked entities for changes.

@@ -66,6 +66,39 @@ public sealed class OutboxVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task One_HTTP_request_lists_and_retries_in_the_rooms_of_the_caller()
+    {
+        _rejects = true;
+        await PublishAsync(OutboxState.Failed);
+        _rejects = false;
+        _host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
+        await _host.SendAsync("POST", "/api/rooms/queue/purge", 400, """{"messageId":"1"}""");
+        await _host.SendAsync("POST", "/api/rooms/queue/purge", 400, "{}");
+
+        JToken listed = (await _host.SendAsync("GET", "/api/rooms/queue/messages?state=rejected", 200)).Body;
+        JToken retried = (await _host.SendAsync("POST", "/api/rooms/queue/retry", 200, """{"all":true,"since":1600000000000}""")).Body;
+
+        Assert.Equal(["acme 1", "globex 1"], listed["rooms"]!.Select(one => $"{one["room"]} {one["result"]!["messages"]!.Count()}"));
+        Assert.Equal([1, 1], retried.SelectTokens("rooms[*].result.retried").Values<int>());
+        await UntilAsync(() => _handled.Count == 2);
+        Assert.Equal([("acme", false), ("globex", false)], _handled.Order());
+    }
+
+    [Fact]
+    public async Task Room_that_fails_is_counted_and_does_not_stop_the_others()
+    {
+        _host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
+        const string Replay = """{"subscriber":"search","since":1600000000000}""";
+        await _host.SendAsync("POST", "/rooms/acme/api/queue/replay", 200, Replay);
+
+        JToken results = (await _host.SendAsync("POST", "/api/rooms/queue/replay", 200, Replay)).Body;
+
+        Assert.Equal(1, (int)results["failed"]!);
+        Assert.Equal(MeshErrors.Conflict, (string?)results.SelectToken("rooms[0].code"));
+        Assert.Equal("requested", (string?)results.SelectToken("rooms[1].result.replay"));
+    }
+
+    [Fact]
     public async Task Replay_is_requested_shown_and_cancelled()
     {
         await PublishAsync(OutboxState.Handled);

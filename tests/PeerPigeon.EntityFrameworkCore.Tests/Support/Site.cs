@@ -76,6 +76,13 @@ public sealed class Site(TestMachine machine, Database database)
         }
     }
 
+    public async Task SwitchAsync(string network)
+    {
+        await Mesh.DisconnectAsync();
+        Mesh.SetNetworkName(network);
+        await Mesh.ConnectAsync();
+    }
+
     /// <summary>Saves one message for each number, in one transaction.</summary>
     public Guid[] Send(To to, IEnumerable<int> numbers, string topic = "sales.a", CallOptions? options = null) => database.Use(db =>
     {

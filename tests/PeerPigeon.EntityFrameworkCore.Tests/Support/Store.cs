@@ -61,5 +61,19 @@ public sealed record Database(Provider Provider, string Connection, Func<DbConte
 
     public OutboxMessage[] Outbox => Use(db => db.Set<OutboxMessage>().AsNoTracking().OrderBy(row => row.Sequence).ToArray());
 
+    /// <summary>Runs the statement with which a relay of version 0.7.0 takes a lease that has timed out.</summary>
+    public bool TryTakeLeaseAsFormerVersion()
+    {
+        var version = Guid.NewGuid();
+        try
+        {
+            return Use(db => db.Set<LeaseRow>().ExecuteUpdate(set => set.SetProperty(row => row.Version, version))) > 0;
+        }
+        catch (System.Data.Common.DbException)
+        {
+            return false;
+        }
+    }
+
     public void Execute(string sql) => Use(db => db.Database.ExecuteSqlRaw(Provider == Provider.MariaDb ? sql.Replace('"', '`') : sql));
 }

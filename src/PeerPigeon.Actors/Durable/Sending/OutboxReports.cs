@@ -48,7 +48,7 @@ internal sealed class OutboxReports
         return state != QueueState.Waiting ? (null, state) : throw _context.Queue.Snapshot.OtherNetworks.Explain(id) ?? new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
-            + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");
+            + $"ask the peer that enqueued it, in the same room, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");
     }
 
     private QueueState RecordedStateOf(DurableId id)

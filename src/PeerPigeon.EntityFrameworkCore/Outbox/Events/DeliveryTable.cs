@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 namespace PeerPigeon.EntityFrameworkCore;
 
 /// <summary>Changes the deliveries of one network, and keeps the state of each event's row in line with them.</summary>
-internal sealed class DeliveryTable(OutboxTable table, OutboxEnvironment environment)
+internal sealed class DeliveryTable(OutboxTable table, bool keepsEvents)
 {
     public OutboxTable Messages => table;
 
@@ -57,8 +57,8 @@ internal sealed class DeliveryTable(OutboxTable table, OutboxEnvironment environ
             edit(one);
             (OutboxState state, string? error) = one.Settle();
 
-            // Another instance has kept a replayed event, even if this one lacks the option.
-            bool isKept = environment.Options.KeepEvents is not null || before[row.Id].Any(part => part.ReplayId is not null);
+            // A replay must not delete what was kept while the option was on.
+            bool isKept = keepsEvents || before[row.Id].Any(part => part.ReplayId is not null);
             edited.Add((one, new RowValues(row.State, row.IsSelected, state, !one.IsUnheard, Fit<OutboxMessage>(error), isKept)));
         }
 

@@ -13,6 +13,7 @@ internal sealed class EventRelay
 
     private readonly OutboxSender _sender;
     private readonly NetworkName _network;
+    private readonly OutboxLease _lease;
     private readonly OutboxEnvironment _environment;
     private readonly Dictionary<string, SubscriberLane> _lanes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, EventCopy> _copies = new(StringComparer.Ordinal);
@@ -23,13 +24,13 @@ internal sealed class EventRelay
     private volatile string[] _seenReplicas = [];
     private RowKinds _kinds = RowKinds.None;
     private AudienceSnapshot? _audience;
-    private bool _hasSelected;
     private long? _repairedAt;
 
-    public EventRelay(OutboxSender sender, NetworkName network, OutboxEnvironment environment)
+    public EventRelay(OutboxSender sender, NetworkName network, OutboxLease lease, OutboxEnvironment environment)
     {
         _sender = sender;
         _network = network;
+        _lease = lease;
         _environment = environment;
         _selector = new(sender.Peer.OwnQueue, environment);
         _outcomes = new(sender, network, environment);
@@ -40,7 +41,8 @@ internal sealed class EventRelay
     /// <summary>False while new events have to stay pending.</summary>
     public bool CanSelect => _selector is { IsPassing: false, IsPaused: false } && !_sender.Maintenance.IsPaused(MaintenanceTask.SelectSubscribers);
 
-    public bool MayHaveDeliveries => _kinds.HasSelected || _hasSelected;
+    /// <summary>Whether the last step may have added deliveries.</summary>
+    public bool HasJustSelected { get; private set; }
 
     /// <summary>Whether a subscriber has come or gone since the last step. Any thread may ask.</summary>
     public bool HasOtherReplicas => !FindReplicas().SequenceEqual(_seenReplicas, StringComparer.Ordinal);
@@ -67,7 +69,7 @@ internal sealed class EventRelay
     {
         _kinds = kinds;
         _audience = null;
-        _hasSelected = false;
+        HasJustSelected = false;
         _seenReplicas = FindReplicas();
         if (kinds.HasSelected || kinds.HasRequests)
             return;
@@ -82,23 +84,24 @@ internal sealed class EventRelay
 
         async Task<bool> SelectAllAsync()
         {
+            await _lease.FenceAsync(table.Context, cancel);
             _audience = await _sender.Peer.GetAudienceAsync(_network, cancel);
-            _hasSelected = true;
+            HasJustSelected = true;
             OnDeliveriesAdded();
 
             // The first events of a network need no repair.
             if (!_kinds.HasSelected)
                 _repairedAt = Time.GetTimestamp();
-            return await _selector.SelectAsync(new DeliveryTable(table, _environment), rows, _audience, cancel);
+            return await _selector.SelectAsync(DeliveriesOf(table), rows, _audience, cancel);
         }
     }
 
     /// <summary>Applies the retries of rows.</summary>
     public Task RetryAsync(OutboxTable table, Guid[] ids, CancellationToken cancel)
     {
-        _hasSelected |= ids.Length > 0;
+        HasJustSelected |= ids.Length > 0;
         OnDeliveriesAdded();
-        return new DeliveryTable(table, _environment).EditAsync(ids, static _ => { }, cancel);
+        return DeliveriesOf(table).EditAsync(ids, static _ => { }, cancel);
     }
 
     /// <summary>Removes the copies and the deliveries of rows that are about to be deleted.</summary>
@@ -108,7 +111,7 @@ internal sealed class EventRelay
             return;
         foreach (SubscriberLane lane in _lanes.Values)
             await lane.WithdrawAsync(part => ids.Contains(part.RowId), cancel);
-        await new DeliveryTable(table, _environment).DeleteAsync(ids, cancel);
+        await DeliveriesOf(table).DeleteAsync(ids, cancel);
     }
 
     /// <summary>Cancels all copies, because another instance sends their deliveries now.</summary>
@@ -121,10 +124,10 @@ internal sealed class EventRelay
     /// <returns>Whether more work is ready.</returns>
     public async Task<bool> StepAsync(OutboxTable messages, CancellationToken cancel)
     {
-        if (!_kinds.HasSelected && !_kinds.HasReplay && !_hasSelected && _copies.IsEmpty)
+        if (!_kinds.HasSelected && !_kinds.HasReplay && !HasJustSelected && _copies.IsEmpty)
             return false;
 
-        DeliveryTable table = new(messages, _environment);
+        DeliveryTable table = DeliveriesOf(messages);
         await RunAsync(MaintenanceTask.RecordEventOutcomes, RecordOutcomesAsync);
         bool hasMore = await RunAsync(MaintenanceTask.SendEvents, SendAsync);
         if (_audience is not { } audience)
@@ -140,6 +143,8 @@ internal sealed class EventRelay
 
     private string[] FindReplicas() =>
         [.. (_sender.Peer.QueueView.Snapshot.Usage?.Read().Subscribers ?? []).Where(one => one.Replicas.Count > 0).Select(one => one.Name)];
+
+    private DeliveryTable DeliveriesOf(OutboxTable table) => new(table, _environment.Options.KeepEvents is not null || _kinds.KeepsEvents);
 
     private SubscriberLane LaneOf(string subscriber)
     {
@@ -164,6 +169,7 @@ internal sealed class EventRelay
 
     private async Task<bool> SendAsync(DeliveryTable table, CancellationToken cancel)
     {
+        await _lease.FenceAsync(table.Messages.Context, cancel);
         _audience ??= await _sender.Peer.GetAudienceAsync(_network, cancel);
         _requests.Review(_audience);
         await _replays.ReadAsync(table, _kinds.HasReplay, cancel);

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Finds the events whose rows and deliveries disagree, as after a change with SQL, or a relay of version 0.7.0.</summary>
+/// <summary>Finds the events whose rows and deliveries disagree, as after a change with SQL, or a rollback to version 0.7.0.</summary>
 internal static class EventRepair
 {
     /// <returns>Whether it has found any.</returns>

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -21,8 +22,17 @@ internal sealed class WaitingEvents(PeerPigeonMesh mesh, OutboxEnvironment envir
             return [];
         }
 
-        List<DeliveryCounts> counts = await DeliveryCounts.ReadAsync(table, cancel);
+        List<DeliveryCounts> counts = await MayHaveProblemAsync(table, cancel) ? await DeliveryCounts.ReadAsync(table, cancel) : [];
         return ((Diagnosis?[])[ReviewOpen(counts.Find(one => one.State == DeliveryState.Open)), ReviewAbsent(counts)]).OfType<Diagnosis>();
+    }
+
+    // It reads only indexes, whereas the counts read a whole backlog.
+    private async Task<bool> MayHaveProblemAsync(OutboxTable table, CancellationToken cancel)
+    {
+        DateTimeOffset limit = environment.Time.GetUtcNow() - AbandonedAfter;
+        IQueryable<DeliveryRow> parts = table.Context.AllRows<DeliveryRow>();
+        return await parts.AnyAsync(part => part.Network == table.NetworkHash && part.State == DeliveryState.Open, cancel)
+            || await table.Rows.AnyAsync(row => row.State == OutboxState.Enqueued && row.CreatedAt <= limit, cancel);
     }
 
     private Diagnosis? ReviewOpen(DeliveryCounts? open)

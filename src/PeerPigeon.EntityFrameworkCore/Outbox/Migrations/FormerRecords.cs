@@ -18,6 +18,13 @@ internal static class FormerRecords
     private const string Never = "99999999999999";
     private const int HashLength = 32;
 
+    /// <summary>A deployment has replaced the replicas of the previous version by then.</summary>
+    public static readonly TimeSpan DeploymentTime = TimeSpan.FromHours(1);
+
+    /// <summary>Whether a relay of an earlier release has used the database, and no cleanup has taken its deployment for finished.</summary>
+    public static Task<bool> HasRelayAsync(DbContext db, CancellationToken cancel) =>
+        db.AllRows<LeaseRow>().AnyAsync(row => row.Network == Database || row.Network.Substring(0, Relay.Length) == Relay, cancel);
+
     /// <summary>Moves the subscribers and the withdrawals.</summary>
     public static async Task MoveNewsAsync(DbContext db, CancellationToken cancel)
     {
@@ -52,6 +59,9 @@ internal static class FormerRecords
     /// <summary>The id of the message that has a key, as a query of at most one row.</summary>
     public static IQueryable<Guid> FindKey(DbContext db, string name) =>
         db.AllRows<LeaseRow>().Where(row => row.Network == name).Select(row => row.Version);
+
+    /// <summary>The record by which a replica of 0.7.0 finds a key.</summary>
+    public static LeaseRow KeyOf(string name, Guid message) => new() { Network = name, Holder = Never, Version = message };
 
     public static Task FreeKeysAsync(DbContext db, List<Guid> messages, CancellationToken cancel) =>
         db.DeleteAsync(db.AllRows<LeaseRow>().Where(row => row.Holder == Never && messages.Contains(row.Version)), cancel);

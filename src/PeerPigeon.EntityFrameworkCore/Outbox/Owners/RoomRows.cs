@@ -97,6 +97,7 @@ internal sealed class RoomRows(string room)
     {
         IQueryable<SubscriberRow> subscribers = db.AllRows<SubscriberRow>().Where(row => row.Room == Tag);
         IQueryable<OutboxMessage> remaining = db.AllRows<OutboxMessage>();
+        await db.DeleteAsync(db.AllRows<FenceRow>().Where(fence => messages.Any(row => row.Network == fence.Network)), cancel);
         await db.DeleteAsync(db.AllRows<LeaseRow>().Where(lease => messages.Any(row => row.Network == lease.Network)), cancel);
         await db.DeleteAsync(
             db.AllRows<ReplayRow>().Where(replay => replay.Network == network || subscribers.Any(row => row.Network == replay.Network)), cancel);

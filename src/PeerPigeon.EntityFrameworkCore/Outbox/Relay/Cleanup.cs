@@ -7,9 +7,6 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(15);
 
-    // A deployment has replaced the replicas of the previous version by then.
-    private static readonly TimeSpan DeploymentTime = TimeSpan.FromHours(1);
-
     private readonly long _startedAt = environment.Time.GetTimestamp();
     private readonly Dictionary<MaintenanceTask, long> _finishedAt = [];
 
@@ -48,13 +45,10 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
     {
         await FormerRecords.MoveNewsAsync(db, stop);
         bool hasMoreMessages = await FormerMessages.ConvertSomeAsync(db, stop);
-        return hasMoreMessages || (Time.GetElapsedTime(_startedAt) >= DeploymentTime && await FormerRecords.MoveSomeAsync(db, stop));
+        return hasMoreMessages || (Time.GetElapsedTime(_startedAt) >= FormerRecords.DeploymentTime
+            && await FormerRecords.MoveSomeAsync(db, stop));
     }
 
-    private Task<bool> DeleteEventsAsync(DbContext db, CancellationToken stop)
-    {
-        DateTimeOffset limit = Time.GetUtcNow() - environment.Options.KeepEvents!.Value;
-        return db.AllRows<OutboxMessage>().Where(row => row.State == OutboxState.Handled && row.CreatedAt < limit)
-            .ChangePageAsync(row => row.CreatedAt, row => row.Sequence, page => db.DeleteAsync(page, stop), stop);
-    }
+    private Task<bool> DeleteEventsAsync(DbContext db, CancellationToken stop) =>
+        EventRetention.ApplyAsync(db, environment.Options.KeepEvents!.Value, Time.GetUtcNow(), stop);
 }

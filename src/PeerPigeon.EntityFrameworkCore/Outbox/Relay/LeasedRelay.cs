@@ -27,7 +27,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
     private readonly OutboxLease _lease = new(network, sender.Mesh.PeerId, environment.Options.LeaseTimeout, environment.Time);
     private volatile OutboxRelay? _relay;
     private long _readAt, _wakesAtRead, _savesAtRead;
-    private bool _isEmpty;
+    private RowKinds _kinds = RowKinds.None;
 
     // No step can have taken the rows of a later save than this one.
     private long _savesAtWork = long.MaxValue;
@@ -50,7 +50,7 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
     /// <summary>Stops sending, and lets another instance take over at once. It never fails.</summary>
     public async Task ReleaseAsync()
     {
-        bool hasDeliveries = !_isEmpty && _relay?.Events.MayHaveDeliveries == true;
+        bool hasDeliveries = _kinds.HasSelected || _kinds.HasReplay || (!_kinds.IsEmpty && _relay?.Events.HasJustSelected == true);
         await EndRelayAsync();
         if (!_lease.NamesThisPeer)
             return;
@@ -100,12 +100,12 @@ internal sealed class LeasedRelay(OutboxSender sender, NetworkName network, Outb
 
         // An empty outbox does not renew its lease. That then lapses, which costs no repetitions.
         RowKinds kinds = await table.ReadKindsAsync(environment.Time.GetUtcNow(), stop);
-        _isEmpty = kinds == RowKinds.None;
-        if (_isEmpty)
+        _kinds = kinds;
+        if (kinds.IsEmpty)
             return RelayProgress.Empty;
         if (!await _lease.TryHoldAsync(db, stop))
             return RelayProgress.Waiting;
-        _relay ??= new(sender, network, environment);
+        _relay ??= new(sender, network, _lease, environment);
         bool hasMore = await _relay.StepAsync(table, kinds, stop);
         bool hadWork = hasMore || kinds.HasPending || kinds.HasDue || kinds.HasRequests;
         _savesAtWork = hadWork ? sender.Signal.Saves : Math.Min(savesAtWork, sender.Signal.Saves);

@@ -11,7 +11,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// </remarks>
 internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan timeout, TimeProvider time)
 {
-    /// <summary>The holder of a lease that any instance but one of version 0.7.0 can take at once.</summary>
+    /// <summary>The holder of a lease that any instance can take at once.</summary>
     public const string Nobody = "nobody";
 
     private const string OfferPrefix = "off:";
@@ -23,10 +23,13 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     private long _linkedAt = time.GetTimestamp();
     private (string Holder, Guid Version)? _seen;
     private long _seenAt, _readAt;
-    private bool _isHeld, _wasHeld, _isLinked;
+    private bool _isHeld, _wasHeld, _isLinked, _isFenced;
 
     /// <summary>Whether the stored holder is this peer, perhaps from an earlier run.</summary>
     public bool NamesThisPeer => _seen?.Holder == _self || _seen?.Holder == _offer;
+
+    // A former holder may have left its fence.
+    private bool MayBeFenced => _isFenced || !_isHeld;
 
     /// <summary>Whether the lease was read within some time, and no other instance may have taken it since.</summary>
     public bool IsSafelyHeld(TimeSpan readWithin)
@@ -73,29 +76,61 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
             return false;
 
         OutboxColumns.RequireRoom<LeaseRow>(db, nameof(LeaseRow.Holder), holder);
-        var next = Guid.NewGuid();
-        _isHeld = _seen is { Version: var version }
-            ? await RowOf(db).Where(row => row.Version == version)
-                .ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, holder).SetProperty(row => row.Version, next), cancel) > 0
-            : await db.TryInsertAsync(new LeaseRow { Network = network.WireName, Holder = holder, Version = next }, RowOf(db), cancel);
+        LeaseRow next = new() { Network = network.WireName, Holder = holder, Version = Guid.NewGuid() };
+        (_isHeld, _isFenced) = _seen switch
+        {
+            null => (await db.TryInsertAsync(next, RowOf(db), cancel), false),
+            { Version: var version } when MayBeFenced => await ReplaceWithFenceAsync(db, version, next, cancel),
+            { Version: var version } => (await ReplaceAsync(db, version, next, cancel), false),
+        };
         if (!_isHeld)
             return false;
-        _seen = (holder, next);
+        _seen = (holder, next.Version);
         _seenAt = time.GetTimestamp();
         _wasHeld = true;
         return true;
     }
 
-    /// <summary>Lets another instance take over at once.</summary>
-    public Task ReleaseAsync(DbContext db, CancellationToken cancel) =>
-        db.DeleteAsync(RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer), cancel);
-
-    /// <summary>The same, while events have deliveries. A relay of version 0.7.0 would fail those, and send later ones of their keys.</summary>
-    public Task VacateAsync(DbContext db, CancellationToken cancel)
+    /// <summary>Adds the <see cref="FenceRow"/>. It fails if another instance has taken the lease.</summary>
+    public async Task FenceAsync(DbContext db, CancellationToken cancel)
     {
-        var next = Guid.NewGuid();
-        return RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer)
-            .ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, Nobody).SetProperty(row => row.Version, next), cancel);
+        if (_isFenced)
+            return;
+        await db.TryInsertAsync(new FenceRow { Network = network.WireName, Version = _seen!.Value.Version }, FenceOf(db), cancel);
+        _isFenced = true;
+    }
+
+    /// <summary>Lets another instance take over at once.</summary>
+    public async Task ReleaseAsync(DbContext db, CancellationToken cancel)
+    {
+        // A convention may have turned the cascading deletion off.
+        IQueryable<LeaseRow> own = OwnRowOf(db);
+        if (MayBeFenced)
+            await db.DeleteAsync(FenceOf(db).Where(fence => own.Any(row => row.Version == fence.Version)), cancel);
+        await db.DeleteAsync(own, cancel);
+    }
+
+    /// <summary>The same, while events have deliveries. The fence stays, and the row tells the pollers of those events.</summary>
+    public Task VacateAsync(DbContext db, CancellationToken cancel) =>
+        OwnRowOf(db).ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, Nobody), cancel);
+
+    private async Task<bool> ReplaceAsync(DbContext db, Guid version, LeaseRow next, CancellationToken cancel) =>
+        await RowOf(db).Where(row => row.Version == version).ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.Holder, next.Holder).SetProperty(row => row.Version, next.Version), cancel) > 0;
+
+    private async Task<(bool IsHeld, bool IsFenced)> ReplaceWithFenceAsync(DbContext db, Guid version, LeaseRow next, CancellationToken cancel)
+    {
+        bool isHeld = false, isFenced = false;
+        await db.InTransactionAsync(MoveFenceAsync, cancel);
+        return (isHeld, isFenced);
+
+        async Task MoveFenceAsync(CancellationToken token)
+        {
+            isFenced = await db.DeleteAsync(FenceOf(db).Where(fence => fence.Version == version), token) > 0;
+            isHeld = await ReplaceAsync(db, version, next, token);
+            if (isFenced)
+                await db.InsertAllAsync([new FenceRow { Network = next.Network, Version = next.Version }], token);
+        }
     }
 
     private bool IsAvailable(TimeSpan age)
@@ -113,5 +148,13 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
     {
         string name = network.WireName;
         return db.AllRows<LeaseRow>().Where(row => row.Network == name);
+    }
+
+    private IQueryable<LeaseRow> OwnRowOf(DbContext db) => RowOf(db).Where(row => row.Holder == _self || row.Holder == _offer);
+
+    private IQueryable<FenceRow> FenceOf(DbContext db)
+    {
+        string name = network.WireName;
+        return db.AllRows<FenceRow>().Where(row => row.Network == name);
     }
 }

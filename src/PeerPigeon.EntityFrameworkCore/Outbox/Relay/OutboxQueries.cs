@@ -31,7 +31,7 @@ internal sealed class OutboxQueries
     public Func<DbContext, string, Guid, DateTimeOffset, CancellationToken, Task<RowKinds?>> ReadKindsAsync { get; } = EF.CompileAsyncQuery(
         (DbContext db, string network, Guid hash, DateTimeOffset now, CancellationToken cancel) => db.Set<DatabaseRow>().IgnoreQueryFilters()
             .OrderBy(database => database.Id)
-            .Select(_ => new RowKinds(
+            .Select(database => new RowKinds(
                 db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Pending && row.IsSelected == null)
                     .OrderBy(row => row.IsSelected).ThenBy(row => row.Sequence).Select(row => (long?)row.Sequence).FirstOrDefault() != null,
                 db.Set<OutboxMessage>().Where(row => row.Network == network && row.State == OutboxState.Enqueued && row.IsSelected == null)
@@ -45,7 +45,10 @@ internal sealed class OutboxQueries
                     .Any(row => row.Network == network && (row.State == OutboxState.Retrying || row.State == OutboxState.Discarding)),
                 db.Set<OutboxMessage>().Any(row => row.Network == network && row.IsSelected == true
                     && (row.State == OutboxState.Pending || row.State == OutboxState.Enqueued || row.State == OutboxState.Failed)),
-                db.Set<ReplayRow>().Any(replay => replay.Network == hash)))
+                db.Set<ReplayRow>().Any(replay => replay.Network == hash))
+            {
+                KeepsEvents = database.RetentionValidUntil > now,
+            })
             .FirstOrDefault());
 
     /// <summary>The sequence number of a network's first pending row.</summary>

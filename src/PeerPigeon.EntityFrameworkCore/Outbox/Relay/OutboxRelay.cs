@@ -41,12 +41,12 @@ internal sealed class OutboxRelay : IAsyncDisposable
     private int _uncheckedOutcomes, _rowsSinceWindowCheck;
     private volatile bool _hasFullWindow, _hasNews, _isIdle;
 
-    public OutboxRelay(OutboxSender sender, NetworkName network, OutboxEnvironment environment)
+    public OutboxRelay(OutboxSender sender, NetworkName network, OutboxLease lease, OutboxEnvironment environment)
     {
         _sender = sender;
         _network = network;
         _environment = environment;
-        Events = new(sender, network, environment);
+        Events = new(sender, network, lease, environment);
         sender.Peer.QueueView.Finished += OnFinished;
     }
 

@@ -51,6 +51,10 @@ internal sealed class OutboxSender(
     /// <summary>Null unless this instance holds the lease.</summary>
     public OutboxRelay? Relay => _relay?.Current;
 
+    /// <summary>Whether replicas of an earlier release may still use its database.</summary>
+    public bool IsBeingUpgraded =>
+        _membership?.UpgradingSince is { } since && environment.Time.GetElapsedTime(since) < FormerRecords.DeploymentTime;
+
     private MeshOutboxOptions Options => environment.Options;
 
     // A check reads all rows of the network.
@@ -210,7 +214,8 @@ internal sealed class OutboxSender(
         Guid database = await OutboxDatabase.OpenAsync(db, stop);
         _hasSeenTables = true;
         await owner.RegisterAsync(db, home, stop);
-        _membership = new(address, home, databases.Pollers.Rent($"{database}\n{address}"));
+        long? upgradingSince = await FormerRecords.HasRelayAsync(db, stop) ? environment.Time.GetTimestamp() : null;
+        _membership = new(address, home, databases.Pollers.Rent($"{database}\n{address}"), upgradingSince);
         _membership.Poller.Value.Add(this);
     }
 
@@ -279,5 +284,5 @@ internal sealed class OutboxSender(
     }
 
     /// <summary>The database and the network in which the owner has been registered.</summary>
-    private sealed record Membership(string Address, NetworkName Home, SharedByKey<OutboxPoller>.Rental Poller);
+    private sealed record Membership(string Address, NetworkName Home, SharedByKey<OutboxPoller>.Rental Poller, long? UpgradingSince);
 }

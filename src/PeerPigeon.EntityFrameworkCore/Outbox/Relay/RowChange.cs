@@ -5,6 +5,11 @@ internal sealed record RowKinds(
     bool HasPending, bool HasEnqueued, bool HasFailed, bool HasScheduled, bool HasDue, bool HasRequests, bool HasSelected, bool HasReplay)
 {
     public static RowKinds None { get; } = new(false, false, false, false, false, false, false, false);
+
+    /// <summary>Whether the database has an <see cref="EventRetention"/>.</summary>
+    public bool KeepsEvents { get; init; }
+
+    public bool IsEmpty => this with { KeepsEvents = false } == None;
 }
 
 /// <summary>The rows of an addressee, or only those on one topic.</summary>

@@ -8,13 +8,12 @@ internal sealed record RowSummary(int Count, long LastSequence, long SumOfStates
 /// <summary>The query of an <see cref="OutboxPoller"/>.</summary>
 /// <remarks>
 /// A large table is mostly the backlog of a subscriber, which would cost each replica a scan for each poll. Most polls then leave out the events
-/// whose subscribers are selected. The lease of their network stands for them, and its end makes the other replicas look.
+/// whose subscribers are selected. The lease of their network stands for them, because it stays until they are finished.
 /// </remarks>
 internal sealed class RowSummaries(OutboxEnvironment environment)
 {
     private const int LargeTable = 2000, RetryDelaysPerScan = 3;
 
-    private HashSet<string> _scannedFor = [], _leased = [];
     private long _scannedAt;
     private bool _isLarge;
 
@@ -25,27 +24,22 @@ internal sealed class RowSummaries(OutboxEnvironment environment)
     public async Task<Dictionary<string, RowSummary>> ReadAsync(DbContext db, string[] networks, CancellationToken cancel)
     {
         bool isScanFresh = environment.Time.GetElapsedTime(_scannedAt) < RetryDelaysPerScan * environment.Options.RetryDelay;
-        if (_isLarge && isScanFresh && _scannedFor.IsSupersetOf(networks))
+        if (_isLarge && isScanFresh)
             return await ReadWithoutBacklogsAsync(db, networks, cancel);
 
         Dictionary<string, RowSummary> all = await SummarizeAsync(db, db.AllRows<OutboxMessage>().Where(OutboxTable.IsUnfinished), cancel);
-        _scannedFor = [.. networks];
         _scannedAt = environment.Time.GetTimestamp();
-        _leased = [.. all.Where(network => network.Value.IsLeased).Select(network => network.Key)];
         _isLarge = all.Values.Sum(summary => summary.Count) >= LargeTable;
         return all;
     }
 
-    private static IQueryable<LeaseRow> HeldLeases(DbContext db) => db.AllRows<LeaseRow>().Where(lease => lease.Holder != OutboxLease.Nobody);
-
     private async Task<Dictionary<string, RowSummary>> ReadWithoutBacklogsAsync(DbContext db, string[] networks, CancellationToken cancel)
     {
         Dictionary<string, RowSummary> found = await SummarizeAsync(db, db.AllRows<OutboxMessage>().Where(row => row.IsSelected == null), cancel);
-        HashSet<string> leased =
-            await HeldLeases(db).Select(lease => lease.Network).Where(network => networks.Contains(network)).ToHashSetAsync(cancel);
-        foreach (string network in leased.Union(_leased))
-            found.TryAdd(network, new RowSummary(Count: 0, LastSequence: 0, SumOfStates: 0, leased.Contains(network), HasDue: false));
-        _leased = leased;
+        var leases = await db.AllRows<LeaseRow>().Where(lease => networks.Contains(lease.Network))
+            .Select(lease => new { lease.Network, IsHeld = lease.Holder != OutboxLease.Nobody }).ToListAsync(cancel);
+        foreach (var lease in leases)
+            found.TryAdd(lease.Network, new RowSummary(Count: 0, LastSequence: 0, SumOfStates: 0, lease.IsHeld, HasDue: false));
         return found;
     }
 
@@ -53,7 +47,7 @@ internal sealed class RowSummaries(OutboxEnvironment environment)
     private async Task<Dictionary<string, RowSummary>> SummarizeAsync(DbContext db, IQueryable<OutboxMessage> counted, CancellationToken cancel)
     {
         DateTimeOffset now = environment.Time.GetUtcNow();
-        IQueryable<LeaseRow> leases = HeldLeases(db);
+        IQueryable<LeaseRow> leases = db.AllRows<LeaseRow>().Where(lease => lease.Holder != OutboxLease.Nobody);
         IQueryable<OutboxMessage> due = db.AllRows<OutboxMessage>().Where(row => row.State == OutboxState.Scheduled && row.CreatedAt <= now);
         var groups = await counted.GroupBy(row => new { row.Network, row.State })
             .Select(rows => new

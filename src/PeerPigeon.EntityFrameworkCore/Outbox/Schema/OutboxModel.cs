@@ -23,7 +23,18 @@ internal static class OutboxModel
             table.ToTable("PeerPigeonOutboxLease", schema).HasKey(row => row.Network);
             table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
         })
-        .Entity<DatabaseRow>(table => table.ToTable("PeerPigeonOutboxDatabase", schema).Property(row => row.Id).ValueGeneratedNever())
+        .Entity<FenceRow>(table =>
+        {
+            table.ToTable("PeerPigeonOutboxFence", schema).HasKey(row => new { row.Network, row.Version });
+            table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
+            table.HasOne<LeaseRow>().WithOne().HasForeignKey<FenceRow>(row => new { row.Network, row.Version })
+                .HasPrincipalKey<LeaseRow>(lease => new { lease.Network, lease.Version });
+        })
+        .Entity<DatabaseRow>(table =>
+        {
+            table.ToTable("PeerPigeonOutboxDatabase", schema).Property(row => row.Id).ValueGeneratedNever();
+            table.Property(row => row.RetentionValidUntil).HasTimeConversion();
+        })
         .Entity<NetworkRow>(table =>
         {
             table.ToTable(NetworkRow.Table, schema).HasKey(row => new { row.Name, row.Kind });

@@ -10,6 +10,15 @@ internal class LeaseRow
     public Guid Version { get; init; }
 }
 
+/// <summary>Pins the version of a lease with a foreign key, while events of its network have deliveries.</summary>
+/// <remarks>A relay of version 0.7.0 then cannot take the lease. It would fail those events, and send later ones of their keys.</remarks>
+internal class FenceRow
+{
+    public required string Network { get; init; }
+
+    public Guid Version { get; init; }
+}
+
 /// <summary>The single row that describes the database.</summary>
 internal class DatabaseRow
 {
@@ -20,6 +29,12 @@ internal class DatabaseRow
 
     /// <summary>The hash of the name under which the relay of a declared mesh has last read the database. A copy has another name.</summary>
     public Guid? RelayName { get; init; }
+
+    /// <summary>The <see cref="EventRetention"/> in milliseconds; null if no instance has had one.</summary>
+    public long? Retention { get; init; }
+
+    /// <summary>When the retention ends, unless an instance renews it.</summary>
+    public DateTimeOffset? RetentionValidUntil { get; init; }
 }
 
 /// <summary>A private or managed network in which the outbox of a declared mesh has run.</summary>

@@ -133,8 +133,14 @@ internal static class OutboxSchema
             existing.Columns.Where(column => !columns.Contains(column.Name)).ToLookup(column => column.Name == marker);
         ILookup<bool, CreateIndexOperation> indexes = all.OfType<CreateIndexOperation>().Where(index => own.Contains((index.Schema, index.Table)))
             .ToLookup(index => index.Table == existing.Name && index.Columns.Contains(marker));
-        return [.. tables.Except([existing]), .. added[false], .. indexes[false], .. added[true], .. indexes[true]];
+        ILookup<bool, CreateTableOperation> created = tables.Except([existing]).ToLookup(table => table.ForeignKeys.Count > 0);
+        IEnumerable<CreateIndexOperation> keys = tables.SelectMany(table => table.UniqueConstraints).Select(ToIndex);
+        return [.. created[false], .. keys, .. created[true], .. added[false], .. indexes[false], .. added[true], .. indexes[true]];
     }
+
+    // SQLite cannot add a constraint to a table, and a unique index serves a foreign key as well.
+    private static CreateIndexOperation ToIndex(AddUniqueConstraintOperation key) =>
+        new() { Name = key.Name, Schema = key.Schema, Table = key.Table, Columns = key.Columns, IsUnique = true };
 
     private static void ExecuteUnlessDone(DbContext db, string sql)
     {
