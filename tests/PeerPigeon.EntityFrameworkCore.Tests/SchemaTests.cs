@@ -11,9 +11,10 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 [Trait("Tier", "Commit")]
 public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
 {
-    private const string Messages = "PeerPigeonOutbox", Commands = "dotnet ef migrations add ExtendMeshOutbox --context Store";
+    private const string Messages = "PeerPigeonOutbox", Leases = "PeerPigeonOutboxLease";
+    private const string Commands = "dotnet ef migrations add ExtendMeshOutbox --context Store";
 
-    private static readonly string[] FormerTables = [Messages, "PeerPigeonOutboxLease", "PeerPigeonOutboxNetwork"];
+    private static readonly string[] FormerTables = [Messages, Leases, "PeerPigeonOutboxNetwork"];
 
     private static readonly string[] FormerColumns =
         ["Sequence", "Id", "Network", "Addressee", "Topic", "Payload", "CreatedAt", "State", "Retries", "MessageId", "Error", "Options"];
@@ -163,10 +164,12 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
             database.Execute($"ALTER TABLE \"{Messages}\" DROP COLUMN \"{column}\"");
         foreach (string table in tables.Select(table => table.Name).Except(FormerTables))
             database.Execute($"DROP TABLE \"{table}\"");
-        database.Execute("""DROP TABLE "PeerPigeonOutboxLease" """);
-        database.Execute("""
-            CREATE TABLE "PeerPigeonOutboxLease" ("Network" varchar(64) PRIMARY KEY, "Holder" text NOT NULL, "Version" uuid NOT NULL)
-            """);
+
+        // The leases had no second key.
+        ITable leases = tables.Single(table => table.Name == Leases);
+        string columns = string.Join(", ", leases.Columns.Select(column => $"\"{column.Name}\" {column.StoreType} NOT NULL"));
+        database.Execute($"DROP TABLE \"{Leases}\"");
+        database.Execute($"CREATE TABLE \"{Leases}\" ({columns}, PRIMARY KEY (\"Network\"))");
     }
 
     /// <summary>A database whose last migration is one of version 0.7.0.</summary>

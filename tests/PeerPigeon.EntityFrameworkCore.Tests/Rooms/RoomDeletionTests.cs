@@ -87,7 +87,7 @@ public sealed class RoomDeletionTests(Postgres postgres) : RoomSpec(postgres)
         Tenant globex = AddTenant("globex", await NewDatabaseAsync(provider));
         Backend backend = await StartBackendAsync();
         acme.Database.Use(db => db.Database.EnsureDeleted());
-        globex.Database.Execute("""DROP TABLE "PeerPigeonOutbox"; DROP TABLE "PeerPigeonOutboxLease" """);
+        globex.Database.Execute("""DROP TABLE "PeerPigeonOutbox"; DROP TABLE "PeerPigeonOutboxFence"; DROP TABLE "PeerPigeonOutboxLease" """);
 
         await backend.Rooms.DeleteAsync("acme");
         await backend.Rooms.DeleteAsync("globex");
