@@ -81,12 +81,17 @@ internal sealed class FaultEffects(TestWorld world)
     public IDisposable Disconnect(TestProcess process) =>
         world.FollowIds(() => IdsOf([process]), _ => Cleanup.Of(process.Meshes.Peers.Select(peer => peer.BeginOutage())));
 
-    public IDisposable SlowDown(TestProcess process, long bytesPerSecond) => world.FollowIds(() => IdsOf([process]), ids => Cleanup.Of(ids.Select(id =>
+    public IDisposable SlowDown(TestProcess process, long bytesPerSecond)
     {
-        Action restore = world.Links.SaveBandwidth(id);
-        world.Links.LimitBandwidth(id, bytesPerSecond, bytesPerSecond);
-        return new Cleanup(restore);
-    })));
+        return world.FollowIds(() => IdsOf([process]), ids => Cleanup.Of(ids.Select(Limit)));
+
+        Cleanup Limit(PeerId id)
+        {
+            Action restore = world.Links.SaveBandwidth(id);
+            world.Links.LimitBandwidth(id, bytesPerSecond, bytesPerSecond);
+            return new Cleanup(restore);
+        }
+    }
 
     public IDisposable LosePackets(double share)
     {
@@ -96,5 +101,6 @@ internal sealed class FaultEffects(TestWorld world)
         return new Cleanup(() => links.Options = links.Options with { PacketLoss = before });
     }
 
-    private static IEnumerable<PeerId> IdsOf(TestProcess[] processes) => processes.SelectMany(process => process.Meshes.Peers).Select(peer => peer.Id);
+    private static IEnumerable<PeerId> IdsOf(TestProcess[] processes) =>
+        processes.SelectMany(process => process.Meshes.Peers).Select(peer => peer.Id);
 }

@@ -30,7 +30,8 @@ internal sealed class RestartWindows
             AllForOneStrategy all => all.WithinTimeRangeMilliseconds,
             _ => 0,
         });
-        foreach (ChildRestartStats stats in supervisor.ChildrenContainer.Stats.Where(one => strategy is not OneForOneStrategy || child.Equals(one.Child)))
+        bool IsAffected(ChildRestartStats stats) => strategy is not OneForOneStrategy || child.Equals(stats.Child);
+        foreach (ChildRestartStats stats in supervisor.ChildrenContainer.Stats.Where(IsAffected))
         {
             StrongBox<TimeSpan> openedAt = _openedAt.GetOrCreateValue(stats);
             bool isOpen = stats.RestartTimeWindowStartTicks is not (0 or Over) && now - openedAt.Value <= window;

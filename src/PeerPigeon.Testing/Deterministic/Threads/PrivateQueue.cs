@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>A local queue of the thread pool from which no worker steals. .NET puts tasks and continuations into the local queue of a thread.</summary>
+/// <summary>A local queue of the thread pool from which no worker steals. .NET puts a thread's tasks and continuations there.</summary>
 /// <remarks>It uses private members of .NET. If a version lacks one, <see cref="IsAvailable"/> is false, and its tests fail.</remarks>
 internal sealed class PrivateQueue
 {
