@@ -1,5 +1,4 @@
 using Akka.Event;
-using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Records;
 
 namespace PeerPigeon.Actors.Mesh;
@@ -39,7 +38,6 @@ internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, 
         }
         catch (Exception error)
         {
-            ApplicationFaults.Report(error);
             fault.To(log, error);
         }
     }

@@ -114,7 +114,6 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         }
         catch (Exception error)
         {
-            ApplicationFaults.Report(error);
             MeshLog.HandlerThrew.To(log, error);
         }
 

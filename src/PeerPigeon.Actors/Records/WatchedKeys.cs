@@ -134,7 +134,6 @@ internal sealed class WatchedKeys(
         }
         catch (Exception error)
         {
-            ApplicationFaults.Report(error);
             MeshLog.SubscriberThrew.To(log, error);
         }
     }

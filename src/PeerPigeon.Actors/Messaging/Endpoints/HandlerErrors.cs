@@ -1,5 +1,4 @@
 using System.Text;
-using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Messaging;
@@ -18,7 +17,6 @@ internal sealed class HandlerErrors
     /// <summary>The reply for a handler that has thrown.</summary>
     public SessionMessage.Reply OnThrown(Exception error, Delivery delivery)
     {
-        ApplicationFaults.Report(error, isAnswered: !delivery.IsPublication);
         string reference = Log(error, delivery.Context, delivery.Payload.Topic, delivery.Sender);
         if (error is AddressedException)
             return Addressed(ReplyStatus.Failed, error.Message);
@@ -30,7 +28,6 @@ internal sealed class HandlerErrors
     /// <summary>The error with which the stream of a handler that has thrown is broken.</summary>
     public MeshException OnThrown(Exception error, MessagingContext context, string service, string member)
     {
-        ApplicationFaults.Report(error, isAnswered: true);
         string reference = Log(error, context, service, member);
         string detail = $"its handler threw {error.GetType().Name}: {Labels.Escape(error.Message, 300)}";
         return new(MeshErrors.HandlerFailed, AreDetailed ? detail : reference);
