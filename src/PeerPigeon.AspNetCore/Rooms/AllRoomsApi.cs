@@ -9,7 +9,7 @@ internal sealed class AllRoomsApi(RoomApi rooms)
 {
     public const string ListPath = "/api/rooms";
 
-    // An id belongs to one room.
+    // These fields hold a message id, which belongs to one room.
     private static readonly string[] SingleRoomFields = ["messageId", "parentId", "after"];
 
     private static Operation[] Offered =>
@@ -60,6 +60,7 @@ internal sealed class AllRoomsApi(RoomApi rooms)
         await http.Response.WriteAsync($$"""{{(separator == Start ? Start : "")}}],"failed":{{failed}}}""", http.RequestAborted);
     }
 
+    // A bad command is the same for every room, so it fails the whole request while a status code can still be sent.
     private async Task<RoomResultBody> RunInAsync(string room, HttpContext http, Operation operation, CommandFields fields)
     {
         try

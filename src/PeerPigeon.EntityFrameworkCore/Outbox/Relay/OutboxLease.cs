@@ -110,7 +110,7 @@ internal sealed class OutboxLease(NetworkName network, PeerId self, TimeSpan tim
         await db.DeleteAsync(own, cancel);
     }
 
-    /// <summary>The same, while events have deliveries. The fence stays, and the row tells the pollers of those events.</summary>
+    /// <summary>Lets another instance take over at once, but keeps the row and its fence, because events still have deliveries.</summary>
     public Task VacateAsync(DbContext db, CancellationToken cancel) =>
         OwnRowOf(db).ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, Nobody), cancel);
 
