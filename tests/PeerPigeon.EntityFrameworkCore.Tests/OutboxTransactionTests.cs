@@ -274,7 +274,7 @@ public sealed class OutboxTransactionTests(Postgres postgres) : DatabaseSpec(pos
         {
             await using Store db = database.Open();
             await CallerKeys.CleanUpSomeAsync(db, DateTimeOffset.UnixEpoch.AddHours(hour), CancellationToken.None);
-            Guid added = CallerKeys.Add(db, new OutboxMessage { Id = Guid.NewGuid() }, "receipt 1", isBeingUpgraded: false);
+            Guid added = CallerKeys.Add(db, new OutboxMessage { Id = Guid.NewGuid() }, "receipt 1", mayHaveFormerReplicas: false);
             await db.SaveChangesAsync();
             return added;
         }

@@ -122,7 +122,7 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
     }
 
     [Theory, OnSqlite, OnPostgres]
-    public async Task Former_replica_finds_a_key_that_a_new_one_has_saved_during_the_deployment(Provider provider)
+    public async Task Former_replica_finds_a_key_that_a_new_one_has_saved_until_it_expires(Provider provider)
     {
         Database shared = await NewDatabaseAsync(provider);
         shared.Use(db =>
@@ -133,11 +133,26 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
         Site shop = await StartSiteAsync("shop", database: shared);
         shop.Send(shop.Address, [1]);
         await UntilEmptyAsync(shop);
+        shop.Clock.Skipped = TimeSpan.FromDays(7);
+        shop.Send(shop.Address, [1]);
+        await UntilEmptyAsync(shop);
 
         Guid[] sent = shop.Send(To.Name("absent"), [2, 2], options: new CallOptions { DeduplicationKey = "2" });
 
         string name = $"key:{Tables.Hash($"{shop.Mesh.OriginalNetworkName.WireName}\nname:absent\nsales.a\n2"):N}";
-        Assert.Equal(sent.Distinct(), shared.Use(db => FormerRecords.FindKey(db, name).ToArray()));
+        Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 0));
+        Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 2));
+        await shop.Machine.StopAsync();
+        shared.Use(db => db.Set<OutboxMessage>().ExecuteDelete());
+        Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 2));
+        Assert.Empty(await FindAfterCleanupAsync(days: 4));
+
+        async Task<Guid[]> FindAfterCleanupAsync(int days)
+        {
+            await using Store db = shared.Open();
+            await CallerKeys.CleanUpSomeAsync(db, DateTimeOffset.UtcNow.AddDays(days), CancellationToken.None);
+            return await FormerRecords.FindKey(db, name).ToArrayAsync();
+        }
     }
 
     private static void SaveFormerRows(Database database, string network, string options, string addressee, params int[] numbers)

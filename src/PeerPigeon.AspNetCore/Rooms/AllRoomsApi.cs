@@ -48,16 +48,18 @@ internal sealed class AllRoomsApi(RoomApi rooms)
         CommandFields fields = await ReadFieldsAsync(http, operation);
         http.Response.ContentType = MediaTypeNames.Application.Json;
         var failed = 0;
-        string separator = Start;
+
+        // The start goes out with the first result, so that a bad command can still set the status code.
+        var hasStarted = false;
         foreach (string room in await rooms.FindAllowedAsync(http))
         {
             RoomResultBody result = await RunInAsync(room, http, operation, fields);
             failed += result.Code is null ? 0 : 1;
-            await http.Response.WriteAsync(separator + JsonText.Of(result.ToJson()), http.RequestAborted);
-            separator = ",";
+            await http.Response.WriteAsync((hasStarted ? "," : Start) + JsonText.Of(result.ToJson()), http.RequestAborted);
+            hasStarted = true;
         }
 
-        await http.Response.WriteAsync($$"""{{(separator == Start ? Start : "")}}],"failed":{{failed}}}""", http.RequestAborted);
+        await http.Response.WriteAsync($$"""{{(hasStarted ? "" : Start)}}],"failed":{{failed}}}""", http.RequestAborted);
     }
 
     // A bad command is the same for every room, so it fails the whole request while a status code can still be sent.

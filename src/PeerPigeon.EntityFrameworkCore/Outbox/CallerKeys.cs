@@ -16,9 +16,9 @@ internal static class CallerKeys
     /// <param name="db">The caller's context.</param>
     /// <param name="message">The new row.</param>
     /// <param name="key">The caller's key.</param>
-    /// <param name="isBeingUpgraded">Whether the caller's repetition may reach a replica of version 0.7.0.</param>
+    /// <param name="mayHaveFormerReplicas">Whether the caller's repetition may reach a replica of version 0.7.0.</param>
     /// <returns>The id of the message that has the key.</returns>
-    public static Guid Add(DbContext db, OutboxMessage message, string key, bool isBeingUpgraded)
+    public static Guid Add(DbContext db, OutboxMessage message, string key, bool mayHaveFormerReplicas)
     {
         // Its hash is stored, so the formula must never change.
         string name = $"{FormerRecords.KeyPrefix}{message.Room}{Tables.Hash($"{message.Network}\n{message.Addressee}\n{message.Topic}\n{key}"):N}";
@@ -36,7 +36,7 @@ internal static class CallerKeys
         if (stored is [var id, ..])
             return id;
         db.Add(new KeyRow { Id = hash, Room = message.Room, RowId = message.Id });
-        if (isBeingUpgraded)
+        if (mayHaveFormerReplicas)
             db.Add(FormerRecords.KeyOf(name, message.Id));
         TrackedRows.Add(db, message);
         return message.Id;
@@ -54,15 +54,16 @@ internal static class CallerKeys
     public static async Task<bool> CleanUpSomeAsync(DbContext db, DateTimeOffset now, CancellationToken cancel)
     {
         IQueryable<KeyRow> keys = db.AllRows<KeyRow>();
-        IQueryable<OutboxMessage> unfinished = db.AllRows<OutboxMessage>().Where(row => row.State != OutboxState.Handled);
+        IQueryable<OutboxMessage> unfinished = db.AllRows<OutboxMessage>().Where(OutboxTable.IsUnfinished);
         IQueryable<KeyRow> expired = keys.Where(row => row.ExpiresAt < now);
         IQueryable<KeyRow> undated = keys.Where(row => row.ExpiresAt == null && !unfinished.Any(message => message.Id == row.RowId));
-        DateTimeOffset? expiry = now + Retention;
+        DateTimeOffset expiry = now + Retention;
         bool hasExpired = await expired.ChangePageAsync(row => row.ExpiresAt, row => row.Id, page => db.DeleteAsync(page, cancel), cancel);
         bool hasUndated = await undated.ChangePageAsync(
             row => row.ExpiresAt, row => row.Id, page => page.ExecuteUpdateAsync(set => set.SetProperty(row => row.ExpiresAt, expiry), cancel),
             cancel);
-        return hasExpired || hasUndated;
+        bool hasFormer = await FormerRecords.CleanUpKeysAsync(db, now, expiry, cancel);
+        return hasExpired || hasUndated || hasFormer;
     }
 
     // The value of a message from a failed transaction may refer to rows that were rolled back, so the new attempt replaces it.

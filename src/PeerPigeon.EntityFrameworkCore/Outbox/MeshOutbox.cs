@@ -180,7 +180,7 @@ public sealed class MeshOutbox<TContext>
         sender.Owner.RequireRelay(db, scope);
         sender.Saved.Watch(db);
         if (options.DeduplicationKey is { } key)
-            return CallerKeys.Add(db, row, key, sender.IsBeingUpgraded);
+            return CallerKeys.Add(db, row, key, sender.MayHaveFormerReplicas(db));
         TrackedRows.Add(db, row);
         return row.Id;
     }

@@ -6,7 +6,7 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Moves what releases before 0.8.0 have kept in the table of the leases into its own tables. A prefix tells the kinds apart.</summary>
 /// <remarks>
 /// A replica of 0.7.0 reads these records, and adds further ones, until a deployment has replaced it. Each kind is therefore moved when it is
-/// first needed, and the keys, which <see cref="CallerKeys"/> finds in both places, an hour after the start.
+/// first needed. Keys stay until they expire, and <see cref="CallerKeys"/> finds them in both places.
 /// </remarks>
 internal static class FormerRecords
 {
@@ -16,14 +16,12 @@ internal static class FormerRecords
 
     // The expiry of a key whose message has a row.
     private const string Never = "99999999999999";
+    private const string ExpiryFormat = "yyyyMMddHHmmss";
     private const int HashLength = 32;
 
-    /// <summary>A deployment has replaced the replicas of the previous version by then.</summary>
-    public static readonly TimeSpan DeploymentTime = TimeSpan.FromHours(1);
-
-    /// <summary>Whether a relay of an earlier release has used the database, and no cleanup has taken its deployment for finished.</summary>
-    public static Task<bool> HasRelayAsync(DbContext db, CancellationToken cancel) =>
-        db.AllRows<LeaseRow>().AnyAsync(row => row.Network == Database || row.Network.Substring(0, Relay.Length) == Relay, cancel);
+    /// <summary>The marks of the relays of earlier releases. An idle one leaves no other trace, so nothing shows that it has gone.</summary>
+    public static IQueryable<LeaseRow> RelaysOf(DbContext db) =>
+        db.AllRows<LeaseRow>().Where(row => row.Network == Database || row.Network.Substring(0, Relay.Length) == Relay);
 
     /// <summary>Moves the subscribers and the withdrawals.</summary>
     public static async Task MoveNewsAsync(DbContext db, CancellationToken cancel)
@@ -39,17 +37,20 @@ internal static class FormerRecords
     /// <summary>Moves the keys of a room, which is about to be deleted.</summary>
     public static Task MoveKeysAsync(DbContext db, string tag, CancellationToken cancel) => MoveAllAsync(db, WithPrefix(db, KeyPrefix + tag), cancel);
 
-    /// <summary>Moves a page of records of any kind.</summary>
+    /// <summary>Deletes some expired keys, and gives an expiry to some whose message is finished.</summary>
     /// <returns>Whether more may be left.</returns>
-    public static async Task<bool> MoveSomeAsync(DbContext db, CancellationToken cancel)
+    public static async Task<bool> CleanUpKeysAsync(DbContext db, DateTimeOffset now, DateTimeOffset expiry, CancellationToken cancel)
     {
-        foreach (string prefix in (string[])[KeyPrefix, Subscriber, Room, Relay, Database])
-        {
-            if (await MovePageAsync(db, WithPrefix(db, prefix), cancel))
-                return true;
-        }
-
-        return false;
+        string current = Format(now);
+        string last = Format(expiry);
+        IQueryable<LeaseRow> keys = WithPrefix(db, KeyPrefix);
+        IQueryable<OutboxMessage> unfinished = db.AllRows<OutboxMessage>().Where(OutboxTable.IsUnfinished);
+        IQueryable<LeaseRow> expired = keys.Where(row => row.Holder.CompareTo(current) < 0);
+        IQueryable<LeaseRow> undated = keys.Where(row => row.Holder == Never && !unfinished.Any(message => message.Id == row.Version));
+        bool hasExpired = await expired.ChangePageAsync(row => row.Network, row => row.Network, page => db.DeleteAsync(page, cancel), cancel);
+        bool hasUndated = await undated.ChangePageAsync(
+            row => row.Network, row => row.Network, page => page.ExecuteUpdateAsync(set => set.SetProperty(row => row.Holder, last), cancel), cancel);
+        return hasExpired || hasUndated;
     }
 
     /// <summary>The record of a room that has not been moved; null if there is none. It needs none of the new tables.</summary>
@@ -137,7 +138,7 @@ internal static class FormerRecords
             cancel);
     }
 
-    /// <returns>Null for a record that is malformed, or that each relay recreates at its start.</returns>
+    /// <returns>Null for a record that is malformed.</returns>
     private static object? Convert(LeaseRow record) => record.Network.Split(':') switch
     {
         ["key", "gone", _] => new WithdrawalRow { Id = record.Version, ExpiresAt = ExpiryOf(record) ?? DateTimeOffset.MaxValue },
@@ -154,8 +155,10 @@ internal static class FormerRecords
         _ => null,
     };
 
+    private static string Format(DateTimeOffset time) => time.UtcDateTime.ToString(ExpiryFormat, CultureInfo.InvariantCulture);
+
     private static DateTimeOffset? ExpiryOf(LeaseRow record) => DateTimeOffset.TryParseExact(
-        record.Holder, "yyyyMMddHHmmss", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expiry)
+        record.Holder, ExpiryFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expiry)
         ? expiry
         : null;
 

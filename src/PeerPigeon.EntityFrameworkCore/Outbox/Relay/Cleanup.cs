@@ -7,7 +7,6 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(15);
 
-    private readonly long _startedAt = environment.Time.GetTimestamp();
     private readonly Dictionary<MaintenanceTask, long> _finishedAt = [];
 
     private TimeProvider Time => environment.Time;
@@ -41,12 +40,10 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
         return await Withdrawals.CleanUpSomeAsync(db, Time.GetUtcNow(), stop) || hasMoreKeys;
     }
 
-    private async Task<bool> ConvertAsync(DbContext db, CancellationToken stop)
+    private static async Task<bool> ConvertAsync(DbContext db, CancellationToken stop)
     {
         await FormerRecords.MoveNewsAsync(db, stop);
-        bool hasMoreMessages = await FormerMessages.ConvertSomeAsync(db, stop);
-        return hasMoreMessages || (Time.GetElapsedTime(_startedAt) >= FormerRecords.DeploymentTime
-            && await FormerRecords.MoveSomeAsync(db, stop));
+        return await FormerMessages.ConvertSomeAsync(db, stop);
     }
 
     private Task<bool> DeleteEventsAsync(DbContext db, CancellationToken stop) =>

@@ -51,10 +51,6 @@ internal sealed class OutboxSender(
     /// <summary>Null unless this instance holds the lease.</summary>
     public OutboxRelay? Relay => _relay?.Current;
 
-    /// <summary>Whether replicas of an earlier release may still use its database.</summary>
-    public bool IsBeingUpgraded =>
-        _membership?.UpgradingSince is { } since && environment.Time.GetElapsedTime(since) < FormerRecords.DeploymentTime;
-
     private MeshOutboxOptions Options => environment.Options;
 
     // A check reads all rows of the network.
@@ -77,6 +73,9 @@ internal sealed class OutboxSender(
         SchemaState? state = OutboxSchema.TryExtend(db);
         _hasSeenTables = state == SchemaState.Outdated ? throw OutboxSchema.MissingMigration(db) : state == SchemaState.Current;
     }
+
+    /// <summary>Whether replicas of an earlier release may use its database.</summary>
+    public bool MayHaveFormerReplicas(DbContext db) => _membership?.HasFormerRelays ?? FormerRecords.RelaysOf(db).Any();
 
     public bool IsRegisteredAt(string address) => _membership is { } known && known.Address == address && known.Home == Home;
 
@@ -214,8 +213,8 @@ internal sealed class OutboxSender(
         Guid database = await OutboxDatabase.OpenAsync(db, stop);
         _hasSeenTables = true;
         await owner.RegisterAsync(db, home, stop);
-        long? upgradingSince = await FormerRecords.HasRelayAsync(db, stop) ? environment.Time.GetTimestamp() : null;
-        _membership = new(address, home, databases.Pollers.Rent($"{database}\n{address}"), upgradingSince);
+        bool hasFormerRelays = await FormerRecords.RelaysOf(db).AnyAsync(stop);
+        _membership = new(address, home, databases.Pollers.Rent($"{database}\n{address}"), hasFormerRelays);
         _membership.Poller.Value.Add(this);
     }
 
@@ -284,5 +283,5 @@ internal sealed class OutboxSender(
     }
 
     /// <summary>The database and the network in which the owner has been registered.</summary>
-    private sealed record Membership(string Address, NetworkName Home, SharedByKey<OutboxPoller>.Rental Poller, long? UpgradingSince);
+    private sealed record Membership(string Address, NetworkName Home, SharedByKey<OutboxPoller>.Rental Poller, bool HasFormerRelays);
 }
