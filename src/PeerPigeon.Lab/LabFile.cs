@@ -79,6 +79,8 @@ internal static class LabFile
         ImmutableArray<LabStep> steps = [.. root.List("steps").Take(MaxSteps + 1).Select(reader.Read)];
         if (steps.Length is 0 or > MaxSteps)
             throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");
+        NetworkCheck.Run(peers, steps.Zip(root.List("steps")));
+        AddressPlaceholder.Check(root, [.. peerNames, .. hubs.Select(hub => hub.Name), .. machines.Select(machine => machine.Name)]);
         if (seed is not null && !steps.OfType<LabStep.InjectFaults>().Any())
             throw root.Fault("steps", $"has no faults step that could use --seed {seed}; add one, or omit --seed");
         return new(Path.GetFileNameWithoutExtension(file), root.OptionalText("description") ?? "", ReadSettings(root), peers, steps)
@@ -114,13 +116,13 @@ internal static class LabFile
         if (fields.Has("roles") && !isManaged)
             throw fields.Fault("roles", $"need a managed network, and {network} is not one; describe it in lab.networks");
         var program = LabProgram.Read(fields);
-        bool needsState = isManaged || program.Command is not null;
-        if (needsState && fields.Has("state") && !fields.Flag("state"))
-            throw fields.Fault("state", "cannot be off with a command or in a managed network; omit it");
+        bool keepsState = fields.Has("state") ? fields.Flag("state") : isManaged || program.Command is not null;
+        if (isManaged && !keepsState)
+            throw fields.Fault("state", "cannot be off in a managed network; omit it");
         if (program.Command is not null)
             names.Programs(members);
         bool isStrict = fields.Has("strict") ? fields.Flag("strict") : isManaged;
-        LabPeer peer = new(name, network, isStrict, fields.Number("max-peers", 3, 1, 50), link, needsState || fields.Flag("state"))
+        LabPeer peer = new(name, network, isStrict, fields.Number("max-peers", 3, 1, 50), link, keepsState)
         {
             Program = program,
             Roles = fields.Has("roles") ? fields.Texts("roles") : Array.Empty<string>(),

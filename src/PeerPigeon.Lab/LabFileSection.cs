@@ -96,6 +96,9 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
 
     public TimeSpan Time(string name, TimeSpan whenAbsent, TimeSpan least, TimeSpan most)
     {
+        // HOCON would take a bare number for milliseconds.
+        if (decimal.TryParse(Format(name), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number) && number != 0)
+            throw Fault(name, $"'{Printable.Input(Format(name))}' has no unit; write it with one, such as ms, s or minutes");
         TimeSpan time = Read(fields => fields.GetTimeSpan(name, whenAbsent, allowInfinite: false));
         return time >= least && time <= most
             ? time

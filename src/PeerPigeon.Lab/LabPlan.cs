@@ -51,9 +51,18 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
 
     /// <summary>Whether a process that this step starts is ended by an <c>ends</c> step.</summary>
     /// <param name="step">The step's number, from 1.</param>
-    public bool AwaitsExit(string name, int step) => Steps.Skip(step).FirstOrDefault(later =>
-        (later switch { LabStep.Stop s => s.Names, LabStep.Kill s => s.Names, LabStep.Ends s => s.Names, LabStep.Restart s => s.Names, _ => [] })
-        .Any(named => named == name || named == AllPeers)) is LabStep.Ends;
+    public bool AwaitsExit(string name, int step) =>
+        Steps.Skip(step).FirstOrDefault(later => EndedBy(later).Any(named => named == name || named == AllPeers)) is LabStep.Ends;
+
+    /// <summary>The names of the processes that exit in a step.</summary>
+    public static ImmutableArray<string> EndedBy(LabStep step) => step switch
+    {
+        LabStep.Stop stop => stop.Names,
+        LabStep.Kill kill => kill.Names,
+        LabStep.Ends ends => ends.Names,
+        LabStep.Restart restart => restart.Names,
+        _ => [],
+    };
 }
 
 /// <summary>A hub process in the plan.</summary>
@@ -168,8 +177,8 @@ internal abstract record LabStep(string Text)
     /// <summary>Expects the hubs to be the reachable members of one cluster. A hub is ready earlier, as soon as it listens.</summary>
     public sealed record Clustered(string Text, ImmutableArray<string> Hubs) : LabStep(Text);
 
-    /// <summary>Expects the peers to form a connected graph in one network.</summary>
-    public sealed record Linked(string Text, ImmutableArray<string> Peers) : LabStep(Text);
+    /// <summary>Expects the peers to form a connected graph in their home network, or in the given one.</summary>
+    public sealed record Linked(string Text, ImmutableArray<string> Peers, NetworkName? In = null) : LabStep(Text);
 
     /// <summary>None of these peers has lost a link since it was ready.</summary>
     public sealed record Unbroken(string Text, ImmutableArray<string> Peers) : LabStep(Text);

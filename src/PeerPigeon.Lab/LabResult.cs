@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Lab.Faults;
 
 namespace PeerPigeon.Lab;
@@ -13,7 +14,17 @@ internal sealed record LabResult(
     LabPlan Plan, IReadOnlyList<StepOutcome> Outcomes, IReadOnlyList<string> Violations, (int Sent, int Received) Messages, TimeSpan Took)
 {
     /// <summary>Whether every step passed and no invariant was violated.</summary>
-    public bool Passed => Violations.Count == 0 && Outcomes.Count == Plan.Steps.Length && Outcomes.All(outcome => outcome.Fault is null);
+    public bool Passed =>
+        AllViolations.Count == 0 && Outcomes.Count == Plan.Steps.Length && Outcomes.All(outcome => outcome.Fault is null);
+
+    /// <summary>The failures of the final stop; null if a step has failed, so that the stop was not checked.</summary>
+    public IReadOnlyList<string>? BadExits { get; init; }
+
+    /// <summary>Why the lab has failed, apart from its steps.</summary>
+    public IReadOnlyList<string> AllViolations => [.. Violations, .. BadExits ?? []];
+
+    /// <summary>The lab's own messages, as a part of a summary. It cannot count those of programs.</summary>
+    public string MessageSummary => Messages.Sent == 0 ? "" : $"; {Counted.Of(Messages.Sent, "message")} sent, {Messages.Received} received";
 
     /// <summary>What happened to the processes, in order.</summary>
     public IReadOnlyList<LabEvent> Events { get; init; } = [];
@@ -50,14 +61,15 @@ internal sealed record LabResult(
         {
             WhyUnchecked = Events.Any(entry => entry.Kind == LabEventKind.Starts) ? null : "no process was started",
         },
+        new("Every process stops cleanly at the end.", BadExits ?? []) { WhyUnchecked = BadExits is null ? "a step has failed" : null },
     ];
 
     /// <summary>Its fields in JSON.</summary>
     public (string Name, JToken? Value)[] Fields =>
     [
         ("lab", Plan.Name), ("ok", Passed), ("steps", Plan.Steps.Length), ("held", Outcomes.Count(outcome => outcome.Fault is null)),
-        ("violations", new JArray(Violations)), ("said", Messages.Sent), ("heard", Messages.Received), ("seconds", Math.Round(Took.TotalSeconds, 2)),
-        ("kept", KeptDirectory),
+        ("violations", new JArray(AllViolations)), ("said", Messages.Sent), ("heard", Messages.Received),
+        ("seconds", Math.Round(Took.TotalSeconds, 2)), ("kept", KeptDirectory),
     ];
 
     /// <summary>A step's fields in JSON.</summary>

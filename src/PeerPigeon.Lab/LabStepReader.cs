@@ -45,7 +45,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
         ("clustered", [], 60, "clustered = NAMES: expect these hubs to have joined one cluster, with no other reachable member"),
-        ("linked", ["room"], 30, "linked = NAMES: expect one connected mesh in one network"),
+        ("linked", ["in", "room"], 30, "linked = NAMES: expect one connected mesh in their home network, or with in = global during a fallback"),
         ("unbroken", [], 0, "unbroken = NAMES: expect that none of these peers has lost a link since it was ready"),
         ("path", ["between", "and", "lasts", "room"], 30,
             "path = direct|relay, between = NAMES: expect a link on that path between each pair, or with and = NAMES from each to each of those; lasts = TIME requires it to stay"),
@@ -104,7 +104,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         "renumber" => routers.Renumber(text, fields),
         "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),
         "clustered" => new LabStep.Clustered(text, names.Hubs(fields, verb)),
-        "linked" => new LabStep.Linked(text, names.AnyPeers(fields, verb)),
+        "linked" => new LabStep.Linked(text, names.AnyPeers(fields, verb), fields.Has("in") ? fields.Network("in", NetworkName.Global) : null),
         "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
         "path" => new LabStep.Path(
             text, fields.Choice(verb, [.. LinkPathCheck.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero))

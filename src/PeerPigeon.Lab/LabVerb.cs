@@ -23,6 +23,7 @@ internal static class LabVerb
         DeliveryTracker tracker = new(plan);
         List<StepOutcome> outcomes = [];
         IReadOnlyList<LabEvent> events;
+        string[]? badExits = null;
         await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, eventLog, stop);
         view.Begin(plan, machines?.ImpairmentMethod);
         using LabDirectory directory = new();
@@ -42,17 +43,32 @@ internal static class LabVerb
 
             events = eventLog.Close();
             await over.CancelAsync();       // stops the periodic senders that are still running
+            if (outcomes.All(outcome => outcome.Fault is null))
+                badExits = await StopAllAsync(processes, stop);
         }
 
         LabResult result = new(plan, outcomes, tracker.Violations(), tracker.Totals, eventLog.Now)
         {
-            Events = events, Began = began, ImpairmentMethod = machines?.ImpairmentMethod
+            Events = events, Began = began, ImpairmentMethod = machines?.ImpairmentMethod, BadExits = badExits,
         };
-        if (!result.Passed)
+        if (!result.Passed && !stop.IsCancellationRequested)
             result = result with { KeptDirectory = directory.Keep() };
         if (report is not null)
             LabReport.Write(report, result);
         view.End(result);
+        stop.ThrowIfCancellationRequested();
         return result.Passed ? ExitCodes.Success : ExitCodes.CheckFailed;
+    }
+
+    private static async Task<string[]> StopAllAsync(ProcessManager processes, CancellationToken stop)
+    {
+        try
+        {
+            return await processes.StopAllAsync(stop);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return [StepRunner.Interrupted];
+        }
     }
 }

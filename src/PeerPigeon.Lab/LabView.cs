@@ -35,11 +35,11 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
     {
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "result", peer: null, result.Fields));
-        foreach (string violation in result.Violations)
+        foreach (string violation in result.AllViolations)
             WriteText($"FAIL  {Printable.Of(violation)}");
         if (result.KeptDirectory is { } kept)
             WriteText($"data and state are kept in {Printable.Of(kept)}; they contain keys, so delete them when you are done");
-        WriteText($"{(result.Passed ? "passed" : "failed")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received");
+        WriteText($"{(result.Passed ? "passed" : "failed")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s{result.MessageSummary}");
     }
 
     private void WriteText(FormattableString line)

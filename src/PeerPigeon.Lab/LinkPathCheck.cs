@@ -6,8 +6,10 @@ namespace PeerPigeon.Lab;
 /// <summary>Checks the path of links, as peers report it in their reply to the <c>peers</c> command, or in their status file.</summary>
 internal static class LinkPathCheck
 {
+    public const string Relay = "relay";
+
     /// <summary>The values of the <c>path</c> field.</summary>
-    public static readonly ImmutableArray<string> Known = ["direct", "relay"];
+    public static readonly ImmutableArray<string> Known = ["direct", Relay];
 
     /// <summary>Asks each peer for its links, including those opened on demand.</summary>
     /// <returns>Why not each of one group has an open link on this path to each of the other, at both ends; null if each has.</returns>

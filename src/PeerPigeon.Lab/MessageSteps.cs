@@ -8,6 +8,8 @@ namespace PeerPigeon.Lab;
 /// </summary>
 internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tracker, ConditionPoller poller, CancellationToken stop)
 {
+    private const string NoPair = "there is no pair of two different peers";
+
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(75);     // a message waits a minute for a link
 
     private readonly Dictionary<LabProcess, PeriodicSender> _senders = [];
@@ -16,6 +18,8 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
     {
         (LabProcess Peer, string Text)[] lines = [.. processes.Find(step.From).Select(peer => (peer, $"{step.Line} ({peer.Name}, step {number})"))];
         IReadOnlyList<LabProcess> receivers = processes.Find(step.Receivers);
+        if (!lines.Any(line => receivers.Any(receiver => receiver != line.Peer)))
+            return NoPair;
         return StepRunner.JoinFailures(await Task.WhenAll(lines.Select(line => SendAsync(line.Peer, line.Text)))) ?? await poller.UntilAsync(
             () => lines
                 .SelectMany(line => receivers.Where(receiver => receiver != line.Peer).Select(receiver => CheckReceived(line.Text, receiver)))
@@ -56,7 +60,7 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
         (LabProcess From, LabProcess To)[] pairs = [
             .. to.SelectMany((_, round) => from.Select((peer, index) => (peer, to[(index + round) % to.Count])))
             .Where(pair => pair.Item1 != pair.Item2)];
-        return pairs.Length == 0 ? "there is no pair of two different peers"
+        return pairs.Length == 0 ? NoPair
             : StepRunner.JoinFailures(
                 await Task.WhenAll(
                     Enumerable.Range(0, step.Count ?? pairs.Length).Select(
@@ -68,6 +72,8 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
     private string? CheckAllReceived(LabProcess peer, IReadOnlyList<string> lines, LabStep.Hush step)
     {
         string[] receivers = [.. processes.Find(step.Receivers).Select(receiver => receiver.Name).Where(name => name != peer.Name)];
+        if (receivers.Length == 0)
+            throw new LabException(NoPair);
         return (step.IsByAny ? [receivers] : receivers.Select(name => new[] { name }))
             .Select(
                 some => tracker.Received(lines, some) is var received && received == lines.Count

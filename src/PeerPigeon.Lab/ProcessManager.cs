@@ -16,6 +16,9 @@ internal sealed class ProcessManager : IAsyncDisposable
     private static readonly int MaxConcurrentStarts = Math.Max(2, Environment.ProcessorCount);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(3);
 
+    // A .NET host may take 30 seconds.
+    private static readonly TimeSpan CheckedShutdownTimeout = TimeSpan.FromSeconds(40);
+
     private readonly LabPlan _plan;
     private readonly DeliveryTracker _tracker;
     private readonly LabEventLog _eventLog;
@@ -52,10 +55,22 @@ internal sealed class ProcessManager : IAsyncDisposable
     public LabMachines? Machines { get; }
 
     /// <summary>The running processes with these names.</summary>
-    /// <exception cref="LabException">One of them is not running.</exception>
-    public IReadOnlyList<SupervisedProcess> FindAny(IEnumerable<string> names) =>
-        [.. Expand(names, _running.ContainsKey).Select(
-            name => _running.GetValueOrDefault(name) ?? throw new LabException($"{name} is not running; start it first"))];
+    /// <exception cref="LabException">One of them is not running, or they stand for all peers, and none is.</exception>
+    public IReadOnlyList<SupervisedProcess> FindAny(IEnumerable<string> names)
+    {
+        if (names.Contains(LabPlan.AllPeers) && !_plan.Peers.Any(peer => _running.ContainsKey(peer.Name)))
+            throw new LabException("no peer is running; start one first");
+        return [.. Expand(names, _running.ContainsKey).Select(Require)];
+
+        SupervisedProcess Require(string name) =>
+            _running.GetValueOrDefault(name) ?? throw new LabException($"{name} is not running; start it first");
+    }
+
+    /// <summary>Whether a cut drops the packets between two processes, in either direction.</summary>
+    public bool AreCutOff(string one, string other) => Machines?.AreCutOff(one, other) == true;
+
+    /// <summary>Whether a process can still exchange packets with a hub, which could relay its links.</summary>
+    public bool ReachesHub(string process) => _plan.Hubs.Any(hub => !AreCutOff(process, hub.Name));
 
     /// <summary>The running processes with these names, none of which has a command.</summary>
     /// <exception cref="LabException">One of them is not running.</exception>
@@ -158,9 +173,20 @@ internal sealed class ProcessManager : IAsyncDisposable
         return process.DescribeUnexpectedExit();
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Stops all processes after the last step has passed, and checks their exits as a <c>stop</c> step does.</summary>
+    /// <returns>The failures.</returns>
+    public async Task<string[]> StopAllAsync(CancellationToken stop)
     {
         Mark("the lab ends, and stops all processes");
+        string?[] faults = await Task.WhenAll(_running.Values.OrderBy(process => process.Name, StringComparer.Ordinal)
+            .Select(process => StopAsync(process, CheckedShutdownTimeout, stop)));
+        return [.. faults.OfType<string>()];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!_running.IsEmpty)
+            Mark("the lab ends, and stops all processes");
         await Task.WhenAll(_running.Values.Select(process => StopAsync(process, ShutdownTimeout, CancellationToken.None)));
         _timedLogs?.Dispose();
     }

@@ -26,6 +26,8 @@ internal sealed record StepOutcome(int Number, string Text, string? Fault, TimeS
 /// <summary>Executes the steps of a lab against its processes and machines.</summary>
 internal sealed class StepRunner
 {
+    public const string Interrupted = "the lab was interrupted";
+
     private readonly ProcessManager _processes;
     private readonly ConditionPoller _poller;
     private readonly MessageSteps _messageSteps;
@@ -45,8 +47,7 @@ internal sealed class StepRunner
         _stop = stop;
     }
 
-    /// <summary>Executes one step.</summary>
-    /// <exception cref="OperationCanceledException">The lab was cancelled.</exception>
+    /// <summary>Executes one step. It fails if the lab is cancelled, so that the report still has the earlier ones.</summary>
     public async Task<StepOutcome> RunAsync(int number, LabStep step, bool isLast)
     {
         TimeSpan begins = _eventLog.Now;
@@ -63,8 +64,14 @@ internal sealed class StepRunner
         {
             fault = known.Message;
         }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            fault = Interrupted;
+        }
 
-        _stop.ThrowIfCancellationRequested();
+        // Ctrl+C on a terminal also ends the processes, which would be taken for the cause.
+        if (_stop.IsCancellationRequested)
+            fault = Interrupted;
         if (fault is not null)
             _processes.Mark($"step {number} failed: {fault.Split('\n')[0]}");
         return new(number, step.Text, fault, begins, _eventLog.Now - begins) { Seed = faults?.Seed, Injected = injector?.Injected ?? [] };
@@ -135,10 +142,9 @@ internal sealed class StepRunner
             case LabStep.Clustered clustered:
                 return await _poller.UntilAsync(() => CheckCluster(_processes.Find(clustered.Hubs)), clustered.Within);
             case LabStep.Linked linked:
-                return await _poller.UntilAsync(() => _meshChecks.Check(linked), linked.Within);
+                return await _poller.UntilAsync(() => _meshChecks.CheckAsync(linked), linked.Within);
             case LabStep.Unbroken unbroken:
-                return JoinFailures(_processes.Find(unbroken.Peers).Select(
-                    static peer => peer.LostLinks is > 0 and var lost ? $"{peer.Name} has lost {Counted.Of(lost, "link")}" : null));
+                return _meshChecks.Check(unbroken);
             case LabStep.Path path:
                 return await _poller.UntilAsync(() => _meshChecks.CheckAsync(path), path.Within)
                     ?? await _poller.HoldsAsync(() => _meshChecks.CheckAsync(path), path.Lasts);
@@ -162,7 +168,7 @@ internal sealed class StepRunner
             case LabStep.Ask ask:
                 return await new RequestStep(ask, _processes, _poller, _stop).RunAsync();
             case LabStep.Put put:
-                IReadOnlyList<LabProcess> writers = FindAtLeastOne(put.By);
+                IReadOnlyList<LabProcess> writers = _processes.Find(put.By);
                 return JoinFailures(
                     await Task.WhenAll(put.Records.Select((record, index) => PutAsync(writers[index % writers.Count], record, put.Within))));
             case LabStep.Get get:
@@ -186,10 +192,6 @@ internal sealed class StepRunner
 
         return null;
     }
-
-    // "everybody" matches no process while no peer is running.
-    private IReadOnlyList<LabProcess> FindAtLeastOne(IEnumerable<string> peers) =>
-        _processes.Find(peers) is { Count: > 0 } running ? running : throw new LabException("no peer is running; start one first");
 
     private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
         process => process.Clients is { } report ? check(report) : $"{process.Name} has not reported yet"));

@@ -24,7 +24,7 @@ internal abstract class SupervisedProcess(string name, LabEventLog eventLog) : I
     /// <summary>How its exit is recorded.</summary>
     protected LabEventKind ExitKind { get; set; } = LabEventKind.Lost;
 
-    protected bool IsSuspended => _suspender is not null;
+    public bool IsSuspended => _suspender is not null;
 
     /// <summary>Describes an unexpected exit; null if the process is running or was expected to exit.</summary>
     public string? DescribeUnexpectedExit() => End.IsCompletedSuccessfully ? DescribeExit(End.Result) : null;

@@ -1,4 +1,5 @@
 using Akka.Event;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Records;
 
 namespace PeerPigeon.Actors.Mesh;
@@ -38,6 +39,7 @@ internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, 
         }
         catch (Exception error)
         {
+            ApplicationFaults.Report(error);
             fault.To(log, error);
         }
     }

@@ -114,6 +114,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         }
         catch (Exception error)
         {
+            ApplicationFaults.Report(error);
             MeshLog.HandlerThrew.To(log, error);
         }
 

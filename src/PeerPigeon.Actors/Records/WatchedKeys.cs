@@ -134,6 +134,7 @@ internal sealed class WatchedKeys(
         }
         catch (Exception error)
         {
+            ApplicationFaults.Report(error);
             MeshLog.SubscriberThrew.To(log, error);
         }
     }

@@ -46,6 +46,7 @@ internal static class LabCommand
                 "}",
                 $"A group's NAME selects all its processes, NAME-1 the first, {LabPlan.AllPeers} all peers, and a machine's name all that run on it.",
                 "With state = on, a restarted peer keeps its key and records. Without machines, all processes use loopback.",
+                "A peer with a command has state = on by default; off runs it without a state directory.",
             ]),
             ("Commands",
             [
@@ -55,6 +56,7 @@ internal static class LabCommand
                 "{name}, {number}  the peer's name, and its position in its group",
                 "{port}            a TCP port for the peer, which ASPNETCORE_URLS also names",
                 "{data}, {shared}  a directory for the peer, and its parent, which all peers share; a failed lab keeps both",
+                "{address:NAME}    the IP address of a machine, or of the machine that runs a peer or hub; it has no variable",
                 "start does not wait for a command's output. Check such a peer with run; steps that send, such as say, need pigeon.",
                 "linked, network and path work for any program that uses the library. With room = NAME they check that room of it.",
             ]),

@@ -69,6 +69,17 @@ internal sealed class LabMachines : IAsyncDisposable
     /// <summary>The address of the machine on which a process runs.</summary>
     public IPAddress AddressOf(string process) => _topology.AddressOf(Of(process));
 
+    /// <summary>The address at which a process reaches a machine, or the machine of another process.</summary>
+    /// <param name="client">Null for a command outside the machines.</param>
+    public IPAddress AddressOf(string name, string? client)
+    {
+        LabMachine server = _machines.FirstOrDefault(machine => machine.Name == name) ?? Of(name);
+        return client is null ? _topology.AddressOf(server) : _topology.AddressesOf(server, Of(client)).First();
+    }
+
+    /// <summary>Whether a cut drops the packets between the machines of two processes, in either direction.</summary>
+    public bool AreCutOff(string one, string other) => _cuts.Drops(Of(one).Name, Of(other).Name) || _cuts.Drops(Of(other).Name, Of(one).Name);
+
     /// <summary>The address that a hub listens on.</summary>
     public IPAddress ListenAddressOf(string hub) => _topology.ListenAddressOf(Of(hub));
 

@@ -61,7 +61,7 @@ internal sealed partial class PeerEnvironments
     public ProcessStartInfo Describe(string command, LabPeer? peer)
     {
         Dictionary<string, string> values = PlaceholdersOf(peer);
-        ProcessStartInfo start = ShellProcess.Describe(Expand(command, values), _plan.Directory);
+        ProcessStartInfo start = ShellProcess.Describe(Expand(command, peer), _plan.Directory);
         foreach ((string name, string value) in values)
             start.Environment[$"LAB_{name.ToUpperInvariant()}"] = value;
         if (peer is null)
@@ -85,7 +85,7 @@ internal sealed partial class PeerEnvironments
     public void AddOwnVariables(LabPeer peer, ProcessStartInfo start)
     {
         foreach ((string name, string value) in ProgramOf(peer).Environment)
-            Set(start, name, Expand(value, PlaceholdersOf(peer)));
+            Set(start, name, Expand(value, peer));
     }
 
     // .NET configuration ignores case, and would choose either of two spellings.
@@ -98,10 +98,6 @@ internal sealed partial class PeerEnvironments
             start.Environment.Remove(earlier);
         start.Environment[name] = value;
     }
-
-    // Other braces belong to the command, as in JSON, awk and ${name}.
-    private static string Expand(string text, Dictionary<string, string> values) =>
-        Placeholder().Replace(text, match => values.GetValueOrDefault(match.Value[1..^1], match.Value));
 
     [GeneratedRegex(@"\$?\{[a-z]+\}", RegexOptions.NonBacktracking)]
     private static partial Regex Placeholder();
@@ -132,6 +128,14 @@ internal sealed partial class PeerEnvironments
         }
     }
 
+    // Other braces belong to the command, as in JSON, awk and ${name}.
+    private string Expand(string text, LabPeer? peer)
+    {
+        Dictionary<string, string> values = PlaceholdersOf(peer);
+        string addressed = AddressPlaceholder.Expand(text, name => _machines?.AddressOf(name, peer?.Name) ?? IPAddress.Loopback);
+        return Placeholder().Replace(addressed, match => values.GetValueOrDefault(match.Value[1..^1], match.Value));
+    }
+
     private Dictionary<string, string> PlaceholdersOf(LabPeer? peer)
     {
         DirectoryInfo shared = Directory.CreateDirectory(Path.Combine(_directory, "shared"));
@@ -157,7 +161,7 @@ internal sealed partial class PeerEnvironments
             .. hubs.Skip(1).Select((url, index) => ($"SignalingUrls__{Text(index)}", url)),
             ("NetworkName", peer.Network.Value),
             ("Name", peer.Name),
-            ("StatePath", StatePathOf(peer.Name)),
+            ("StatePath", peer.KeepsState ? StatePathOf(peer.Name) : null),
             ("Invitation", Invitations.GetValueOrDefault(peer.Name)),
             ("RequireManagedNetwork", IsManaged(peer) ? bool.TrueString : null),
             ("AllowGlobalFallback", peer.GivenOptions.HasFlag(LabPeerOptions.Strict) ? $"{!peer.IsStrict}" : null),

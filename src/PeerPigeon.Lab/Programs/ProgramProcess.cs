@@ -34,7 +34,7 @@ internal sealed class ProgramProcess : SupervisedProcess
     protected override IEnumerable<int> SignalTargets => _shell.Groups.Select(group => -group);
 
     /// <inheritdoc cref="ProgramStatus.Find"/>
-    public (ReportedMesh? Mesh, string? Fault) FindMesh(string? room) => IsSuspended ? (null, $"{Name} is frozen; thaw it first") : _status.Find(room);
+    public (ReportedMesh? Mesh, string? Fault) FindMesh(string? room) => _status.Find(room);
 
     /// <summary>Waits briefly for a failure to start, which <see cref="SupervisedProcess.DescribeUnexpectedExit"/> then reports.</summary>
     public Task SettleAsync(CancellationToken stop) => WaitAsync(StartFailureTimeout, stop);

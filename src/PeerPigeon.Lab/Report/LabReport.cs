@@ -41,7 +41,7 @@ internal static class LabReport
         var page = new StringBuilder();
         page.Append(
             CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Passed ? "passed" : "failed")}\n\n{result.Plan.Description}\n\n");
-        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received\n\n");
+        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s{result.MessageSummary}\n\n");
         if (result.ImpairmentMethod is { } means)
             page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Machines.Length, "machine")}; delay and loss by {means}\n\n");
         page.Append("| step | | seconds | |\n|---|---|---|---|\n");
@@ -57,8 +57,8 @@ internal static class LabReport
             page.AppendJoin("", outcome.Injected.Select(injected => $"- Fault {injected}\n"));
         }
 
-        foreach (string violation in result.Violations)
-            page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
+        foreach (string violation in result.AllViolations)
+            page.Append(CultureInfo.InvariantCulture, $"\n**{Cell(violation)}**\n");
         if (result.KeptDirectory is { } kept)
             page.Append(CultureInfo.InvariantCulture, $"\nData and state are kept in {Cell(kept)}\n");
         Write(directory, "report.md", page.ToString());

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
+using PeerPigeon.ActorKernel;
 
 namespace PeerPigeon.TestKit;
 
@@ -36,8 +37,11 @@ internal sealed class EventCounter : MinimalActorRef, IUnmutableFilter
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (Event(message) is { } logged && _filter.Matches(logged))
-            Count++;
+        if (Event(message) is not { } logged || !_filter.Matches(logged))
+            return;
+        Count++;
+        if (logged.Cause is { } expected)
+            DeterministicRuntime.Of(_system)?.Failures.OnObserved(expected);
     }
 
     // A dead letter is treated as a warning with the dead letter as its message.

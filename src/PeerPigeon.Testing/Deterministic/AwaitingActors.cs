@@ -3,13 +3,10 @@ using Akka.Actor;
 namespace PeerPigeon.TestKit;
 
 /// <summary>Tracks the user's actors that are in an asynchronous handler.</summary>
-/// <remarks>
-/// One that awaits a real timer stands still, because a test usually ends before that fires. Nothing else would show why it handles no message.
-/// </remarks>
+/// <remarks>Nothing else would show why one that awaits a task for good handles no message.</remarks>
 internal sealed class AwaitingActors
 {
-    public const string Remedy = "if it awaits a Task.Delay or the timeout of an Ask, those run in real time; use Task.Delay(delay, peer.Time), "
-        + "and give Ask the token of new CancellationTokenSource(timeout, peer.Time)";
+    public const string Remedy = "check that its task can complete, and that it needs no thread, socket or file";
 
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
 

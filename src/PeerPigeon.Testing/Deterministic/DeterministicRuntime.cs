@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
+using Akka.Dispatch.SysMsg;
+using PeerPigeon.Core;
 using PeerPigeon.TestKit;
 
 // The public namespace of this type.
@@ -26,7 +27,10 @@ public sealed class DeterministicRuntime
     private readonly RuntimeTaskScheduler _tasks;
     private readonly Dictionary<ActorPath, (long Uid, RuntimeTaskScheduler Process)> _processes = [];
     private readonly ConcurrentQueue<object> _refused = [];      // mailboxes that another thread has scheduled
+    private readonly RestartWindows _restartWindows = new();
+    private readonly Action<Exception, bool> _onHandlerFailed;
     private ActorSystem? _system;
+    private SeededRandom _akkaRandom;
     private long _now;
     private long _stepsNow;     // steps run at the instant _now
 
@@ -39,6 +43,11 @@ public sealed class DeterministicRuntime
         _tasks = new(this);
         CurrentProcess = _tasks;
         TimeProvider = new VirtualTimeProvider(scheduler);
+        Pool = RuntimeEvents.AreAvailable && PrivateQueue.IsAvailable ? new(this) : null;
+        RealTimers = new(this);
+        RealClockUsers = new(Thread);
+        _akkaRandom = new(~seed);
+        _onHandlerFailed = (error, isAnswered) => Failures.OnThrown($"a handler of {CurrentProcess.Name ?? "the test"}", error, isAnswered);
     }
 
     /// <summary>
@@ -83,7 +92,14 @@ public sealed class DeterministicRuntime
 
     internal TimeSpan Elapsed => Scheduler.MonotonicClock;
 
-    internal BackgroundWork Background { get; } = new();
+    internal UnobservedFailures Failures { get; } = new();
+
+    /// <summary>Null if this process cannot keep the thread pool out of a run.</summary>
+    internal PoolWork? Pool { get; }
+
+    internal RealTimers RealTimers { get; }
+
+    internal RealClockUsers RealClockUsers { get; }
 
     internal AwaitingActors Awaiting { get; } = new();
 
@@ -144,23 +160,27 @@ public sealed class DeterministicRuntime
     {
         ArgumentNullException.ThrowIfNull(work);
         Task task = Within(_tasks, work);
-        Background.Add(task, "background work", isStrict: false);
+        Failures.Add(task, "background work");
         return task;
     }
 
     /// <inheritdoc cref="Begin(Func{Task})" />
     public Task<T> Begin<T>(Func<Task<T>> work) => (Task<T>)Begin((Func<Task>)work);
 
+    /// <summary>Lets actors, handlers and background work throw this type of exception. Any other that no code observes fails the test.</summary>
+    public void AllowException<TException>()
+        where TException : Exception => Failures.Allow(typeof(TException));
+
     /// <summary>Terminates the actor system and drives it until every actor has stopped.</summary>
     /// <exception cref="TimeoutException">An actor has not stopped within a day of virtual time.</exception>
-    /// <exception cref="InvalidOperationException">Work of <see cref="Begin(Func{Task})"/> has failed, and no code has observed that.</exception>
+    /// <exception cref="InvalidOperationException">An actor, a handler or background work has failed, and no code has observed that.</exception>
     public void Terminate()
     {
         ActorSystem system = _system
             ?? throw new InvalidOperationException("the runtime has no actor system yet; get the runtime with DeterministicRuntime.Of(system)");
 
         // Work that fails from here on does so because its mesh ends.
-        InvalidOperationException? unobserved = TakeBackgroundFailure();
+        InvalidOperationException? unobserved = TakeFailure();
         bool hasFailedBefore = Thread.HasFailed || unobserved is not null;
         try
         {
@@ -181,27 +201,31 @@ public sealed class DeterministicRuntime
             throw unobserved;
     }
 
-    /// <summary>The first unobserved failure of background work, unless a failure that may have caused it has been thrown already.</summary>
-    internal InvalidOperationException? TakeBackgroundFailure()
+    /// <summary>The first unobserved failure, unless a failure that may have caused it has been thrown already.</summary>
+    internal InvalidOperationException? TakeFailure()
     {
-        List<string> tolerated = [];
-        InvalidOperationException? failure = Thread.HasFailed ? null : Background.TakeFailure(Seed, tolerated.Add);
-        Background.Clear();
-        if (tolerated.Count > 0)
-            _system?.Log.Warning("{Count} failures of background work were not observed; the first: {First}", tolerated.Count, tolerated[0]);
+        InvalidOperationException? failure = Thread.HasFailed ? null : Failures.Take(Seed);
+        Failures.Clear();
         return failure;
     }
 
-    /// <summary>Creates the exception of a wait that has timed out. Failed background work is the likely cause, so it is named first.</summary>
+    /// <summary>Call it when a child's failure is on its way to the supervisor.</summary>
+    internal void OnActorFailed(ActorCell supervisor, Failed failed)
+    {
+        _restartWindows.Prepare(supervisor, failed.Child, Elapsed);
+
+        // The other thread is reported itself.
+        if (failed.Cause is not SchedulerException)
+            Failures.OnThrown($"the actor {failed.Child.Path.ToStringWithoutAddress()}", failed.Cause, AkkaInternals.HasUsersStrategy(supervisor));
+    }
+
+    /// <summary>Creates the exception of a wait that has timed out. An unobserved failure is the likely cause, so it is named first.</summary>
     internal TimeoutException TimedOut(string message)
     {
-        List<string> tolerated = [];
-        InvalidOperationException? cause = Background.TakeFailure(Seed, tolerated.Add);
-        string? first = cause?.Message ?? tolerated.FirstOrDefault();
-        string earlier = first is null ? "" : $"; before that, {first}";
+        InvalidOperationException? cause = Failures.Take(Seed);
+        string earlier = cause is null ? "" : $"; before that, {cause.Message}";
         string stuck = Awaiting.FindStuck(Elapsed) is { } actor ? $"; {actor}; {AwaitingActors.Remedy}" : "";
-        string delayed = Background.FindRealDelay() is { } work ? $"; {work}" : "";
-        return new TimeoutException(message + earlier + stuck + delayed + DescribeWorld(), cause?.InnerException);
+        return new TimeoutException(message + earlier + stuck + DescribeWorld(), cause?.InnerException);
     }
 
     /// <summary>Lets another seed order the work from now on.</summary>
@@ -209,6 +233,7 @@ public sealed class DeterministicRuntime
     {
         Seed = seed;
         _ready.Reseed(seed);
+        _akkaRandom = new(~seed);
     }
 
     /// <summary>Runs code as a part of a process, whether the caller is the test or runs inside the system.</summary>
@@ -282,19 +307,25 @@ public sealed class DeterministicRuntime
     private T Drive<TState, T>(TState state, Func<TState, T> loop)
     {
         Thread.Enter();
-        SynchronizationContext? outer = SynchronizationContext.Current;
-        if (outer is not null)
-            SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            return _tasks.Enter(state, loop);
+            using ThreadScope scope = new(this, _akkaRandom, _onHandlerFailed);
+            return _tasks.Enter((this, state, loop), static call => call.Item1.RunWithPoolWork(call.state, call.loop));
         }
         finally
         {
-            if (outer is not null)
-                SynchronizationContext.SetSynchronizationContext(outer);
+            Pool?.Abandon();
             Thread.Leave();
         }
+    }
+
+    // A worker may be waiting for its turn, so none is left for the next call.
+    private T RunWithPoolWork<TState, T>(TState state, Func<TState, T> loop)
+    {
+        T result = loop(state);
+        while (Pool is { HasItems: true })
+            RunOne();
+        return result;
     }
 
     private Task DriveWork(Func<Task> work, TimeSpan within)
@@ -369,9 +400,28 @@ public sealed class DeterministicRuntime
     private bool RunOne()
     {
         Thread.ThrowIfFailed();
+        if (Pool is { HasItems: true })
+        {
+            CountStep(item: null);
+            Pool.RunNext();
+            return true;
+        }
+
         if (_ready.Draw() is not { } item)
             return FireNext(Scheduler.Ticks);
+
         Steps++;
+        CountStep(item);
+        if (item is Akka.Dispatch.IRunnable mailbox)
+            RunMailbox(mailbox);
+        else
+            RunContinuation((RuntimeTaskScheduler.Continuation)item);
+        return true;
+    }
+
+    /// <param name="item">Null for work of the thread pool.</param>
+    private void CountStep(object? item)
+    {
         if (Scheduler.Ticks != _now)
         {
             _now = Scheduler.Ticks;
@@ -381,11 +431,6 @@ public sealed class DeterministicRuntime
         _stepsNow++;
         if (_stepsNow > Scheduler.MaxSteps)
             throw LivelockError(item);
-        if (item is Akka.Dispatch.IRunnable mailbox)
-            RunMailbox(mailbox);
-        else
-            RunContinuation((RuntimeTaskScheduler.Continuation)item);
-        return true;
     }
 
     private static void RunContinuation(RuntimeTaskScheduler.Continuation continuation)
@@ -418,14 +463,17 @@ public sealed class DeterministicRuntime
             mailbox.Run();
         else
             process.Enter(mailbox, static mailbox => mailbox.Run());
+        if (queue is { RunsStreams: true, Owner: ActorRefWithCell { Underlying: ActorCell cell } })
+            RealClockUsers.CheckStreams(AkkaInternals.ActorOf(cell));
         if (process is { IsApplication: true })
             Awaiting.OnTurn(queue!, Elapsed);
     }
 
-    private InvalidOperationException LivelockError(object item)
+    private InvalidOperationException LivelockError(object? item)
     {
         _stepsNow = 0;
-        AddAgain(item);
+        if (item is not null)
+            AddAgain(item);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
         return new($"{Scheduler.MaxSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. "
             + $"Check for an endless message loop, or raise {DeterministicConfig.MaxSteps}");

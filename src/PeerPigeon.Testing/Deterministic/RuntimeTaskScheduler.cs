@@ -69,6 +69,18 @@ internal sealed class RuntimeTaskScheduler(DeterministicRuntime runtime) : TaskS
             Enter(callback, static callback => callback());
     }
 
+    /// <summary>Runs what this process has queued to the thread pool. A new task becomes a part of it, so a crash or a pause applies.</summary>
+    /// <remarks>Any other item always runs, because it may complete a task that another process or the test awaits.</remarks>
+    public void RunPoolItem(object item)
+    {
+        if (item is not Task task || !TaskInternals.TryMove(task, this))
+            Enter(item, PrivateQueue.Run);
+        else if (IsPaused)
+            Park(new Continuation(this, task));
+        else
+            Resume(task);
+    }
+
     /// <inheritdoc cref="Enter{TState, T}" />
     public void Enter<TState>(TState state, Action<TState> work) => Enter((state, work), static call =>
     {
@@ -116,7 +128,6 @@ internal sealed class RuntimeTaskScheduler(DeterministicRuntime runtime) : TaskS
     {
         if (HasEnded && !task.CreationOptions.HasFlag(TaskCreationOptions.HideScheduler))
             return;
-        TaskInternals.KeepCallersOn(this, task);
         RuntimeTaskScheduler outer = runtime.SwitchTo(this);
         TryExecuteTask(task);
         runtime.SwitchTo(outer);

@@ -1,5 +1,7 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
+using Akka.Dispatch.SysMsg;
 
 namespace PeerPigeon.TestKit;
 
@@ -30,6 +32,14 @@ internal sealed class SeededDispatcher : MessageDispatcher
         Id = configurator.Config.GetString("id");
         Throughput = 1;
         ShutdownTimeout = TimeSpan.FromSeconds(1);
+    }
+
+    /// <inheritdoc />
+    public override void SystemDispatch(ActorCell cell, SystemMessage message)
+    {
+        if (message is Failed failed)
+            _scheduler.Runtime.OnActorFailed(cell, failed);
+        base.SystemDispatch(cell, message);
     }
 
     /// <inheritdoc />

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
+using Akka.Streams.Implementation.Fusing;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit;
 
@@ -19,7 +21,10 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
             scheduler.Runtime.Thread.Fail(
                 $"{owner} runs on the dispatcher '{id}', which has its own threads, but a deterministic system is single-threaded; "
                 + $"configure the test with {id} = {Dispatchers.DefaultDispatcherId}");
-        return new SeededQueue(owner, scheduler);
+        Props? props = (owner as ActorRefWithCell)?.Underlying?.Props;
+        if (props is not null && props.Type.Assembly != typeof(MeshOptions).Assembly)
+            scheduler.Runtime.RealClockUsers.CheckActor(props);
+        return new SeededQueue(owner, scheduler) { RunsStreams = props?.Type == typeof(ActorGraphInterpreter) };
     }
 
     // By name, because this assembly does not depend on Akka.TestKit.
@@ -58,6 +63,8 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     internal IActorRef Owner { get; }
 
     internal long Number { get; }
+
+    internal bool RunsStreams { get; init; }
 
     /// <summary>The simulated process that the actor is part of, if any.</summary>
     internal RuntimeTaskScheduler? Process { get; }

@@ -61,7 +61,7 @@ internal sealed class TestApplication
     {
         Task task = _world.Runtime.Within(Process, work);
         string what = isStartCallback ? $"OnStart of {_name}" : $"background work of {_name}";
-        _world.Runtime.Background.Add(task, what, isStrict: isStartCallback, () => IsStopping);
+        _world.Runtime.Failures.Add(task, what, () => IsStopping);
         return task;
     }
 

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>A peer in a test that behaves like a separate process: it can crash, and restart with the same id.</summary>
+/// <summary>A peer in a test that behaves like a separate process: it can crash, and restart.</summary>
 public sealed class TestPeer : IProcessMeshes
 {
     private readonly TestWorld _world;
@@ -30,7 +30,7 @@ public sealed class TestPeer : IProcessMeshes
     /// <summary>Its name in logs and reports: <see cref="MeshOptions.Name"/>, with a number if the world has another of that name.</summary>
     public string Name => Process.Name;
 
-    /// <summary>The peer's id, which stays the same across restarts.</summary>
+    /// <summary>The peer's id. As in a host, a restart without a <see cref="MeshOptions.StatePath"/> gives it a new one.</summary>
     public PeerId Id => Mesh.PeerId;
 
     /// <summary>The hub that it connects to, unless <c>ConnectAsync</c> names another one.</summary>
@@ -70,8 +70,8 @@ public sealed class TestPeer : IProcessMeshes
     /// <summary>The name of its room; null for a peer that was added to the world directly.</summary>
     internal string? Room { get; init; }
 
-    /// <summary>The identity key of all its runs, unless its options give an id.</summary>
-    internal IPeerKey Key { get; }
+    /// <summary>The identity key of its current or latest run, unless its options give an id.</summary>
+    internal IPeerKey Key { get; private set; }
 
     /// <summary>The life cycle of its current or latest run.</summary>
     internal MeshHost Host => _host;
@@ -157,10 +157,10 @@ public sealed class TestPeer : IProcessMeshes
     /// <returns>A handle that resumes the process when disposed.</returns>
     public IDisposable Pause() => Process.Pause();
 
-    /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options, and runs its start callbacks.</summary>
+    /// <summary>Restarts the peer after it has crashed or left. It keeps its options, and runs its start callbacks.</summary>
     /// <remarks>
-    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records, encryption keys,
-    /// and its saved network and fallback choice on a simulated disk of its own. No file is written.
+    /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its id, documents, durable messages, records, encryption
+    /// keys, and its saved network and fallback choice on a simulated disk of its own. No file is written.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The peer belongs to a room.</exception>
     public void Start()
@@ -190,6 +190,9 @@ public sealed class TestPeer : IProcessMeshes
     // A room connects after its set-up callback instead.
     void IProcessMeshes.Start()
     {
+        bool losesKey = _host is not null && State is null;
+        if (losesKey)
+            Key = _world.NewKey();
         TestPeerEnvironment environment = new(_world, this);
         MeshHost host = VirtualHosts.Create(environment, _options, Room);
         _world.Names.Assign(host.Mesh.PeerId, Name);
@@ -198,6 +201,8 @@ public sealed class TestPeer : IProcessMeshes
         _environment = environment;
         _host = host;
         IsRunning = true;
+        if (losesKey)
+            _world.OnIdsChanged();
         if (_options.AutoConnect && Room is null)
             _ = _world.Runtime.Within(_world.Runtime.Tasks, host.AutoConnectAsync);
     }
@@ -210,7 +215,7 @@ public sealed class TestPeer : IProcessMeshes
         Outages++;
         foreach (TestHub hub in _world.Hubs)
             hub.Connections.Cut(Id);
-        IDisposable partition = _world.Links.Partition([Id]);
+        IDisposable partition = _world.FollowIds(() => [Id], _world.Links.Partition);
         return new Cleanup(() =>
         {
             Outages--;

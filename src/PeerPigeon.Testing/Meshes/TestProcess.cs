@@ -73,7 +73,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         if (_runtime.Thread.IsInside)
         {
             Task started = _runtime.Within(_runtime.Tasks, StartWhenEndedAsync);
-            _runtime.Background.Add(started, $"the restart of {name}, with its OnStart,", isStrict: true);
+            _runtime.Failures.Add(started, $"the restart of {name}, with its OnStart,");
             return;
         }
 
@@ -104,7 +104,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         if (_runtime.Thread.IsInside)
         {
             _ending = _runtime.Within(_runtime.Tasks, () => StopAndEndAsync(application));
-            _runtime.Background.Add(_ending, $"the end of {name}", isStrict: true);
+            _runtime.Failures.Add(_ending, $"the end of {name}");
             return _ending;
         }
 
@@ -125,7 +125,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         }
 
         _ending = _runtime.Within(_runtime.Tasks, () => EndAsync(isNoticed));
-        _runtime.Background.Add(_ending, $"the end of {name}", isStrict: true);
+        _runtime.Failures.Add(_ending, $"the end of {name}");
     }
 
     public void OnReceived() => Received?.Invoke();

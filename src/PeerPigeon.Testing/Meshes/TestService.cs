@@ -120,7 +120,7 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
         _peers.Add(peer);
         if (options.StatePath is not null)
             _directories[options.StatePath] = peer;
-        _world.OnRoomOpened();
+        _world.OnIdsChanged();
 
         MeshHost mesh = peer.Host;
         await peer.Started;

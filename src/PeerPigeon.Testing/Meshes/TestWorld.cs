@@ -9,6 +9,7 @@ using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
@@ -102,16 +103,6 @@ public sealed class TestWorld : IDisposable
     /// <summary>The links between peers, with their latency and loss (<see cref="InMemoryNetwork.Options"/>) and partitions.</summary>
     public InMemoryNetwork Links { get; }
 
-    /// <summary>
-    /// Whether a <see cref="MeshException"/> that a fault can cause, such as a timeout, fails the test if it ends work of <c>Begin</c> unobserved. By
-    /// default it is only logged, because tests often begin a call and ignore its result. Any other exception always fails the test.
-    /// </summary>
-    public bool FailsOnMeshErrors
-    {
-        get => Runtime.Background.FailsOnMeshErrors;
-        set => Runtime.Background.FailsOnMeshErrors = value;
-    }
-
     /// <summary>The first hub.</summary>
     public TestHub Hub { get; }
 
@@ -184,8 +175,8 @@ public sealed class TestWorld : IDisposable
         return service;
     }
 
-    /// <summary>Raised before a new room connects, so that the faults of its service can include it.</summary>
-    internal event Action? RoomOpened;
+    /// <summary>Raised before a new room connects, or a peer that has restarted with a new id.</summary>
+    private event Action? IdsChanged;
 
     /// <summary>The peers and services that the test has added.</summary>
     internal IReadOnlyList<TestProcess> Processes => _processes;
@@ -204,6 +195,8 @@ public sealed class TestWorld : IDisposable
     internal VirtualHosts Hosts { get; }
 
     internal Random NewRandom() => _random.Fork();
+
+    internal IPeerKey NewKey() => _keys.Create();
 
     private TestPeer Add(string lan, Action<MeshOptions> configure, bool usesHub, IPeerKey? recoveryKey)
     {
@@ -249,7 +242,29 @@ public sealed class TestWorld : IDisposable
         });
     }
 
-    internal void OnRoomOpened() => RoomOpened?.Invoke();
+    internal void OnIdsChanged() => IdsChanged?.Invoke();
+
+    /// <summary>Keeps a fault of links, which know only ids, on peers whose ids change. No frame passes between its end and its repetition.</summary>
+    internal IDisposable FollowIds(Func<IEnumerable<PeerId>> findIds, Func<PeerId[], IDisposable> inject)
+    {
+        PeerId[] ids = [.. findIds()];
+        IDisposable rule = inject(ids);
+        IdsChanged += Update;
+        return new Cleanup(() =>
+        {
+            IdsChanged -= Update;
+            rule.Dispose();
+        });
+
+        void Update()
+        {
+            if (ids.SequenceEqual(findIds()))
+                return;
+            rule.Dispose();
+            ids = [.. findIds()];
+            rule = inject(ids);
+        }
+    }
 
     private TestPeer Start(TestPeer peer)
     {
@@ -295,7 +310,7 @@ public sealed class TestWorld : IDisposable
     public IDisposable Partition(params IReadOnlyCollection<TestPeer> some)
     {
         ArgumentNullException.ThrowIfNull(some);
-        return Track(NamesOf(some), "is cut off from the other peers", Links.Partition(some.Select(peer => peer.Id)));
+        return Track(NamesOf(some), "is cut off from the other peers", FollowIds(() => some.Select(peer => peer.Id), Links.Partition));
     }
 
     /// <summary>Drops what the given peers send to all others, until their links time out. The other direction and the hubs stay open.</summary>
@@ -304,7 +319,7 @@ public sealed class TestWorld : IDisposable
     public IDisposable PartitionOneWay(params IReadOnlyCollection<TestPeer> senders)
     {
         ArgumentNullException.ThrowIfNull(senders);
-        return Track(NamesOf(senders), "cannot send to the other peers", Links.PartitionOneWay(senders.Select(peer => peer.Id)));
+        return Track(NamesOf(senders), "cannot send to the other peers", FollowIds(() => senders.Select(peer => peer.Id), Links.PartitionOneWay));
     }
 
     /// <summary>Simulates an outage of a peer's line: it reaches neither a hub nor another peer, also after a restart.</summary>
@@ -346,13 +361,17 @@ public sealed class TestWorld : IDisposable
     /// <returns>A task that completes when the work does. If it fails and no code observes that, <see cref="Dispose"/> throws.</returns>
     public Task Begin(Func<Task> work) => Runtime.Begin(work);
 
+    /// <inheritdoc cref="DeterministicRuntime.AllowException{TException}" />
+    public void AllowException<TException>()
+        where TException : Exception => Runtime.AllowException<TException>();
+
     /// <summary>Terminates the actor system, unless it was passed to the constructor.</summary>
-    /// <exception cref="InvalidOperationException">Work of <c>Begin</c> has failed, and no code has observed that.</exception>
+    /// <exception cref="InvalidOperationException">An actor, a handler or background work has failed, and no code has observed that.</exception>
     public void Dispose()
     {
         if (_ownsSystem)
             Runtime.Terminate();
-        else if (Runtime.TakeBackgroundFailure() is { } unobserved)
+        else if (Runtime.TakeFailure() is { } unobserved)
             throw unobserved;
     }
 

@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.TestKit;
 
 /// <summary>The environment of one run of a peer in virtual time. It touches no file, socket or other thread.</summary>
-/// <param name="key">The key of all runs, so that the peer keeps its id also without a state directory.</param>
+/// <param name="key">The key of this run, with or without a state directory.</param>
 /// <param name="state">Its state directory; null if it has none.</param>
 internal abstract class VirtualEnvironment(DeterministicRuntime runtime, IPeerKey key, ISignatureVerifier verifier, VirtualStateDirectory? state)
     : MeshEnvironment

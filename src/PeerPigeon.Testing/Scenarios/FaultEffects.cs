@@ -1,3 +1,4 @@
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
@@ -73,19 +74,24 @@ internal sealed class FaultEffects(TestWorld world)
         return new Cleanup(() => hasEnded = true);
     }
 
-    public IDisposable Partition(TestProcess[] island) => OnPeersOf(island, peers => world.Links.Partition(peers.Select(peer => peer.Id)));
+    public IDisposable Partition(TestProcess[] island) => world.FollowIds(() => IdsOf(island), world.Links.Partition);
 
-    public IDisposable PartitionOneWay(TestProcess[] island) =>
-        OnPeersOf(island, peers => world.Links.PartitionOneWay(peers.Select(peer => peer.Id)));
+    public IDisposable PartitionOneWay(TestProcess[] island) => world.FollowIds(() => IdsOf(island), world.Links.PartitionOneWay);
 
-    public IDisposable Disconnect(TestProcess process) => OnPeersOf([process], peers => Cleanup.Of(peers.Select(peer => peer.BeginOutage())));
+    public IDisposable Disconnect(TestProcess process) =>
+        world.FollowIds(() => IdsOf([process]), _ => Cleanup.Of(process.Meshes.Peers.Select(peer => peer.BeginOutage())));
 
-    public IDisposable SlowDown(TestProcess process, long bytesPerSecond) => OnPeersOf([process], peers => Cleanup.Of(peers.Select(peer =>
+    public IDisposable SlowDown(TestProcess process, long bytesPerSecond)
     {
-        Action restore = world.Links.SaveBandwidth(peer.Id);
-        world.Links.LimitBandwidth(peer.Id, bytesPerSecond, bytesPerSecond);
-        return new Cleanup(restore);
-    })));
+        return world.FollowIds(() => IdsOf([process]), ids => Cleanup.Of(ids.Select(Limit)));
+
+        Cleanup Limit(PeerId id)
+        {
+            Action restore = world.Links.SaveBandwidth(id);
+            world.Links.LimitBandwidth(id, bytesPerSecond, bytesPerSecond);
+            return new Cleanup(restore);
+        }
+    }
 
     public IDisposable LosePackets(double share)
     {
@@ -95,27 +101,6 @@ internal sealed class FaultEffects(TestWorld world)
         return new Cleanup(() => links.Options = links.Options with { PacketLoss = before });
     }
 
-    // Links know only peer ids, and a service can open a room with a new id at any time. No frame passes between the two calls.
-    private Cleanup OnPeersOf(TestProcess[] processes, Func<TestPeer[], IDisposable> inject)
-    {
-        TestPeer[] peers = PeersOf(processes);
-        IDisposable rule = inject(peers);
-        world.RoomOpened += Update;
-        return new Cleanup(() =>
-        {
-            world.RoomOpened -= Update;
-            rule.Dispose();
-        });
-
-        void Update()
-        {
-            if (peers.SequenceEqual(PeersOf(processes)))
-                return;
-            rule.Dispose();
-            peers = PeersOf(processes);
-            rule = inject(peers);
-        }
-    }
-
-    private static TestPeer[] PeersOf(TestProcess[] processes) => [.. processes.SelectMany(process => process.Meshes.Peers)];
+    private static IEnumerable<PeerId> IdsOf(TestProcess[] processes) =>
+        processes.SelectMany(process => process.Meshes.Peers).Select(peer => peer.Id);
 }

@@ -6,8 +6,6 @@ namespace PeerPigeon.TestKit;
 /// <remarks>A condition only reads state. It must not drive the world, and it runs after every step, so it should be quick.</remarks>
 public sealed class ScenarioRun
 {
-    private readonly List<Type> _allowedExceptions = [];
-
     internal ScenarioRun(TestWorld world)
     {
         World = world;
@@ -87,9 +85,9 @@ public sealed class ScenarioRun
         Spared.Add(service.Process);
     }
 
-    /// <summary>Lets actors and handlers throw this type of exception. Any other fails the run.</summary>
+    /// <inheritdoc cref="TestWorld.AllowException{TException}" />
     public void AllowException<TException>()
-        where TException : Exception => _allowedExceptions.Add(typeof(TException));
+        where TException : Exception => World.AllowException<TException>();
 
     /// <summary>Adds a line to the timeline, under the name of the peer whose code is running.</summary>
     public void Note(string text)
@@ -97,6 +95,4 @@ public sealed class ScenarioRun
         ArgumentNullException.ThrowIfNull(text);
         World.Journal!.Add(JournalKind.Note, World.Runtime.CurrentProcess.Name ?? "test", text);
     }
-
-    internal bool Allows(Exception error) => _allowedExceptions.Exists(type => type.IsInstanceOfType(error));
 }

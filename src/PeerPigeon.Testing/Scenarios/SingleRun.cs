@@ -1,8 +1,5 @@
 using System.Collections.Immutable;
-using Akka.Actor;
-using Akka.Event;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit;
 
@@ -31,11 +28,10 @@ internal sealed class SingleRun : IDisposable
         _runtime = _world.Runtime;
         _journal = new RunJournal(_world, keepsAll);
         _world.Journal = _journal;
-        _world.FailsOnMeshErrors = true;
         _run = new ScenarioRun(_world);
         _active = new TimedFaults(Later);
         (_world.System.Settings.StdoutLogger as VirtualTimeLogger)?.IsMuted = true;
-        LogSubscriber.Subscribe(_world.System, "scenario-log", OnLogged);
+        LogSubscriber.Subscribe(_world.System, "scenario-log", _journal.AddLog);
     }
 
     /// <param name="only">The numbers of the faults to inject; null for all.</param>
@@ -89,8 +85,6 @@ internal sealed class SingleRun : IDisposable
 
     private void Recover()
     {
-        if (_runtime.Background.FindRealDelay() is { } delayed)
-            Fail("background work waits in real time", delayed, cause: null);
         _run.IsRecovering = true;
         _runtime.Within(_runtime.Tasks, _active.EndAll);
         _journal.Add(JournalKind.Fault, "test", "all faults have healed");
@@ -114,9 +108,10 @@ internal sealed class SingleRun : IDisposable
         while (!hasEnded && _failure is null && _runtime.Elapsed < end)
         {
             TimeSpan left = end - _runtime.Elapsed;
-            hasEnded = _runtime.RunUntil(() => !CheckStep() || isDone(), left < BackgroundCheck ? left : BackgroundCheck);
-            if (_runtime.Background.TakeFailure(_world.Seed) is { InnerException: { } cause } unobserved)
-                Fail($"background work threw {cause.GetType().Name}", unobserved.Message, cause);
+            TimeSpan slice = left < BackgroundCheck ? left : BackgroundCheck;
+            hasEnded = _runtime.RunUntil(() => !CheckStep() || _runtime.Failures.HasThrown || isDone(), slice);
+            if (_runtime.Failures.Take(_world.Seed) is { InnerException: { } cause } unobserved)
+                Fail($"{cause.GetType().Name} was not observed", unobserved.Message, cause);
         }
     }
 
@@ -138,29 +133,6 @@ internal sealed class SingleRun : IDisposable
 
         return _failure is null;
     }
-
-    // Supervision would hide an exception or a failed assertion in the user's actor, and a retry that in a handler.
-    private void OnLogged(LogEvent logged)
-    {
-        _journal.AddLog(logged);
-
-        // The runtime reports a foreign thread itself, and a handler may pass on the failure of its own call.
-        if (logged.Cause is not { } thrown || thrown is SchedulerException)
-            return;
-        bool isFromHandler = thrown is not (MeshException or OperationCanceledException) && IsHandlerFailure(logged);
-        if (logged is not Error && !isFromHandler)
-            return;
-        Exception cause = thrown is ActorInitializationException { InnerException: { } inner } ? inner.GetBaseException() : thrown;
-        if (!_run.Allows(cause))
-        {
-            string remedy = $"If that is expected, call run.AllowException<{cause.GetType().Name}>().";
-            Fail($"an actor or a handler threw {cause.GetType().Name}", $"{cause.Message}\n{remedy}", cause);
-        }
-    }
-
-    private static bool IsHandlerFailure(LogEvent logged) =>
-        logged.TryGetProperties(out IReadOnlyDictionary<string, object>? properties)
-        && properties?.GetValueOrDefault(LogLine.NameProperty) is nameof(MeshLog.RequestHandlerThrew);
 
     private void Try(string phase, Action action)
     {
@@ -187,7 +159,7 @@ internal sealed class SingleRun : IDisposable
     public void Dispose()
     {
         _journal.Close();
-        _runtime.Background.Clear();
+        _runtime.Failures.Clear();
         try
         {
             _world.Dispose();

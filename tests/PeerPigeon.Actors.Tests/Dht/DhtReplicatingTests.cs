@@ -75,6 +75,7 @@ public sealed class DhtReplicatingTests : IDisposable
     [Fact]
     public void Nearby_members_are_notified_of_possible_record_loss_after_a_fault()
     {
+        _bench.Actors.Time.AllowException<InvalidOperationException>();
         _bench.Know(_members);
 
         _bench.Actors.Tell(_bench.Dht, new ActorClock.Due(() => throw new InvalidOperationException("planted")));

@@ -57,6 +57,7 @@ public sealed class ReplacedPeerTests : IDisposable
     [Theory, InlineData(NodeType.Member), InlineData(NodeType.Leaf)]
     public void File_from_a_crashed_sender_fails_when_a_successor_has_its_name(NodeType type)
     {
+        _world.AllowException<MeshException>();
         (TestPeer sender, TestPeer receiver) = StartPair(type, "worker");
         _ = BeginFile(sender, receiver);
 
@@ -87,6 +88,7 @@ public sealed class ReplacedPeerTests : IDisposable
     [Theory, InlineData(true), InlineData(false)]
     public void File_that_waits_for_a_link_fails_when_its_receiver_is_gone(bool isClean)
     {
+        _world.AllowException<MeshException>();
         TestPeer rival = AddPeer("rival", NodeType.Leaf);
         (TestPeer sender, TestPeer receiver) = StartPair(NodeType.Leaf, "worker");
         _ = BeginFile(rival, receiver);

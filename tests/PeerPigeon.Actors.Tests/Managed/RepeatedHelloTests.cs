@@ -8,6 +8,7 @@ public sealed class RepeatedHelloTests() : ManagedSpec("peerpigeon.messaging.ses
     [Fact]
     public void Client_recovers_if_its_session_is_evicted_between_two_copies_of_its_hello()
     {
+        World.AllowException<MeshException>();
         TestPeer shop = Admit("shop"), other = Admit("other");
         Serve(Office);
         Pass(60);

@@ -7,6 +7,7 @@ public sealed class EventIsolationTests() : MessagingSpec("akka.loglevel = OFF")
     [Fact]
     public void Handlers_that_throw_do_not_keep_an_event_from_later_ones()
     {
+        World.AllowException<FormatException>();
         IPeerPigeonMesh mesh = Add("office").Mesh;
         HashSet<string> raised = [];
         EventHandler<T> After<T>(int failing) => failing == 0

@@ -214,6 +214,7 @@ public sealed class MeshTests : IDisposable
     [Fact]
     public void Throwing_handler_affects_neither_the_mesh_nor_the_next_message()
     {
+        _bench.Actors.Time.AllowException<InvalidOperationException>();
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
         _bench.Mesh.MessageReceived += (_, _) => throw new InvalidOperationException("the application's fault");

@@ -62,6 +62,7 @@ public sealed class RequestTests : MessagingSpec
     [Theory, InlineData(2, 2), InlineData(60, 10)]
     public void Cancellation_and_deadline_reach_the_handler(int cancelAfter, int expected)
     {
+        World.AllowException<MeshException>();
         (CancellationToken Token, TimeSpan? TimeLeft) seen = default;
         _one.Mesh.Handle<int, string>("work", (_, message, cancel) =>
         {
@@ -201,18 +202,20 @@ public sealed class RequestTests : MessagingSpec
     [Theory, InlineData(false), InlineData(true)]
     public void Asking_all_counts_a_member_as_absent_while_it_stops_or_starts(bool hasRestarted)
     {
-        IAsyncDisposable handler = _one.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult("edge-1"));
+        TestPeer edge = Add("edge-3", mesh => mesh.StatePath = "edge-3");
+        Pass(20);
+        IAsyncDisposable handler = edge.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult("edge-3"));
         Pass(1);
         World.Run(() => handler.DisposeAsync().AsTask());
         if (hasRestarted)
         {
-            _one.Leave();
-            _one.Start();
+            edge.Leave();
+            edge.Start();
         }
 
         Pass(10);
         Assert.Empty(AskAll(_office, To.All));
-        Assert.Equal([("edge-1", MeshErrors.UnknownPeer)], AskIncludingAbsent().Select(reply => (reply.FromName, reply.Error?.Code)));
+        Assert.Equal([("edge-3", MeshErrors.UnknownPeer)], AskIncludingAbsent().Select(reply => (reply.FromName, reply.Error?.Code)));
         Pass(300);
         Assert.Empty(AskIncludingAbsent());
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.PubSub;
+using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 using static PeerPigeon.Actors.MeshPubSub;
 
@@ -59,6 +60,7 @@ public sealed class MediatorBroadcastTests : MessagingSpec
     [Fact]
     public void Actor_learns_of_links_fallback_and_return()
     {
+        PeerId before = _office.Id;
         _edge.PubSub.Mediator.Tell(new SubscribeToEvents(_actor) { IncludeLinks = true });
         Pass(1);
         _office.Leave();
@@ -66,10 +68,10 @@ public sealed class MediatorBroadcastTests : MessagingSpec
         _office.Start();
         Pass(60);
 
-        Assert.Equal(_office.Id, Assert.Single(Assert.IsType<CurrentState>(_received[0]).Links).PeerId);
+        Assert.Equal(before, Assert.Single(Assert.IsType<CurrentState>(_received[0]).Links).PeerId);
         Assert.Collection(
             _received.Where(message => message is PeerLinked or PeerUnlinked or NetworkChanged),
-            left => Assert.Equal(_office.Id, Assert.IsType<PeerUnlinked>(left).PeerId),
+            left => Assert.Equal(before, Assert.IsType<PeerUnlinked>(left).PeerId),
             fallback => Assert.True(Assert.IsType<NetworkChanged>(fallback).Status.IsInFallbackMode),
             joined => Assert.Equal(_office.Id, Assert.IsType<PeerLinked>(joined).PeerId),
             home => Assert.False(Assert.IsType<NetworkChanged>(home).Status.IsInFallbackMode));

@@ -189,6 +189,7 @@ public sealed class MediatorTests : MessagingSpec
     [Theory, InlineData("throws"), InlineData("stops"), InlineData("pool")]
     public void Durable_message_outlasts_a_subscriber_that_fails(string kind)
     {
+        World.AllowException<InvalidOperationException>();
         Props props = Props.Create(() => new Failing(kind == "stops"));
         IActorRef broken = World.System.ActorOf(kind == "pool" ? new RoundRobinPool(2).Props(props) : props);
         Call<SubscribeAck>(_edge, new Subscribe<int>("print", broken, AcceptingDurable));

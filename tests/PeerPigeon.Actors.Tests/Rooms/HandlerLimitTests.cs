@@ -169,6 +169,7 @@ public sealed class HandlerLimitTests : MessagingSpec
     [Theory, InlineData(true), InlineData(false)]
     public void Handlers_that_outlive_their_rooms_keep_no_turns(bool crashes)
     {
+        World.AllowException<MeshException>();
         OccupyAllTurns(seconds: 3000);
 
         if (crashes)

@@ -51,6 +51,7 @@ public sealed class SimulatedRoomTests
     public void Steady_incoming_traffic_does_not_prolong_the_closing(string kind)
     {
         using TestWorld world = new(seed: 1, Quiet);
+        world.AllowException<MeshException>();
         MeshRegistry registry = world.AddService().Registry;
         HashSet<int> handled = [];
         MeshHandle Open() => world.Run(() => registry.OpenAsync(

@@ -33,6 +33,7 @@ public abstract class CongestionTests(ulong seed) : FleetSpec(shops: 15, "peerpi
     [Fact]
     public void Messages_to_a_dead_member_share_route_searches_and_traffic_subsides()
     {
+        World.AllowException<MeshException>();
         TestPeer dead = DistantShops[0];
         Serve(dead);
         Pass(1);

@@ -138,7 +138,13 @@ public sealed class LabFileTests : IDisposable
     [InlineData("peers { p {} }, steps = [ { cut = a } ]", "lab.steps[1].cut needs machines; describe them in lab.machines")]
     [InlineData("peers { p {} }, machines { a { runs = [hub, p] } }, steps = [ { cut = a } ]", "lab.steps[1] names every machine")]
     [InlineData("peers { p { command = [a, b] } }", "lab.peers.p.command must be a shell command in quotes")]
-    [InlineData("peers { p { command = a, state = off } }", "lab.peers.p.state cannot be off with a command")]
+    [InlineData("peers { p {} }, steps = [{ wait = 60 }]", "lab.steps[1].wait '60' has no unit")]
+    [InlineData("peers { p {} }, steps = [{ network = global, of = p, lasts = 120 }]", "lab.steps[1].lasts '120' has no unit")]
+    [InlineData("peers { p { network = gaming } }, steps = [{ network = gamign, of = p }]", "is gamign, but the network of p is gaming")]
+    [InlineData(
+        "peers { a { network = gaming }, b { network = gamign } }, steps = [{ start = everybody }, { linked = everybody }]",
+        "names a of the network gaming and b of gamign")]
+    [InlineData("peers { db { command = a, env.Host = \"{address:bd}\" } }, steps = [{ start = db }]", "lab.peers.db.env.Host 'bd' is unknown")]
     [InlineData("peers { p { command = a, env { A-B = 1 } } }", "lab.peers.p.env.A-B is not the name of a variable")]
     [InlineData("peers { p { command = a, env { A.B = 1 } } }", "lab.peers.p.env.A must be a single value without NUL; write a nested key as A__KEY")]
     [InlineData("peers { p { command = a } }, steps = [ { unbroken = p } ]", "and check p with { run = COMMAND, on = p }")]

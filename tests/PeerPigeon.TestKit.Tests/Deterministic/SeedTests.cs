@@ -11,6 +11,7 @@ public sealed class SeedTests
     private static string Trace(ulong seed)
     {
         using var world = new VirtualSystem(seed);
+        world.Runtime.AllowException<InvalidOperationException>();
         var trace = new List<string>();
         var peers = new List<IActorRef>();
         void Note(Script actor, string what) => trace.Add(string.Create(

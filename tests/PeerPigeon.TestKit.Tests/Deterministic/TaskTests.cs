@@ -4,7 +4,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit.Tests.Deterministic;
 
-/// <summary>What a world does with the tasks of the user's code: their continuations, their exceptions and their real timers.</summary>
+/// <summary>What a world does with the tasks of the user's code: their continuations and their exceptions.</summary>
 public sealed class TaskTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -77,18 +77,18 @@ public sealed class TaskTests
     }
 
     [Theory]
-    [InlineData("stock", false, false)]
-    [InlineData("stock", true, true)]
-    [InlineData("not a topic", false, true)]
-    public void Ignored_call_fails_the_test_if_it_is_invalid_or_the_world_is_strict(string topic, bool isStrict, bool fails)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Ignored_call_fails_the_test_unless_its_exception_is_allowed(bool isAllowed)
     {
         TestWorld world = NewWorld();
-        world.FailsOnMeshErrors = isStrict;
+        if (isAllowed)
+            world.AllowException<MeshException>();
         TestPeer shop = AddPeer(world, "shop");
-        Task call = shop.Begin(() => shop.Mesh.AskAsync<int>(To.Name("office"), topic, 1));
+        Task call = shop.Begin(() => shop.Mesh.AskAsync<int>(To.Name("office"), "stock", 1));
         world.WaitUntil(() => call.IsFaulted);
 
-        Assert.Equal(fails, Record.Exception(world.Dispose) is { InnerException: MeshException });
+        Assert.Equal(!isAllowed, Record.Exception(world.Dispose) is { InnerException: MeshException });
     }
 
     [Fact]
@@ -106,7 +106,6 @@ public sealed class TaskTests
     public void Observed_exception_and_the_end_of_a_stopping_peer_fail_nothing()
     {
         TestWorld world = NewWorld();
-        world.FailsOnMeshErrors = true;
         TestPeer shop = AddPeer(world, "shop");
         Task observed = BeginToFail(shop);
         IPeerPigeonMesh mesh = shop.Mesh;
@@ -123,40 +122,6 @@ public sealed class TaskTests
 
         Assert.Null(Record.Exception(world.Dispose));
         Assert.True(cancelled.IsCanceled);
-    }
-
-    [Theory]
-    [InlineData("delay", "Task.Delay(delay, time)")]
-    [InlineData("ask", "The timeout of an Ask")]
-    [InlineData("token", "new CancellationTokenSource(timeout, time)")]
-    public void Real_timer_fails_the_test_with_its_cause_and_the_disposal_keeps_that_failure(string timer, string remedy)
-    {
-        TestWorld world = NewWorld();
-        TimeSpan soon = TimeSpan.FromMilliseconds(100);
-        IActorRef silent = world.System.ActorOf(Props.Create(() => new Piper(new List<int>())));
-        using CancellationTokenSource limit = new();
-        Task Wait()
-        {
-            limit.CancelAfter(soon);
-            return timer switch
-            {
-                "delay" => Task.Delay(soon, CancellationToken.None),
-                "ask" => silent.Ask("anyone?", soon),
-                _ => silent.Ask("anyone?", limit.Token),
-            };
-        }
-
-        Func<Task> wait = Wait;
-        world.System.ActorOf(Props.Create(() => new Sleeper(wait))).Tell("go");
-        
-        // Keeps the world driven for as long as the real timer needs.
-        ICancelable waiting = world.System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(Second, Second, () => Thread.Sleep(1));
-
-        InvalidOperationException failure = Assert.Throws<InvalidOperationException>(() => world.Advance(TimeSpan.FromDays(1)));
-
-        waiting.Cancel();
-        Assert.Contains(remedy, failure.Message, StringComparison.Ordinal);
-        Assert.Null(Record.Exception(world.Dispose));
     }
 
     [Fact]
@@ -198,11 +163,6 @@ public sealed class TaskTests
         }
 
         private static object Note() => Environment.CurrentManagedThreadId;
-    }
-
-    private sealed class Sleeper : ReceiveActor
-    {
-        public Sleeper(Func<Task> wait) => ReceiveAsync<string>(async _ => await wait());
     }
 
     // With these events on, .NET wraps every continuation as it does under a debugger.

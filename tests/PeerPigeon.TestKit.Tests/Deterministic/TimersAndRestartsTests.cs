@@ -56,6 +56,7 @@ public sealed class TimersAndRestartsTests : IDisposable
             a.On<Exception>(failure => throw failure);
         });
         Runtime.Advance(TimeSpan.FromMilliseconds(10));
+        _world.Runtime.AllowException<InvalidOperationException>();
         actor.Tell(new InvalidOperationException("restart"));
         Runtime.Advance(TimeSpan.FromMilliseconds(100));
         actor.Tell("still there");
@@ -98,6 +99,7 @@ public sealed class TimersAndRestartsTests : IDisposable
         });
         actor.Tell("a");
         actor.Tell("b");
+        _world.Runtime.AllowException<InvalidOperationException>();
         actor.Tell(new InvalidOperationException("restart"));
         actor.Tell("c");
         Runtime.RunUntilIdle();

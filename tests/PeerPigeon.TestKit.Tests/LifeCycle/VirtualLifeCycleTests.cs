@@ -26,7 +26,7 @@ public sealed class VirtualLifeCycleTests : LifeCycleTests, IDisposable
     }
 
     [Fact]
-    public void Peer_without_a_state_directory_keeps_its_id_but_not_its_fallback_choice()
+    public void Peer_without_a_state_directory_loses_its_id_and_its_fallback_choice()
     {
         TestPeer shop = _world.AddPeer("chain");
         Protocol.PeerId id = shop.Id;
@@ -35,7 +35,8 @@ public sealed class VirtualLifeCycleTests : LifeCycleTests, IDisposable
         shop.Leave();
         shop.Start();
 
-        Assert.Equal((id, true), (shop.Mesh.PeerId, shop.Mesh.GetStatus().AllowGlobalFallback));
+        Assert.NotEqual(id, shop.Id);
+        Assert.True(shop.Mesh.GetStatus().AllowGlobalFallback);
     }
 
     // The last message is handled while the commit of the first is still in progress, so only the stop can commit it.

@@ -39,6 +39,7 @@ public sealed class ProcessTests : IDisposable
                 await WriteTwiceAsync();
         });
         _world.Advance(Minute);
+        _world.AllowException<MeshException>();
         _ = _world.Begin(() => kind switch
         {
             "request" => shop.AskAsync<bool>(To.Name("office"), "sales", 1),
@@ -91,6 +92,7 @@ public sealed class ProcessTests : IDisposable
         CancellationToken stop = source.Token;
         IPeerPigeonMesh mesh = Invite("newcomer").Mesh;
         Task[] calls = [];
+        _world.AllowException<MeshException>();
 
         _ = _world.Begin(() => Task.WhenAll(calls =
         [

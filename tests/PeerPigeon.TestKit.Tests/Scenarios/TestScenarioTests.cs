@@ -153,9 +153,9 @@ public sealed class TestScenarioTests : IDisposable
     }
 
     [Theory]
-    [InlineData("actor", "an actor or a handler threw InvalidDataException")]
-    [InlineData("handler", "an actor or a handler threw InvalidDataException")]
-    [InlineData("workload", "background work threw InvalidDataException")]
+    [InlineData("actor", "InvalidDataException was not observed")]
+    [InlineData("handler", "InvalidDataException was not observed")]
+    [InlineData("workload", "InvalidDataException was not observed")]
     [InlineData("invariant", "InvalidDataException: the stock is negative")]
     [InlineData("set-up", "the set-up threw InvalidDataException")]
     public void Exception_fails_the_run_wherever_it_is_thrown(string place, string expected)
@@ -165,8 +165,9 @@ public sealed class TestScenarioTests : IDisposable
             ThrowIn("set-up");
             TestPeer shop = AddPeer(run, "shop");
             IActorRef actor = shop.ActorOf(Props.Create(() => new Runner()));
-            shop.Mesh.Handle<int, bool>("stock", (_, _) => Task.FromResult(ThrowIn("handler")));
-            run.Every(Second, () => shop.Mesh.EnqueueAsync(To.Name("shop"), "stock", 1, 60 * Second));
+            TestPeer office = AddPeer(run, "office");
+            shop.Mesh.MessageReceived += (_, _) => ThrowIn("handler");
+            run.Every(Second, () => office.Mesh.SendMessageAsync("stock"));
             run.Every(Second, () => actor.Tell(new Action(() => ThrowIn("actor"))));
             run.Every(Second, () => ThrowIn("workload"));
             run.Always("nothing breaks", () => ThrowIn("invariant"));
@@ -187,7 +188,7 @@ public sealed class TestScenarioTests : IDisposable
             run.Always("nothing breaks", () => true);
         });
 
-        Assert.Contains("/user/till@shop has awaited a task since 00:00.000; if it awaits a Task.Delay", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("/user/till@shop has awaited a task since 00:00.000; check that its task", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -201,9 +202,9 @@ public sealed class TestScenarioTests : IDisposable
             run.Always("nothing breaks", () => true);
         });
 
-        Assert.Contains("OnStart of shop awaits a Task.Delay, which runs in real time", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("has started a timer of 00:00:50 in real time", failure.Message, StringComparison.Ordinal);
 
-        async Task PauseAsync() => await Task.Delay(TimeSpan.FromDays(1), testEnded.Token);
+        async Task PauseAsync() => await Task.Delay(50 * Second, testEnded.Token);
     }
 
     [Fact]

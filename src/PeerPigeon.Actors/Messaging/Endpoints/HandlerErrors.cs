@@ -1,4 +1,5 @@
 using System.Text;
+using PeerPigeon.Actors.Common;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Messaging;
@@ -17,6 +18,7 @@ internal sealed class HandlerErrors
     /// <summary>The reply for a handler that has thrown.</summary>
     public SessionMessage.Reply OnThrown(Exception error, Delivery delivery)
     {
+        ApplicationFaults.Report(error, isAnswered: !delivery.IsPublication);
         string reference = Log(error, delivery.Context, delivery.Payload.Topic, delivery.Sender);
         if (error is AddressedException)
             return Addressed(ReplyStatus.Failed, error.Message);
@@ -28,6 +30,7 @@ internal sealed class HandlerErrors
     /// <summary>The error with which the stream of a handler that has thrown is broken.</summary>
     public MeshException OnThrown(Exception error, MessagingContext context, string service, string member)
     {
+        ApplicationFaults.Report(error, isAnswered: true);
         string reference = Log(error, context, service, member);
         string detail = $"its handler threw {error.GetType().Name}: {Labels.Escape(error.Message, 300)}";
         return new(MeshErrors.HandlerFailed, AreDetailed ? detail : reference);

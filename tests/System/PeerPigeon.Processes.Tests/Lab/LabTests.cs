@@ -48,12 +48,65 @@ public sealed class LabTests : IDisposable
     [Theory]
     [InlineData("{ linked = everybody }")]
     [InlineData("{ put = key, value = text, by = everybody }")]
+    [InlineData("{ get = key, by = everybody }")]
+    [InlineData("{ network = gaming, of = everybody }")]
+    [InlineData("{ unbroken = everybody }")]
+    [InlineData("{ say = hello, from = everybody, heard-by = everybody }")]
     public async Task Step_fails_if_it_needs_a_peer_and_none_is_running(string step)
     {
         await using PigeonProcess lab = Start(step);
 
         Assert.Equal(3, await lab.ExitAsync(TestTimeouts.Start));
         Assert.Equal("no peer is running; start one first", (string?)lab.Events[0]["detail"]);
+    }
+
+    [LinuxTheory("signals")]
+    [InlineData("{ linked = gamer, within = 60 s }, { freeze = gamer }, { linked = gamer, within = 1 s }", "gamer-1 is frozen")]
+    [InlineData(
+        "{ linked = gamer, within = 60 s }, { stop = gamer-2 }, { network = global, of = gamer-1, within = 90 s }, { linked = gamer-1, within = 1 s }",
+        "gamer-1 is in global instead of gaming")]
+    public async Task Frozen_or_fallen_back_peer_is_not_linked(string steps, string fault)
+    {
+        await using PigeonProcess lab = Start($"{{ start = [hub, gamer], within = 90 s }}, {steps}");
+
+        Assert.Equal(3, await lab.ExitAsync(TimeSpan.FromMinutes(5)));
+        Assert.StartsWith(fault, (string?)lab.Events[^2]["detail"], StringComparison.Ordinal);
+    }
+
+    [LinuxTheory("signals")]
+    [InlineData(0, 0)]
+    [InlineData(70, 3)]
+    public async Task Program_without_state_gets_an_address_and_its_last_exit_decides(int programCode, int labCode)
+    {
+        await using PigeonProcess lab = StartLab($$"""
+            peers.shop {
+              state = off, env.Database = "{address:hub}"
+              command = "trap 'exit {{programCode}}' TERM; while :; do sleep 0.1; done"
+            }
+            steps = [
+              { start = [hub, shop], within = 90 s }
+              { run = "test -z \"$PeerPigeon__StatePath\" && test $Database = 127.0.0.1", on = shop }
+            ]
+            """);
+
+        Assert.Equal(labCode, await lab.ExitAsync(TimeSpan.FromMinutes(5)));
+        Assert.Equal(2, (int)lab.Events[^1]["held"]!);
+        Assert.Equal(labCode != 0, $"{lab.Events[^1]["violations"]}".Contains("shop exited with code 70", StringComparison.Ordinal));
+    }
+
+    [LinuxFact("signals")]
+    public async Task Interrupted_lab_writes_its_report()
+    {
+        string report = Path.Combine(_directory, "report");
+        await using PigeonProcess lab = Start("{ start = hub, within = 90 s }, { wait = 1 h }", "--report", report);
+        await lab.EventAsync("step", step => (int)step["number"]! == 1, TestTimeouts.Start);
+
+        lab.Signal(PosixSignal.SIGINT);
+
+        Assert.Equal(130, await lab.ExitAsync(TestTimeouts.Stop));
+        var result = JObject.Parse(await File.ReadAllTextAsync(Path.Combine(report, "result.json")));
+        Assert.Equal("the lab was interrupted", (string?)result["outcomes"]![1]!["detail"]);
+        Assert.False((bool)result["ok"]!);
     }
 
     [LinuxTheory("signals and /proc")]
@@ -77,10 +130,13 @@ public sealed class LabTests : IDisposable
         await ChildProcesses.EndAsync(children);
     }
 
-    private PigeonProcess Start(string steps, params string[] arguments)
+    private PigeonProcess Start(string steps, params string[] arguments) =>
+        StartLab($"peers {{ gamer {{ network = gaming, count = 2 }} }}, steps = [\n{steps}\n]", arguments);
+
+    private PigeonProcess StartLab(string content, params string[] arguments)
     {
         string file = Path.Combine(_directory, "small.conf");
-        File.WriteAllText(file, $"lab {{ peers {{ gamer {{ network = gaming, count = 2 }} }}, steps = [\n{steps}\n] }}");
+        File.WriteAllText(file, $"lab {{ {content} }}");
         return PigeonProcess.Start(["lab", file, "--json", .. arguments]);
     }
 }

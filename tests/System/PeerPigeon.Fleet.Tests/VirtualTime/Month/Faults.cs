@@ -148,7 +148,7 @@ internal sealed class Faults(Chain chain, Sales sales)
         }
 
         Sale forged = new("forged", 1);
-        _ = chain.World.Begin(() => stolen.Edge.SellAsync(forged));
+        _ = chain.World.Begin(() => stolen.ExpectRefusalIfRetiredAsync(() => stolen.Edge.SellAsync(forged)));
         Agenda.After(TimeSpan.FromDays(2), () =>
         {
             Agenda.Check(!chain.Ledger.Contains(stolen.Name, forged), () => $"the stolen {stolen} has booked a sale");

@@ -49,7 +49,7 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
         OnChanged("starts");
         peer.Start();
         _process = new();
-        _application = world.Begin(() => RunAsync(_process.Token));
+        _application = world.Begin(() => ExpectRefusalIfRetiredAsync(() => RunAsync(_process.Token)));
     }
 
     /// <summary>Stops the process, and starts it again after a while, unless another power cut lasts longer.</summary>
@@ -112,6 +112,19 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
             Restores++;
             OnChanged($"is restored from its backup of {takenAt}");
         };
+    }
+
+    /// <summary>A retired machine has been removed from the network, so its mesh refuses calls.</summary>
+    public async Task ExpectRefusalIfRetiredAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (MeshException error) when (IsRetired)
+        {
+            agenda.Log($"{this} is refused: {error.Message}");
+        }
     }
 
     public void CheckApplication() => agenda.Check(

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 
 namespace PeerPigeon.TestKit;
@@ -10,6 +11,10 @@ internal sealed class DrivingThread(Func<ulong> seed)
 {
     private int _driving;
     private string? _error;
+    private volatile bool _isLending;
+
+    /// <summary>Whether it waits for a <see cref="WorkerTurn"/>.</summary>
+    public bool IsLending => _isLending;
 
     public bool IsDriving => Volatile.Read(ref _driving) != 0;
 
@@ -20,6 +25,22 @@ internal sealed class DrivingThread(Func<ulong> seed)
     public bool HasFailed { get; private set; }
 
     private bool IsOtherThread => Volatile.Read(ref _driving) is not 0 and var driving && driving != Environment.CurrentManagedThreadId;
+
+    /// <summary>Call it before waiting for a worker. Disposing the result makes the calling thread the driving thread again.</summary>
+    public IDisposable BeginLending()
+    {
+        int own = Environment.CurrentManagedThreadId;
+        _isLending = true;
+        return new Cleanup(() =>
+        {
+            Volatile.Write(ref _driving, own);
+            _isLending = false;
+        });
+    }
+
+#pragma warning disable RS0030 // Only one of the two threads runs.
+    public void LendTo(Thread worker) => Volatile.Write(ref _driving, worker.ManagedThreadId);
+#pragma warning restore RS0030
 
     /// <summary>Makes the calling thread the driving thread.</summary>
     public void Enter()
@@ -68,11 +89,19 @@ internal sealed class DrivingThread(Func<ulong> seed)
         throw new InvalidOperationException(Interlocked.Exchange(ref _error, null));
     }
 
+    private static string ExplainOtherThread()
+    {
+        string[] types = [.. new StackTrace().GetFrames().Select(frame => frame.GetMethod()?.DeclaringType?.FullName ?? "")];
+        return types.Contains("System.Threading.TimerQueueTimer")
+            ? $"A real timer has fired. {TimerRemedies.For(types)}"
+            : "Start all work inside the world, and use no thread, socket or file there; those run in a RealTimeWorld.";
+    }
+
     private string RecordViolation(object what, string happened)
     {
         string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} "
             + $"while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
-            + $"(seed {seed()}): the run would not be repeatable. {ForeignThread.Explain()}";
+            + $"(seed {seed()}): the run would not be repeatable. {ExplainOtherThread()}";
         Fail(text);
         return text;
     }
