@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Actors.Rooms;
 
 namespace PeerPigeon.EntityFrameworkCore;
@@ -21,6 +22,8 @@ public static class MeshDatabaseServices
         {
             MeshOutboxOptions options = provider.GetRequiredService<IOptionsMonitor<MeshOutboxOptions>>().Get(NameOf<TContext>());
             OutboxEnvironment environment = new(typeof(TContext), options, TimeOf(provider), LoggerOf<MeshOutbox<TContext>>(provider));
+            if (provider.GetService<ISimulatedMachine>() is { } simulated)
+                environment = environment with { NewId = simulated.NewId };
             return new OutboxService<TContext>(provider, environment);
         });
 

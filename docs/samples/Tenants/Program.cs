@@ -1,24 +1,12 @@
-using Akka.Hosting;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.EntityFrameworkCore;
-using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore;
-using PeerPigeon.EntityFrameworkCore;
 using Tenants;
 
 if (args is ["till", .. var arguments])
     return await Till.RunAsync(arguments);
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
-builder.Services.AddAkka("backend", akka => akka
-    .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-    .WithPeerPigeonRooms(builder.Configuration));
-builder.Services.AddMeshRooms<TenantRooms>();
-
-builder.Services.AddDbContext<ShopDb>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("Shop")));
-builder.Services.AddMeshInbox<ShopDb>(inbox => inbox.ConsumerName = "orders");
-builder.Services.AddMeshOutbox<ShopDb>();
-builder.Services.AddHealthChecks().AddPeerPigeon().AddMeshOutbox<ShopDb>();
+builder.AddBackend(options => options.UseNpgsql(builder.Configuration.GetConnectionString("Shop")));
 
 WebApplication app = builder.Build();
 if (args is ["create-database", ..])

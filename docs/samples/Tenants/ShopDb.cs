@@ -4,12 +4,14 @@ using PeerPigeon.EntityFrameworkCore;
 
 namespace Tenants;
 
-/// <summary>The database of all tenants. A query for bookings sees only those of the scope's room, and fails without one.</summary>
+/// <summary>The database of all tenants. A query for bookings or charges sees only those of the scope's room, and fails without one.</summary>
 internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room) : DbContext(options)
 {
     public DbSet<Tenant> Tenants => Set<Tenant>();
 
     public DbSet<Booking> Bookings => Set<Booking>();
+
+    public DbSet<Charge> Charges => Set<Charge>();
 
     private string TenantName => room.Name;
 
@@ -18,6 +20,9 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room)
         modelBuilder.Entity<Tenant>().HasKey(tenant => tenant.Name);
         modelBuilder.Entity<Booking>().HasQueryFilter(booking => booking.Tenant == TenantName);
         modelBuilder.Entity<Booking>().HasOne<Tenant>().WithMany().HasForeignKey(booking => booking.Tenant);
+        modelBuilder.Entity<Booking>().Property(booking => booking.IsInvoiced).IsConcurrencyToken();
+        modelBuilder.Entity<Charge>().HasQueryFilter(charge => charge.Tenant == TenantName);
+        modelBuilder.Entity<Charge>().HasOne<Tenant>().WithMany().HasForeignKey(charge => charge.Tenant);
         modelBuilder.AddMeshInbox();
         modelBuilder.AddMeshOutbox();
     }
@@ -25,10 +30,18 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room)
 
 internal sealed record Tenant(string Name, string NetworkKey);
 
-internal sealed record Booking(string Tenant, string OrderId, int Cents, long Id = 0);
+internal sealed record Booking(string Tenant, string OrderId, int Table, int Cents, long Id = 0)
+{
+    public bool IsInvoiced { get; set; }
+}
+
+internal sealed record Charge(string Tenant, int Cents, long Id = 0);
 
 /// <summary>Work from a till, on the topic "orders".</summary>
-internal sealed record Order(string Id, int Cents);
+internal sealed record Order(string Id, int Cents, int Table = 0);
+
+/// <summary>Work for any replica, on the topic "invoices".</summary>
+internal sealed record Invoice(int Cents);
 
 /// <summary>The durable answer to that till, on the topic "receipts".</summary>
 internal sealed record Receipt(string Tenant, string OrderId);

@@ -32,7 +32,7 @@ internal static class TenantEndpoints
 
     private static async Task DeleteAsync(string name, ShopDb db, MeshRegistry rooms)
     {
-        await db.Tenants.Where(tenant => tenant.Name == name).ExecuteDeleteAsync();      // and, by the foreign key, its bookings
+        await db.Tenants.Where(tenant => tenant.Name == name).ExecuteDeleteAsync();      // and, by the foreign key, its other rows
         await rooms.DeleteAsync(name);
     }
 

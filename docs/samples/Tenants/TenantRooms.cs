@@ -13,6 +13,7 @@ internal sealed class TenantRooms(ShopDb db) : IRoomSource
     public Task SetUpAsync(MeshHandle room, CancellationToken cancellationToken)
     {
         room.AddHandler("orders", BookAsync);
+        room.AddHandler("invoices", ChargeAsync);
         room.AddHandler("total", (TopicMessage<int> _, ShopDb shop, CancellationToken cancel) => shop.Bookings.SumAsync(one => one.Cents, cancel));
         return Task.CompletedTask;
     }
@@ -22,8 +23,16 @@ internal sealed class TenantRooms(ShopDb db) : IRoomSource
         TopicMessage<Order> order, CurrentRoom room, ShopDb shop, MeshInbox<ShopDb> inbox, MeshOutbox<ShopDb> outbox, CancellationToken cancel) =>
         inbox.HandleAsync(shop, order, _ =>
         {
-            shop.Bookings.Add(new Booking(room.Name, order.Value.Id, order.Value.Cents));
+            shop.Bookings.Add(new Booking(room.Name, order.Value.Id, order.Value.Table, order.Value.Cents));
             outbox.Add(shop, order.From, "receipts", new Receipt(room.Name, order.Value.Id));
+            return Task.CompletedTask;
+        }, cancel);
+
+    private static Task<bool> ChargeAsync(
+        TopicMessage<Invoice> invoice, CurrentRoom room, ShopDb shop, MeshInbox<ShopDb> inbox, CancellationToken cancel) =>
+        inbox.HandleAsync(shop, invoice, _ =>
+        {
+            shop.Charges.Add(new Charge(room.Name, invoice.Value.Cents));
             return Task.CompletedTask;
         }, cancel);
 }

@@ -6,6 +6,8 @@ namespace Tenants;
 /// <summary>A tenant's till, which has only that tenant's key. It sends orders, and waits for their receipts.</summary>
 internal static class Till
 {
+    public const int Tables = 3;
+
     private static readonly TimeSpan BetweenOrders = TimeSpan.FromMilliseconds(250);
 
     public static async Task<int> RunAsync(string[] arguments)
@@ -33,17 +35,21 @@ internal static class Till
             receipts.GetValueOrDefault(receipt.Value.OrderId)?.TrySetResult();
         });
 
-        To backend = To.Tag("role", "backend");
         foreach (string id in receipts.Keys)
         {
-            await till.Mesh.EnqueueAsync(backend, "orders", new Order(id, Cents: 999), expiresIn: TimeSpan.FromDays(7));
+            await SendAsync(till.Mesh, new Order(id, Cents: 999, Table: Random.Shared.Next(Tables)));
             await Task.Delay(BetweenOrders);
         }
 
         await Task.WhenAll(receipts.Values.Select(receipt => receipt.Task));
-        Console.WriteLine($"total: {await till.Mesh.AskAsync<int>(backend, "total", 0, new CallOptions { Idempotent = true })} cents");
+        int total = await till.Mesh.AskAsync<int>(Backend.AnyReplica, "total", 0, new CallOptions { Idempotent = true });
+        Console.WriteLine($"total: {total} cents");
         return 0;
     }
+
+    /// <summary>The orders of one table are booked in turn, and those of different tables in parallel.</summary>
+    public static Task SendAsync(IPeerPigeonMesh mesh, Order order) => mesh.EnqueueAsync(
+        Backend.AnyReplica, "orders", order, expiresIn: TimeSpan.FromDays(7), new CallOptions { OrderingKey = $"table-{order.Table}" });
 
     private static bool TryReadCount(string[] arguments, out int count)
     {

@@ -8,7 +8,8 @@ case ${1-} in
   database) # PostgreSQL refuses to run as root. In a user namespace it has another id, and can still enter the lab's private directory.
     postgres="unshare --ipc --map-user=65534 $(ls -d /usr/lib/postgresql/*/bin | tail -1)"
     $postgres/initdb -D "$LAB_DATA/data" -U shop -A trust -E UTF8 --locale=C --no-sync >/dev/null
-    exec $postgres/postgres -D "$LAB_DATA/data" -h '' -k "$LAB_DATA" -F -c dynamic_shared_memory_type=mmap
+    echo 'host all all all trust' >>"$LAB_DATA/data/pg_hba.conf" # Only the lab's machines can reach it.
+    exec $postgres/postgres -D "$LAB_DATA/data" -h '*' -k "$LAB_DATA" -F -c dynamic_shared_memory_type=mmap
     ;;
   add) # On a replica: adds a tenant, and saves its key for its till.
     api -X PUT -o "$LAB_SHARED/$2.key" "$Urls/tenants/$2"

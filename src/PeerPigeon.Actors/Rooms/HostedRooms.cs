@@ -72,6 +72,8 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
     public bool DeleteState(string name, PeerOptions options)
     {
         PeerOptions effective = services?.GetService<MeshOptionsFactory>()?.ForClosedRoom(name, options, configuration) ?? options;
+        if (services?.GetService<ISimulatedMachine>() is { } simulated)
+            return simulated.DeleteState(effective.StatePath);
         string? path = StateLocation.Resolve(effective.StatePath, services).Used;
         if (string.IsNullOrWhiteSpace(path))
             return false;

@@ -71,8 +71,8 @@ internal sealed class ListedRoomOpener(IServiceProvider services, Func<IServiceP
 
     private async Task HoldSlotAsync(Task<MeshHandle> opening, CancellationToken cancel)
     {
-        // Real time, because this paces the use of real processors.
-        TimeProvider time = TimeProvider.System;
+        // Not the application's clock, because this paces the use of real processors.
+        TimeProvider time = services.GetService<ISimulatedMachine>()?.Timers ?? TimeProvider.System;
         long began = time.GetTimestamp();
         try
         {

@@ -162,7 +162,7 @@ public sealed class MeshOutbox<TContext>
         DateTimeOffset? dueTime = dueAt == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(dueAt);
         OutboxMessage row = new()
         {
-            Id = Guid.NewGuid(),
+            Id = _service.NewId(),
             Network = home.WireName,
             Addressee = addressee,
             Topic = Topics.Normalize(topic),

@@ -7,6 +7,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>What all parts of the outbox of one context type share.</summary>
 internal sealed record OutboxEnvironment(Type ContextType, MeshOutboxOptions Options, TimeProvider Time, ILogger Logger)
 {
+    /// <summary>Creates the id of a message, which the mesh sees. A simulation draws it from its seed.</summary>
+    public Func<Guid> NewId { get; init; } = Guid.NewGuid;
+
     public DbContext ContextOf(IServiceProvider scope) => (DbContext)scope.GetRequiredService(ContextType);
 
     /// <summary>Logs what is new in a change. The log gets the whole error, also if its column is too short.</summary>

@@ -38,6 +38,8 @@ internal sealed class OutboxService<TContext> : BackgroundService, IRoomParticip
 
     public TimeProvider Time => _environment.Time;
 
+    public Func<Guid> NewId => _environment.NewId;
+
     private MeshOutboxOptions Options => _environment.Options;
 
     private bool IsMeshNamed => Options.MeshName != MeshRegistry.DefaultName;

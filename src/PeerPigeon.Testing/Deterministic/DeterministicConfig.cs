@@ -1,4 +1,5 @@
 using System.Globalization;
+using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.Hocon;
 
@@ -15,6 +16,9 @@ internal static class DeterministicConfig
 
     /// <summary>HOCON path of the maximum number of work items that may run without time advancing.</summary>
     public const string MaxSteps = "akka.actor.deterministic.steps-at-once";
+
+    /// <summary>HOCON path of the settings of peers and hubs.</summary>
+    public const string Mesh = "peerpigeon";
 
     // The standard-output logger is not an actor. With a logger actor, ActorSystem.Create would wait for its reply before the system can be driven.
     // The CLR shutdown hook is off because it runs on another thread.
@@ -52,4 +56,18 @@ internal static class DeterministicConfig
 
     public static Config Of(ulong seed, DateTimeOffset start) =>
         HoconConfig.Parse(string.Create(CultureInfo.InvariantCulture, $"{Seed} = {seed}, {Start} = \"{start:O}\"")).WithFallback(Common);
+
+    /// <summary>The settings that tie the actor system of a host to a world, which also prints its log.</summary>
+    public static Config OfHostIn(ActorSystem world) => HoconConfig.Parse($$"""
+        akka {
+          loglevel = {{world.Settings.LogLevel}}
+          loggers = []
+          stdout-loglevel = OFF
+          log-config-on-start = off
+          scheduler.implementation = "{{typeof(HostScheduler).AssemblyQualifiedName}}"
+        }
+        """).WithFallback(Common);
+
+    public static Config MeshSettingsOf(ActorSystem world) =>
+        HoconConfig.Parse($"{Mesh} {{\n{world.Settings.Config.GetConfig(Mesh).Root}\n}}");
 }

@@ -7,7 +7,7 @@ namespace PeerPigeon.TestKit;
 internal static class DeterministicSystem
 {
     /// <exception cref="ConfigurationException">The scheduler is not the virtual one.</exception>
-    public static VirtualScheduler Scheduler(IScheduler scheduler) => scheduler as VirtualScheduler
+    public static VirtualScheduler Scheduler(IScheduler scheduler) => (scheduler as HostScheduler)?.World ?? scheduler as VirtualScheduler
         ?? throw new ConfigurationException(
             $"akka.scheduler.implementation is {scheduler.GetType()}; a deterministic system needs all of DeterministicRuntime.Config(seed)");
 }

@@ -24,7 +24,8 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
         Props? props = (owner as ActorRefWithCell)?.Underlying?.Props;
         if (props is not null && props.Type.Assembly != typeof(MeshOptions).Assembly)
             scheduler.Runtime.RealClockUsers.CheckActor(props);
-        return new SeededQueue(owner, scheduler) { RunsStreams = props?.Type == typeof(ActorGraphInterpreter) };
+        RuntimeTaskScheduler? process = system.Scheduler is HostScheduler host ? host.Machine.ProcessOf(owner) : scheduler.Runtime.ProcessOf(owner);
+        return new SeededQueue(owner, scheduler, process) { RunsStreams = props?.Type == typeof(ActorGraphInterpreter) };
     }
 
     // By name, because this assembly does not depend on Akka.TestKit.
@@ -46,12 +47,12 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     private Queue<Envelope>? _rest;
     private Stack<Envelope>? _first;
 
-    internal SeededQueue(IActorRef owner, VirtualScheduler scheduler)
+    internal SeededQueue(IActorRef owner, VirtualScheduler scheduler, RuntimeTaskScheduler? process)
     {
         Owner = owner;
         _thread = scheduler.Runtime.Thread;
         Number = scheduler.NextQueueNumber();
-        Process = scheduler.Runtime.ProcessOf(owner);
+        Process = process;
     }
 
     /// <inheritdoc />

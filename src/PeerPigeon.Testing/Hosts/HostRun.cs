@@ -99,12 +99,4 @@ internal sealed class HostRun(string machine, HostConnections connections, bool 
         Task released = Task.WhenAll(_hosts.Select(host => host.TearDownAsync()).Append(_program ?? Task.CompletedTask));
         await released.WaitAsync(TeardownTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
     }
-
-    /// <summary>Replaces the console lifetime, which would take Ctrl+C away from the test runner.</summary>
-    private sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

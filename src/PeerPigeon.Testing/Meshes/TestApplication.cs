@@ -10,6 +10,8 @@ internal sealed class TestApplication
     private readonly TestWorld _world;
     private readonly string _name;
     private readonly List<IActorRef> _actors = [];      // the top-level ones
+    private readonly List<RuntimeTaskScheduler> _further = [];
+    private readonly TaskCompletionSource _ended = new();
 
     public TestApplication(TestWorld world, string name, Func<TimeSpan> clockOffset)
     {
@@ -25,12 +27,24 @@ internal sealed class TestApplication
 
     public TimeProvider Time { get; }
 
+    /// <summary>What a pause has to hold back.</summary>
+    public IEnumerable<RuntimeTaskScheduler> Schedulers => _further.Append(Process);
+
+    public Task Ended => _ended.Task;
+
     public bool HasActors => _actors.Count > 0;
 
     /// <summary>Whether a clean stop has begun. Calls of the mesh may then fail because of it.</summary>
     public bool IsStopping { get; set; }
 
     private IInternalActorRef Guardian => ((ExtendedActorSystem)_world.System).Guardian;
+
+    /// <summary>Creates a scheduler for library code, which ends and pauses with this run.</summary>
+    public RuntimeTaskScheduler AddScheduler()
+    {
+        _further.Add(new RuntimeTaskScheduler(_world.Runtime) { Name = _name });
+        return _further[^1];
+    }
 
     /// <summary>Runs a start callback. The actors that it creates directly in the system belong to this process too.</summary>
     public void Run(Action callback)
@@ -57,11 +71,11 @@ internal sealed class TestApplication
         return actor;
     }
 
-    public Task Begin(Func<Task> work, bool isStartCallback)
+    /// <param name="what">Names the work in its failure.</param>
+    public Task Begin(Func<Task> work, string what)
     {
         Task task = _world.Runtime.Within(Process, work);
-        string what = isStartCallback ? $"OnStart of {_name}" : $"background work of {_name}";
-        _world.Runtime.Failures.Add(task, what, () => IsStopping);
+        _world.Runtime.Failures.Add(task, $"{what} of {_name}", () => IsStopping);
         return task;
     }
 
@@ -78,6 +92,8 @@ internal sealed class TestApplication
     public void End()
     {
         Process.End();
+        _further.ForEach(scheduler => scheduler.End());
+        _ended.TrySetResult();
 
         // The actors never stop, so their parent is told that they have. That frees their names, and lets the system terminate.
         foreach (IActorRef actor in _actors)

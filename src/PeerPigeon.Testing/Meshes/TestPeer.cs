@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -9,7 +10,7 @@ namespace PeerPigeon.TestKit;
 public sealed class TestPeer : IProcessMeshes
 {
     private readonly TestWorld _world;
-    private readonly MeshOptions _options;
+    private readonly MeshOptions? _options;      // null if a host starts the mesh
 
     // Each start replaces these.
     private TestPeerEnvironment _environment = null!;
@@ -24,11 +25,23 @@ public sealed class TestPeer : IProcessMeshes
         _options = options;
         Key = key;
         Hub = hub;
+        Name = name;
         Process = new TestProcess(world, name, this);
     }
 
+    /// <summary>Creates the peer for a mesh of a host, whose process it shares.</summary>
+    internal TestPeer(TestWorld world, string name, VirtualMachine machine, IPeerKey key)
+    {
+        _world = world;
+        Machine = machine;
+        Key = key;
+        Hub = world.Hub;
+        Name = name;
+        Process = machine.Process;
+    }
+
     /// <summary>Its name in logs and reports: <see cref="MeshOptions.Name"/>, with a number if the world has another of that name.</summary>
-    public string Name => Process.Name;
+    public string Name { get; }
 
     /// <summary>The peer's id. As in a host, a restart without a <see cref="MeshOptions.StatePath"/> gives it a new one.</summary>
     public PeerId Id => Mesh.PeerId;
@@ -69,6 +82,9 @@ public sealed class TestPeer : IProcessMeshes
 
     /// <summary>The name of its room; null for a peer that was added to the world directly.</summary>
     internal string? Room { get; init; }
+
+    /// <summary>Null unless it belongs to a <see cref="TestHost"/>.</summary>
+    internal VirtualMachine? Machine { get; }
 
     /// <summary>The identity key of its current or latest run, unless its options give an id.</summary>
     internal IPeerKey Key { get; private set; }
@@ -162,9 +178,11 @@ public sealed class TestPeer : IProcessMeshes
     /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its id, documents, durable messages, records, encryption
     /// keys, and its saved network and fallback choice on a simulated disk of its own. No file is written.
     /// </remarks>
-    /// <exception cref="InvalidOperationException">The peer belongs to a room.</exception>
+    /// <exception cref="InvalidOperationException">The peer belongs to a room or a host.</exception>
     public void Start()
     {
+        if (Machine is not null)
+            throw new InvalidOperationException($"the peer {Id} belongs to the host '{Process.Name}'; start that host instead");
         if (Room is not null)
             throw new InvalidOperationException($"the peer {Id} belongs to the room '{Room}'; open that room again instead");
         Process.Start();
@@ -193,21 +211,23 @@ public sealed class TestPeer : IProcessMeshes
         bool losesKey = _host is not null && State is null;
         if (losesKey)
             Key = _world.NewKey();
-        TestPeerEnvironment environment = new(_world, this);
-        MeshHost host = VirtualHosts.Create(environment, _options, Room);
-        _world.Names.Assign(host.Mesh.PeerId, Name);
-        environment.Messages?.Watch(host.Mesh);
-        Started = _world.Hosts.Start(host);
-        _environment = environment;
-        _host = host;
+        CreateMesh(environment => VirtualHosts.Create(environment, _options!, Room));
+        Started = _world.Hosts.Start(_host!);
         IsRunning = true;
         if (losesKey)
             _world.OnIdsChanged();
-        if (_options.AutoConnect && Room is null)
-            _ = _world.Runtime.Within(_world.Runtime.Tasks, host.AutoConnectAsync);
+        if (_options!.AutoConnect && Room is null)
+            _ = _world.Runtime.Within(_world.Runtime.Tasks, _host!.AutoConnectAsync);
     }
 
     Task IProcessMeshes.StopAsync() => _host.StopAsync(VirtualHosts.ShutdownTimeout);
+
+    /// <summary>Creates the mesh that its host is about to start.</summary>
+    internal void CreateHostedMesh(PeerOptions options)
+    {
+        CreateMesh(environment => MeshHost.CreateIn(environment, options, Room));
+        IsRunning = true;
+    }
 
     /// <inheritdoc cref="TestWorld.Disconnect" />
     internal IDisposable BeginOutage()
@@ -236,7 +256,13 @@ public sealed class TestPeer : IProcessMeshes
     {
         Process.Application.IsStopping = true;
         await _host.StopAsync(VirtualHosts.ShutdownTimeout);
-        _environment.Messages?.Stop();
+        OnClosed();
+    }
+
+    internal void OnClosed()
+    {
+        if (IsRunning)
+            _environment.Messages?.Stop();
         IsRunning = false;
     }
 
@@ -246,6 +272,19 @@ public sealed class TestPeer : IProcessMeshes
         IsRunning = false;
         State?.Crash();
         _environment.CutConnections(isNoticed);
+
+        // The host's services watch this end, and what it starts there must belong to the dead process.
+        if (Machine is not null)
+            _world.Runtime.Within(_environment.Process, _host.Mesh.View.Ending.End);
+    }
+
+    private void CreateMesh(Func<TestPeerEnvironment, MeshHost> create)
+    {
+        TestPeerEnvironment environment = new(_world, this);
+        _host = create(environment);
+        _environment = environment;
+        _world.Names.Assign(Id, Name);
+        environment.Messages?.Watch(_host.Mesh);
     }
 
     private MeshPubSub GetPubSub()

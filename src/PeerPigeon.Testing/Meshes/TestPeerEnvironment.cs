@@ -17,7 +17,7 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
     private ILinkTransport? _links;      // null before the start, and after a stop or a crash
 
     /// <summary>Runs the mesh's actors and the application's handlers.</summary>
-    public RuntimeTaskScheduler Process { get; } = new(world.Runtime) { Name = peer.Name };
+    public RuntimeTaskScheduler Process { get; } = peer.Machine?.SystemProcess ?? new(world.Runtime) { Name = peer.Name };
 
     /// <summary>Null unless the world keeps a journal.</summary>
     public MessageJournal? Messages { get; } =
@@ -42,7 +42,8 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
     public override Task<MeshConnectors> OpenConnectorsAsync(ActorSystem system, PeerPigeonMesh mesh, PeerOptions options, MeshSettings settings)
     {
         // No other running mesh has this id, or the start would have failed by now.
-        world.Runtime.AssignProcess(world.Hosts.PathOf(mesh.PeerId), Process);
+        if (peer.Machine is null)
+            world.Runtime.AssignProcess(world.Hosts.PathOf(mesh.PeerId), Process);
         _links = world.Links.CreateTransport(mesh.PeerId);
         ILanPort? lan = settings.Lan is null ? null : world.Segment(peer.Lan).PortOf(mesh.PeerId);
         return Task.FromResult(new MeshConnectors(this, [_links], lan, ReleaseLinksAsync));
@@ -61,11 +62,11 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
     }
 
     Task<ISignalingConnection> ISignalingConnector.ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Reach(hub) is { } found
-        ? found.Connections.ConnectAsync(hub, self, stop)
+        ? found.Connections.ConnectAsync(found.Address, self, stop)
         : Task.FromException<ISignalingConnection>(Unreachable(hub));
 
     Task<ImmutableArray<NetworkListing>> ISignalingConnector.ListNetworksAsync(Uri hub, CancellationToken stop) => Reach(hub) is { } found
-        ? found.Connections.ListNetworksAsync(hub, stop)
+        ? found.Connections.ListNetworksAsync(found.Address, stop)
         : Task.FromException<ImmutableArray<NetworkListing>>(Unreachable(hub));
 
     private ValueTask ReleaseLinksAsync()
@@ -75,7 +76,8 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
         return links?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
-    private TestHub? Reach(Uri hub) => peer.Outages > 0 ? null : world.FindHub(hub);
+    // The configuration of a host names the hubs of its deployment.
+    private TestHub? Reach(Uri hub) => peer.Outages > 0 ? null : world.FindHub(hub) ?? (peer.Machine is null ? null : peer.Hub);
 
     private SignalingException Unreachable(Uri hub) => peer.Outages > 0
         ? new($"{WebSocketSignalingConnector.Describe(hub)} is unreachable, because the test has disconnected this peer")

@@ -54,7 +54,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
             Application.Run(callback);
     }
 
-    public void OnStart(Func<Task> callback) => OnStart(new Action(() => _ = Application.Begin(callback, isStartCallback: true)));
+    public void OnStart(Func<Task> callback) => OnStart(new Action(() => _ = Application.Begin(callback, "OnStart")));
 
     public IActorRef ActorOf(Props props, string? actorName)
     {
@@ -65,7 +65,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     public Task Begin(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return RunningApplication.Begin(work, isStartCallback: false);
+        return RunningApplication.Begin(work, "background work");
     }
 
     public void Start()
@@ -133,7 +133,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     public IDisposable Pause()
     {
         IEnumerable<RuntimeTaskScheduler> ofPeers = RunningPeers.SelectMany(peer => peer.Schedulers);
-        RuntimeTaskScheduler[] schedulers = [.. ofPeers.Append(Application.Process).Distinct()];
+        RuntimeTaskScheduler[] schedulers = [.. ofPeers.Concat(Application.Schedulers).Distinct()];
         return world.Track(name, "is paused", Cleanup.Of(schedulers.Select(scheduler => scheduler.Pause())));
     }
 

@@ -15,7 +15,7 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
     private readonly TestWorld _world;
     private readonly IServiceProvider? _services;
     private readonly List<TestPeer> _peers = [];
-    private readonly Dictionary<string, TestPeer> _directories = new(StringComparer.Ordinal);
+    private readonly StateDirectories _directories = new();
 
     internal TestService(TestWorld world, string name, IServiceProvider? services)
     {
@@ -113,13 +113,9 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
 
     async Task<MeshHost> IRoomEnvironment.StartAsync(string name, PeerOptions options)
     {
-        TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
-        RequireUnused(options.StatePath, earlier);
-
-        TestPeer peer = _world.AddRoom(this, name, options.ToMeshOptions(), earlier?.State);
+        TestPeer peer = _world.AddRoom(this, name, options.ToMeshOptions(), _directories.Find(options.StatePath, _peers));
         _peers.Add(peer);
-        if (options.StatePath is not null)
-            _directories[options.StatePath] = peer;
+        _directories.Assign(options.StatePath, peer);
         _world.OnIdsChanged();
 
         MeshHost mesh = peer.Host;
@@ -135,17 +131,5 @@ public sealed class TestService : IRoomEnvironment, IProcessMeshes
         _world.RemoveRoom(peer);
     }
 
-    bool IRoomEnvironment.DeleteState(string name, PeerOptions options)
-    {
-        if (options.StatePath is null || !_directories.TryGetValue(options.StatePath, out TestPeer? owner))
-            return false;
-        RequireUnused(options.StatePath, owner);
-        return _directories.Remove(options.StatePath);
-    }
-
-    private void RequireUnused(string? directory, TestPeer? owner)
-    {
-        if (owner is not null && _peers.Contains(owner))
-            throw new IOException($"state directory '{directory}' is in use by the room '{owner.Room}'; give each a directory of its own");
-    }
+    bool IRoomEnvironment.DeleteState(string name, PeerOptions options) => _directories.Delete(options.StatePath, _peers);
 }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Streams;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Hosting;
@@ -18,7 +19,7 @@ namespace PeerPigeon.TestKit;
 /// A complete network in a test: the production hub and peers, running on the test's thread in virtual time, with fault injection for links and hubs.
 /// It only runs while the test drives it with <see cref="Advance"/>, <see cref="WaitUntil"/> or <see cref="Run(Func{Task}, TimeSpan?)"/>.
 /// </summary>
-/// <remarks>A <see cref="RealTimeWorld"/> runs code that needs real threads: hosts, background services, databases and files.</remarks>
+/// <remarks>A <see cref="RealTimeWorld"/> runs code that needs real threads, sockets or files.</remarks>
 /// <example>
 /// <code>
 /// using var world = new TestWorld(seed: 7);
@@ -39,6 +40,7 @@ public sealed class TestWorld : IDisposable
     private readonly List<TestHub> _hubs = [];
     private readonly List<TestPeer> _peers = [];
     private readonly List<TestProcess> _processes = [];
+    private readonly List<TestDatabase> _databases = [];
     private readonly List<string> _faults = [];
     private readonly ILoggingAdapter _log;
     private readonly TestService _defaultService;
@@ -175,11 +177,34 @@ public sealed class TestWorld : IDisposable
         return service;
     }
 
+    /// <summary>Starts a .NET host with your own registrations: hosted services, meshes, rooms, actors, the outbox and the inbox.</summary>
+    /// <remarks>Time advances until the host has started. An exception of its start is passed on.</remarks>
+    /// <param name="name">Its name in logs and reports. It gets a number if the world has another process of that name.</param>
+    /// <param name="configure">Runs now, and again at each restart. The builder has no configuration; its content root is the test's folder.</param>
+    public TestHost AddHost(string name, Action<HostApplicationBuilder> configure)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(configure);
+        TestHost host = new(this, Names.Reserve(name), configure);
+        _processes.Add(host.Process);
+        host.WaitForStart();
+        return host;
+    }
+
+    /// <summary>Adds an empty SQLite database, which outlasts every crash. Disposing the world deletes it.</summary>
+    public TestDatabase AddDatabase()
+    {
+        _databases.Add(new TestDatabase(Runtime));
+        return _databases[^1];
+    }
+
     /// <summary>Raised before a new room connects, or a peer that has restarted with a new id.</summary>
     private event Action? IdsChanged;
 
-    /// <summary>The peers and services that the test has added.</summary>
+    /// <summary>The peers, services and hosts that the test has added.</summary>
     internal IReadOnlyList<TestProcess> Processes => _processes;
+
+    internal bool HasDatabase => _databases.Count > 0;
 
     internal PeerNames Names { get; } = new();
 
@@ -207,7 +232,7 @@ public sealed class TestWorld : IDisposable
         options.Validate();
         TestHub hub = HubOf(options);
         IPeerKey key = _keys.Create();
-        VirtualStateDirectory? state = CreateState(options, key);
+        VirtualStateDirectory? state = CreateState(options.StatePath, key);
         if (recoveryKey is not null)
         {
             options.SignalingUrl = hub.Address;
@@ -235,11 +260,28 @@ public sealed class TestWorld : IDisposable
         string label = service == _defaultService ? name : $"{service.Name}/{name}";
         return Start(new TestPeer(this, label, options, key, HubOf(options))
         {
-            State = state ?? CreateState(options, key),
+            State = state ?? CreateState(options.StatePath, key),
             Room = name,
             Owner = service.Process,
             ClockOffset = service.ClockOffset,
         });
+    }
+
+    /// <summary>Creates the peer of a mesh that a host is about to start.</summary>
+    /// <param name="state">The state directory that an earlier mesh has left at its path, if any.</param>
+    internal TestPeer AddHostedPeer(VirtualMachine machine, PeerOptions options, string? room, VirtualStateDirectory? state)
+    {
+        IPeerKey key = state?.Key ?? _keys.Create();
+        TestProcess host = machine.Process;
+        TestPeer peer = new(this, room is null ? host.Name : $"{host.Name}/{room}", machine, key)
+        {
+            State = state ?? CreateState(options.StatePath, key),
+            Room = room,
+            ClockOffset = host.Meshes.ClockOffset,
+        };
+        peer.CreateHostedMesh(options);
+        _peers.Add(peer);
+        return peer;
     }
 
     internal void OnIdsChanged() => IdsChanged?.Invoke();
@@ -273,9 +315,9 @@ public sealed class TestWorld : IDisposable
         return peer;
     }
 
-    private VirtualStateDirectory? CreateState(MeshOptions options, IPeerKey key)
+    private VirtualStateDirectory? CreateState(string? path, IPeerKey key)
     {
-        if (options.StatePath is null)
+        if (path is null)
             return null;
         VirtualDisk disk = new(Time.GetUtcNow, (delay, action) => System.Scheduler.Advanced.ScheduleOnce(delay, action));
         return new VirtualStateDirectory(key, disk);
@@ -369,6 +411,11 @@ public sealed class TestWorld : IDisposable
     /// <exception cref="InvalidOperationException">An actor, a handler or background work has failed, and no code has observed that.</exception>
     public void Dispose()
     {
+        using IDisposable databases = Cleanup.Of(_databases.Select(database => new Cleanup(database.Delete)));
+
+        // The actor systems of hosts do not end with that of the world.
+        foreach (TestProcess host in _processes.Where(process => process.Meshes is TestHost && !Runtime.Thread.HasFailed))
+            host.Crash(isNoticed: true);
         if (_ownsSystem)
             Runtime.Terminate();
         else if (Runtime.TakeFailure() is { } unobserved)

@@ -103,6 +103,9 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
 
     public void AddActorMessage(string process, IActorRef actor, object message)
     {
+        // The names of these actors have a counter of the whole process.
+        if (AkkaInternals.IsOfStream(actor))
+            return;
         string shown = Show(message);
         Match timer = TimerEnvelope.Match(shown);
         string name = actor.Path.Name.Split('@')[0];

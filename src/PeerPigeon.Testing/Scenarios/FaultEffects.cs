@@ -31,7 +31,7 @@ internal sealed class FaultEffects(TestWorld world)
 
     /// <summary>Crashes a process in the instant in which it handles its next message, or after a time without one.</summary>
     /// <remarks>Handlers take no virtual time, so a crash at a random moment would almost never fall between a write and its confirmation.</remarks>
-    /// <param name="turns">For how many turns of the world the handling may go on first.</param>
+    /// <param name="turns">For how many turns of the world, or commands of a database, the handling may go on first.</param>
     public IDisposable CrashWhileHandling(TestProcess process, bool isNoticed, int turns, TimeSpan atLatest)
     {
         bool hasEnded = false;
@@ -42,7 +42,13 @@ internal sealed class FaultEffects(TestWorld world)
         {
             await due.Task;
             for (int turn = 0; turn < turns; turn++)
-                await Task.Yield();
+            {
+                if (world.HasDatabase && process.Meshes is TestHost)
+                    await Task.Delay(TestDatabase.Latency, world.Time);
+                else
+                    await Task.Yield();
+            }
+
             if (!hasEnded)
                 process.Crash(isNoticed);
         });

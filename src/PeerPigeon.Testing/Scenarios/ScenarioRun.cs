@@ -85,6 +85,13 @@ public sealed class ScenarioRun
         Spared.Add(service.Process);
     }
 
+    /// <summary>Keeps the faults away from a host.</summary>
+    public void Spare(TestHost host)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        Spared.Add(host.Process);
+    }
+
     /// <inheritdoc cref="TestWorld.AllowException{TException}" />
     public void AllowException<TException>()
         where TException : Exception => World.AllowException<TException>();

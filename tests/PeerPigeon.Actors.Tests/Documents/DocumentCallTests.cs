@@ -42,7 +42,7 @@ public sealed class DocumentCallTests : DocumentBench
     [InlineData("/networks")]
     public void Calls_complete_and_subscriptions_continue_after_a_fault(string part)
     {
-        World.AllowException<MeshException>();
+        World.Runtime.AllowException<MeshException>();
         SimulatedPeer[] peers = Members(2);
         List<string> heard = [];
         IAsyncEnumerable<DocumentChange> changes = peers[0].Mesh.Storage.SubscribeAsync();

@@ -87,10 +87,13 @@ internal sealed partial class MeshHost
     /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
     public static MeshHost Create(PeerOptions options, IServiceProvider? services = null, string? room = null)
     {
+        options = options with { EnableDetailedErrors = options.EnableDetailedErrors ?? services?.GetService<IHostEnvironment>()?.IsDevelopment() };
+        if (services?.GetService<ISimulatedMachine>() is { } simulated)
+            return simulated.CreateMesh(options, room);
+
         (string? used, string? intended) = StateLocation.Resolve(options.StatePath, services);
         StateLocation.RequireOutsideWebRoot(used, services);
-        bool? hasDetailedErrors = options.EnableDetailedErrors ?? services?.GetService<IHostEnvironment>()?.IsDevelopment();
-        MeshHost host = CreateIn(MachineEnvironment.Instance, options with { StatePath = used, EnableDetailedErrors = hasDetailedErrors }, room);
+        MeshHost host = CreateIn(MachineEnvironment.Instance, options with { StatePath = used }, room);
         host._intendedStatePath = intended == used ? null : intended;
         return host;
     }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Hosting;
 /// Stops the meshes of a host in one order (docs/build/embedding.md, "Start and stop"): request handlers drain first, then hosted services and actors
 /// stop, then Akka.Remote flushes, and the meshes leave last. The host or the actor system can start the sequence.
 /// </summary>
-internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null) : IHostedLifecycleService
+internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null, ISimulatedMachine? simulated = null) : IHostedLifecycleService
 {
     // After the host's timeout, neighbours should still get a leave notice, or they wait for their failure detectors.
     private static readonly TimeSpan FinalGracePeriod = TimeSpan.FromSeconds(1);
@@ -118,7 +118,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         Task finished = Task.WhenAll(
             LeaveAsync(), _stoppingSystem ?? Task.CompletedTask, _actorsStopped.Task.IsCompleted ? _system.WhenTerminated : Task.CompletedTask);
         await UntilAsync(finished, cancellationToken);
-        using var gracePeriod = new CancellationTokenSource(FinalGracePeriod, TimeProvider.System);
+        using var gracePeriod = new CancellationTokenSource(FinalGracePeriod, simulated?.Timers ?? TimeProvider.System);
         await UntilAsync(finished, gracePeriod.Token);
     }
 
@@ -177,7 +177,8 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         }
         finally
         {
-            await SharedSockets.Of(_system!).CloseAsync();
+            if (_system!.TryGetExtension(out SharedSockets sockets))
+                await sockets.CloseAsync();
         }
     }
 }

@@ -40,4 +40,8 @@ internal static class AkkaInternals
         Type declaring = type.GetMethod(nameof(SupervisorStrategy), Private, Type.EmptyTypes)!.DeclaringType!;
         return declaring.Namespace?.StartsWith("Akka.", StringComparison.Ordinal) != true;
     }
+
+    /// <summary>Whether an actor is a materializer's supervisor, or one of its children.</summary>
+    public static bool IsOfStream(IActorRef? actor) =>
+        actor is { Path.Elements: [_, var top, ..] } && top.StartsWith("StreamSupervisor", StringComparison.Ordinal);
 }
