@@ -15,10 +15,14 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
 
     private bool _isClosing;
     private bool _hasHadTransaction;
+    private bool _isDisposed;
+    private bool _isWaiting;
 
     public bool IsAbandoned => owner.HasEnded;
 
     private bool IsInTransaction => Handle is { } handle && raw.sqlite3_get_autocommit(handle) == 0;
+
+    private string OwnerName => owner.Name ?? "the test";
 
     private TimeProvider Time => database.Runtime.TimeProvider;
 
@@ -27,6 +31,8 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
         ThrowIfAbandoned();
         if (State == ConnectionState.Open)
             return;
+        if (_isDisposed)
+            RefuseSharing();
         base.Open();
         database.OnOpened(this);
 
@@ -52,13 +58,20 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
             await DelayAsync(TestDatabase.Latency, CancellationToken.None);
     }
 
-    public override SqliteCommand CreateCommand() => new Command(this) { Connection = this, CommandTimeout = DefaultTimeout, Transaction = Transaction };
+    public override SqliteCommand CreateCommand() =>
+        new Command(this) { Connection = this, CommandTimeout = DefaultTimeout, Transaction = Transaction };
 
     protected override async ValueTask<DbTransaction> BeginDbTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken)
     {
         await WaitForTurnAsync(BeginWriting, DefaultTimeout, cancellationToken);
         _hasHadTransaction = true;
         return await base.BeginDbTransactionAsync(isolationLevel, cancellationToken);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _isDisposed = true;
+        base.Dispose(disposing);
     }
 
     private static SqliteException Locked() => new("SQLite Error 5: 'database is locked'.", raw.SQLITE_BUSY);
@@ -69,15 +82,31 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
         // Outside the world's calls, nothing would advance the time.
         if (!database.Runtime.Thread.IsInside)
             return;
-        long began = Time.GetTimestamp();
-        await DelayAsync(TestDatabase.Latency, cancel);
-        while (IsBlocked(sql))
+        if (_isWaiting)
+            RefuseSharing();
+        _isWaiting = true;
+        try
         {
-            if (timeoutSeconds > 0 && Time.GetElapsedTime(began).TotalSeconds >= timeoutSeconds)
-                throw Locked();
-            await DelayAsync(LockPoll, cancel);
+            long began = Time.GetTimestamp();
+            await DelayAsync(TestDatabase.Latency, cancel);
+            while (IsBlocked(sql))
+            {
+                if (timeoutSeconds > 0 && Time.GetElapsedTime(began).TotalSeconds >= timeoutSeconds)
+                    throw Locked();
+                await DelayAsync(LockPoll, cancel);
+            }
+        }
+        finally
+        {
+            _isWaiting = false;
         }
     }
+
+    // Retries would hide the errors that follow from it.
+    private void RefuseSharing() => database.Runtime.Thread.Fail(
+        $"several contexts of {OwnerName} share a connection (seed {database.Runtime.Seed}). Call CreateConnection for each one, as in the "
+        + "callback of AddDbContext. A pool or a factory of contexts runs its callback only once, so register it with AddDbContext in the test, "
+        + "and give IDbContextFactory an implementation that builds new options for each context.");
 
     // After ConfigureAwait(false), a method may have left the scheduler that would drop it at a crash.
     private async Task DelayAsync(TimeSpan delay, CancellationToken cancel)
@@ -95,7 +124,7 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
         if (IsBlocked(sql))
         {
             database.Runtime.Thread.Fail(
-                $"{owner.Name ?? "the test"} has made a synchronous write while another connection is in a transaction (seed {database.Runtime.Seed}). "
+                $"{OwnerName} has made a synchronous write while another connection is in a transaction (seed {database.Runtime.Seed}). "
                 + "Waiting would block the world's only thread; use the asynchronous method, such as SaveChangesAsync, inside the world.");
             throw Locked();
         }
@@ -107,7 +136,7 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
     private void ThrowIfAbandoned()
     {
         if (IsAbandoned)
-            throw new OperationCanceledException($"{owner.Name} has ended, and its connections with it");
+            throw new OperationCanceledException($"{OwnerName} has ended, and its connections with it");
     }
 
     private bool IsBlocked(string sql)

@@ -36,6 +36,7 @@ public sealed class ScenarioRun
     public void Always(string name, Func<bool> holds, Func<string>? details = null) => Invariants.Add(new Condition(name, holds, details));
 
     /// <summary>Adds a final condition. All of them must hold at one moment within the recovery time, after all faults have healed.</summary>
+    /// <remarks>In a world with a database, it is checked once a second, so it may run queries.</remarks>
     /// <inheritdoc cref="Always" path="/param" />
     public void Eventually(string name, Func<bool> holds, Func<string>? details = null) => FinalConditions.Add(new Condition(name, holds, details));
 

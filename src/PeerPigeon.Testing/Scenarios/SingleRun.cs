@@ -12,6 +12,9 @@ internal sealed class SingleRun : IDisposable
     // Also the time that code has to await a failed task, before that counts as unobserved.
     private static readonly TimeSpan BackgroundCheck = TimeSpan.FromSeconds(1);
 
+    // A final condition that queries a database would take most of a run's time if it ran after every step.
+    private static readonly TimeSpan QueryInterval = TimeSpan.FromSeconds(1);
+
     private readonly TestScenario _scenario;
     private readonly TestWorld _world;
     private readonly DeterministicRuntime _runtime;
@@ -20,6 +23,7 @@ internal sealed class SingleRun : IDisposable
     private readonly TimedFaults _active;
     private readonly List<Fault> _injected = [];
     private Failure? _failure;
+    private TimeSpan _nextFinalCheck;
 
     private SingleRun(TestScenario scenario, ulong seed, bool keepsAll)
     {
@@ -97,8 +101,14 @@ internal sealed class SingleRun : IDisposable
             Fail($"the final condition '{unmet.Name}' does not hold after the recovery time", unmet.Explain(), unmet.Error);
     }
 
-    private bool HasRecovered() =>
-        _runtime.Awaiting.FindStuck(_runtime.Elapsed) is null && _run.FinalConditions.TrueForAll(condition => condition.Check());
+    private bool HasRecovered()
+    {
+        if (_runtime.Elapsed < _nextFinalCheck)
+            return false;
+        if (_world.HasDatabase)
+            _nextFinalCheck = _runtime.Elapsed + QueryInterval;
+        return _runtime.Awaiting.FindStuck(_runtime.Elapsed) is null && _run.FinalConditions.TrueForAll(condition => condition.Check());
+    }
 
     // It returns early at the first failure.
     private void RunUntil(Func<bool> isDone, TimeSpan within)

@@ -50,6 +50,16 @@ public sealed class LabMachinesTests : IDisposable
         Assert.DoesNotContain($"pigeon-lab-{lab.Id}", namespaces, StringComparison.Ordinal);
     }
 
+    [MachinesFact]
+    public async Task Peer_that_is_cut_off_is_not_linked_although_it_still_reports_the_link()
+    {
+        await using PigeonProcess lab = Start(
+            "{ start = [hub, near, far], within = 90 s }, { linked = everybody, within = 60 s }, { cut = b }, { linked = everybody, within = 1 s }");
+
+        Assert.Equal(3, await lab.ExitAsync(TimeSpan.FromMinutes(5)));
+        Assert.Equal([true, true, true, false], lab.Events.Where(line => (string?)line["event"] == "step").Select(step => (bool)step["ok"]!));
+    }
+
     private static Task<string> NamespacesAsync() => NetworkTool.RunAsync("ip", ["netns", "list"]);
 
     private PigeonProcess Start(string steps)
