@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors;
@@ -73,6 +75,7 @@ internal sealed partial class RunJournal(TestWorld world, bool keepsAll)
                 string text => $"\"{text}\"",
                 Status.Failure { Cause: MeshException error } => $"the failure {error.Code}: {error.Message}",
                 Status.Failure { Cause: { } error } => $"the failure {error.GetType().Name}: {error.Message}",
+                byte[] payload when Utf8.IsValid(payload) => Encoding.UTF8.GetString(payload),      // as the outbox sends a value
                 IFormattable formattable => formattable.ToString(null, CultureInfo.InvariantCulture),
                 ICollection { Count: <= MaxElements } few => $"[{string.Join(", ", few.Cast<object?>().Select(item => $"{item}"))}]",
                 ICollection many => $"[{many.Count} elements]",

@@ -44,7 +44,7 @@ internal static class VirtualHostBuilder
         }
 
         if (world.Settings.Config.HasPath(DeterministicConfig.Mesh))
-            akka.AddHocon(DeterministicConfig.MeshSettingsOf(world), HoconAddMode.Append);
+            akka.AddHocon(DeterministicConfig.MeshSettingsOf(world), HoconAddMode.Prepend);
         return akka.AddHocon(DeterministicConfig.OfHostIn(world), HoconAddMode.Prepend);
     }
 }
