@@ -147,6 +147,7 @@ public sealed class TransferTests : IDisposable
     [Fact]
     public void A_stream_fails_when_its_receiver_stays_away()
     {
+        _world.AllowException<MeshException>();      // of the crashed receiver
         TestPeer[] peers = Start(2);
         _world.Links.LimitBandwidth(peers[0].Id, Rate, Rate);
         Task<SentStream> sending = Send(peers[0], peers[1]);

@@ -15,6 +15,7 @@ public sealed class RestartTests
         (ShopMachine shop, ShopMachine stolen, Sale sale) = (chain.Shops[1], chain.Shops[2], new Sale("R1", 1));
         Configure(18);
         stolen.StopFor(TimeSpan.FromSeconds(100), isClean: false);
+        stolen.IsRetired = true;
         chain.World.Run(() => chain.Offices[0].Mesh.Roster.RemoveAsync(To.Name(stolen.Name)));
         Pass(300);
         shop.DisconnectFor(TimeSpan.FromSeconds(200));
