@@ -38,6 +38,28 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.Equal([1, 2, 3, 4, 5], office.Database.Booked);
     }
 
+    [Fact]
+    public async Task Declared_mesh_without_a_state_directory_sends_its_rows_in_order_after_a_crash()
+    {
+        Site office = await StartSiteAsync("office");
+        Site shop = AddSite("shop", await NewDatabaseAsync(Provider.Sqlite));
+        shop.Machine.Settings.Remove("PeerPigeon:StatePath");
+        await shop.StartAsync();
+        shop.Send(office.Address, [1]);
+        await UntilEmptyAsync(shop);
+        await office.Machine.StopAsync();
+        shop.Send(office.Address, [2]);
+        await UntilStatesAsync(shop, Enqueued);
+
+        await shop.Machine.CrashAsync();
+        await shop.StartAsync();
+        shop.Send(office.Address, [3]);
+        await office.StartAsync();
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([1, 2, 3], office.Database.Booked);
+    }
+
     [Theory, OnSqlite, OnPostgres]
     public async Task Restored_database_on_a_new_machine_repeats_no_effect(Provider provider)
     {

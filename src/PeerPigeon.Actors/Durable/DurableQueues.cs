@@ -133,7 +133,7 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
-        if (_context.Mesh.HasState || _context.Queue.Host.HasRoomOutbox)
+        if (_context.Mesh.HasState || _context.Queue.Host.HasOutbox)
             _addresses.Observe();
         _context.Members.Update();
         _events.Review();

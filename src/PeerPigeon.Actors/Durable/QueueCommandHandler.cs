@@ -110,7 +110,7 @@ internal sealed class QueueCommandHandler(QueueContext context)
     {
         Enqueue? first = command is EnqueueBatch batch ? batch.Messages[0] : command as Enqueue;
         bool isFromOutbox = first?.Options.ReceiverKey is not null;
-        if (!context.Mesh.HasState && !(isFromOutbox && context.Queue.Host.HasRoomOutbox))
+        if (!context.Mesh.HasState && !(isFromOutbox && context.Queue.Host.HasOutbox))
             throw AddressBook.NoState("this peer");
         if (context.Mesh.Settings.IsStateTemporary && first is not null && !isFromOutbox)
         {

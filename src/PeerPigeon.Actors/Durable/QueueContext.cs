@@ -118,7 +118,7 @@ internal sealed class QueueContext
         ? Actor.Documents.Find(BucketName.DefaultId) is { CatchUp: CatchUpState.Pending }
         : Clock.Now - _createdAt < Mesh.Settings.Documents.CatchUpTimeout;
 
-    private bool SendsFromMemory => Queue.Host.HasRoomOutbox && !Mesh.HasState;
+    private bool SendsFromMemory => Queue.Host.HasOutbox && !Mesh.HasState;
 
     /// <summary>When the deduplication key of a finished message ends, unless the message has content.</summary>
     public long KeyEndOf(long finishedAt) => finishedAt + (SendsFromMemory ? OutboxHistory : TimeSpan.MillisecondsPerDay);

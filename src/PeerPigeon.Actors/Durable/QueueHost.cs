@@ -10,8 +10,8 @@ internal sealed record QueueHost
     /// <summary>The outboxes that send through this mesh. Each keeps the subscribers in its database.</summary>
     public ImmutableArray<IOutboxQueue> Outboxes { get; init; } = [];
 
-    /// <summary>Whether an outbox sends through this room. Its database keeps the messages, so the peer needs no state directory for them.</summary>
-    public bool HasRoomOutbox { get; init; }
+    /// <summary>Whether an outbox sends through this mesh. Its database keeps the messages, so the peer needs no state directory for them.</summary>
+    public bool HasOutbox { get; init; }
 
     /// <summary>The problems of messages that are still in an application's outbox, by the type of its database.</summary>
     public ImmutableDictionary<Type, Diagnosis[]> OutboxProblems { get; init; } = [];

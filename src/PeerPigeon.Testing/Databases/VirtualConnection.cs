@@ -14,7 +14,6 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
     private static readonly TimeSpan LockPoll = TimeSpan.FromMilliseconds(10);
 
     private bool _isClosing;
-    private bool _hasHadTransaction;
     private bool _isDisposed;
     private bool _isWaiting;
 
@@ -38,24 +37,18 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
 
         // Only simulated processes crash, so nothing has to reach the disk.
         SqliteException.ThrowExceptionForRC(raw.sqlite3_exec(Handle, "PRAGMA synchronous = OFF"), Handle);
+        raw.sqlite3_commit_hook(Handle, OnCommitting, v: null);
     }
 
     public override void Close()
     {
+        // The handle returns to a pool.
+        if (Handle is { } handle)
+            raw.sqlite3_commit_hook(handle, f: null, v: null);
         _isClosing = true;
         database.OnClosed(this);
         base.Close();
         _isClosing = false;
-        _hasHadTransaction = false;
-    }
-
-    // A commit cannot be delayed, so this stands for its reply, which a crash can then precede.
-    public override async Task CloseAsync()
-    {
-        bool waits = _hasHadTransaction && database.Runtime.Thread.IsInside;
-        await base.CloseAsync();
-        if (waits)
-            await DelayAsync(TestDatabase.Latency, CancellationToken.None);
     }
 
     public override SqliteCommand CreateCommand() =>
@@ -64,7 +57,6 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
     protected override async ValueTask<DbTransaction> BeginDbTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken)
     {
         await WaitForTurnAsync(BeginWriting, DefaultTimeout, cancellationToken);
-        _hasHadTransaction = true;
         return await base.BeginDbTransactionAsync(isolationLevel, cancellationToken);
     }
 
@@ -75,6 +67,13 @@ internal sealed class VirtualConnection(TestDatabase database, RuntimeTaskSchedu
     }
 
     private static SqliteException Locked() => new("SQLite Error 5: 'database is locked'.", raw.SQLITE_BUSY);
+
+    /// <returns>0, which lets the commit go on.</returns>
+    private int OnCommitting(object state)
+    {
+        owner.OnCommit?.Invoke();
+        return 0;
+    }
 
     /// <param name="timeoutSeconds">0 for no limit.</param>
     private async Task WaitForTurnAsync(string sql, int timeoutSeconds, CancellationToken cancel)

@@ -34,6 +34,9 @@ internal sealed class RuntimeTaskScheduler(DeterministicRuntime runtime) : TaskS
     /// <summary>Called with an actor of this process, and the message that it is about to handle.</summary>
     public Action<IActorRef, object>? OnMessage { get; set; }
 
+    /// <summary>Called while this process commits to a <see cref="TestDatabase"/>.</summary>
+    public Action? OnCommit { get; init; }
+
     public void End()
     {
         HasEnded = true;

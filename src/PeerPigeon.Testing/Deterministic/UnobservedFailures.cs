@@ -87,7 +87,8 @@ internal sealed class UnobservedFailures
     private static bool IsCausedByStop(Work work, Exception error) =>
         error is OperationCanceledException || (error is MeshException { Code: MeshErrors.NotConnected } && work.IsStopping?.Invoke() == true);
 
-    private bool IsAllowed(Exception error) => _allowed.Exists(type => type.IsInstanceOfType(error));
+    private bool IsAllowed(Exception error) => _allowed.Exists(type => type.IsInstanceOfType(error))
+        || (error is AggregateException { InnerExceptions: [_, ..] causes } && causes.All(IsAllowed));
 
     private sealed record Work(Task Task, string What, Func<bool>? IsStopping);
 }

@@ -13,11 +13,11 @@ internal sealed class TestApplication
     private readonly List<RuntimeTaskScheduler> _further = [];
     private readonly TaskCompletionSource _ended = new();
 
-    public TestApplication(TestWorld world, string name, Func<TimeSpan> clockOffset)
+    public TestApplication(TestWorld world, string name, Func<TimeSpan> clockOffset, Action onCommit)
     {
         _world = world;
         _name = name;
-        Process = new RuntimeTaskScheduler(world.Runtime) { Name = name, IsApplication = true };
+        Process = new RuntimeTaskScheduler(world.Runtime) { Name = name, IsApplication = true, OnCommit = onCommit };
         Time = new ProcessTime(world.Time, Process, clockOffset);
         if (world.Journal is { } journal)
             Process.OnMessage = (actor, message) => journal.AddActorMessage(name, actor, message);
@@ -42,7 +42,7 @@ internal sealed class TestApplication
     /// <summary>Creates a scheduler for library code, which ends and pauses with this run.</summary>
     public RuntimeTaskScheduler AddScheduler()
     {
-        _further.Add(new RuntimeTaskScheduler(_world.Runtime) { Name = _name });
+        _further.Add(new RuntimeTaskScheduler(_world.Runtime) { Name = _name, OnCommit = Process.OnCommit });
         return _further[^1];
     }
 

@@ -23,6 +23,9 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
     /// <summary>Raised in a scenario when the application is given a message from another peer.</summary>
     public event Action? Received;
 
+    /// <summary>Raised when the application commits to a database.</summary>
+    public event Action? Committed;
+
     public string Name => name;
 
     public IProcessMeshes Meshes => meshes;
@@ -40,6 +43,9 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
 
     /// <summary>Whether a restart brings the application back.</summary>
     public bool HasStartCallback => _onStart.Count > 0;
+
+    /// <summary>Whether it is a host in a world with a database.</summary>
+    public bool UsesDatabase => meshes is TestHost && world.HasDatabase;
 
     private TestPeer[] RunningPeers => [.. meshes.Peers.Where(peer => peer.IsRunning)];
 
@@ -89,7 +95,7 @@ internal sealed class TestProcess(TestWorld world, string name, IProcessMeshes m
         if (Application is not null)
             world.Note(name, "restarts");
         meshes.Start();
-        Application = new TestApplication(world, name, () => meshes.ClockOffset);
+        Application = new TestApplication(world, name, () => meshes.ClockOffset, () => Committed?.Invoke());
         foreach (Action callback in _onStart.ToArray())
             Application.Run(callback);
     }

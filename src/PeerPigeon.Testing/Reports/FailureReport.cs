@@ -10,6 +10,7 @@ internal sealed partial class FailureReport(TestScenario scenario, RunResult res
 {
     private const int LastEvents = 25;
     private const int MaxIds = 3;
+    private const int MaxWarnings = 5;
     private const int MaxNameLength = 80;
 
     private const string NotRepeatable = "The failure did not recur when the seed ran again, so no faults were removed. Your code depends on "
@@ -39,6 +40,7 @@ internal sealed partial class FailureReport(TestScenario scenario, RunResult res
 
         text.Append(CultureInfo.InvariantCulture, $"\nFaults ({result.Faults.Length} of {result.Scheduled}):\n");
         AppendLines(text, result.Faults.Select(fault => fault.ToString()));
+        AppendWarnings(text);
         AppendMentions(text);
         AppendLastEvents(text);
         text.Append("\nReplay: ").Append(ReplayCommand).Append('\n');
@@ -55,6 +57,18 @@ internal sealed partial class FailureReport(TestScenario scenario, RunResult res
     {
         foreach (string line in lines.DefaultIfEmpty("none"))
             text.Append("  ").Append(line).Append('\n');
+    }
+
+    // A wrong setting is logged once, at the start, and shows only minutes later.
+    private void AppendWarnings(StringBuilder text)
+    {
+        JournalEntry[] warnings = [.. Events.Where(IsWarning).DistinctBy(entry => Ids.Replace(entry.Text, ""), StringComparer.Ordinal)];
+        if (warnings.Length == 0)
+            return;
+        text.Append("\nFirst warnings and errors:\n");
+        AppendLines(text, warnings.Take(MaxWarnings).Select(entry => entry.ToString()));
+
+        static bool IsWarning(JournalEntry entry) => entry.Kind == JournalKind.Log && entry.Text.Split(' ')[0] is "WARNING" or "ERROR";
     }
 
     // The cause of a lost order may be minutes before the failure, but its id is in the details.

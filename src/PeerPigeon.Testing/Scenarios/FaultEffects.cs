@@ -34,33 +34,26 @@ internal sealed class FaultEffects(TestWorld world)
     /// <param name="turns">For how many turns of the world, or commands of a database, the handling may go on first.</param>
     public IDisposable CrashWhileHandling(TestProcess process, bool isNoticed, int turns, TimeSpan atLatest)
     {
-        bool hasEnded = false;
         TaskCompletionSource due = new();
-        ITimer timer = world.Time.CreateTimer(_ => OnDue(), state: null, atLatest, Timeout.InfiniteTimeSpan);
         process.Received += OnDue;
-        _ = world.Begin(async () =>
-        {
-            await due.Task;
-            for (int turn = 0; turn < turns; turn++)
-            {
-                if (world.HasDatabase && process.Meshes is TestHost)
-                    await Task.Delay(TestDatabase.Latency, world.Time);
-                else
-                    await Task.Yield();
-            }
-
-            if (!hasEnded)
-                process.Crash(isNoticed);
-        });
-        return new Cleanup(() =>
-        {
-            hasEnded = true;
-            process.Received -= OnDue;
-            timer.Dispose();
-            process.Start();
-        });
+        return CrashWhen(due, process, isNoticed, turns, atLatest, () => process.Received -= OnDue);
 
         void OnDue() => due.TrySetResult();
+    }
+
+    /// <summary>Crashes a host right after some more commits, or after a time without them.</summary>
+    /// <remarks>That finds two writes that belong in one transaction, and a repetition that has an effect.</remarks>
+    public IDisposable CrashAfterCommits(TestProcess process, bool isNoticed, int commits, TimeSpan atLatest)
+    {
+        TaskCompletionSource due = new();
+        process.Committed += OnCommitted;
+        return CrashWhen(due, process, isNoticed, turns: 0, atLatest, () => process.Committed -= OnCommitted);
+
+        void OnCommitted()
+        {
+            if (--commits == 0)
+                due.TrySetResult();
+        }
     }
 
     /// <remarks>A replica that is being replaced when the fault ends still restarts.</remarks>
@@ -105,6 +98,33 @@ internal sealed class FaultEffects(TestWorld world)
         double before = links.Options.PacketLoss;
         links.Options = links.Options with { PacketLoss = Math.Max(share, before) };
         return new Cleanup(() => links.Options = links.Options with { PacketLoss = before });
+    }
+
+    private Cleanup CrashWhen(TaskCompletionSource due, TestProcess process, bool isNoticed, int turns, TimeSpan atLatest, Action unsubscribe)
+    {
+        bool hasEnded = false;
+        ITimer timer = world.Time.CreateTimer(_ => due.TrySetResult(), state: null, atLatest, Timeout.InfiniteTimeSpan);
+        _ = world.Begin(async () =>
+        {
+            await due.Task;
+            for (int turn = 0; turn < turns; turn++)
+            {
+                if (process.UsesDatabase)
+                    await Task.Delay(TestDatabase.Latency, world.Time);
+                else
+                    await Task.Yield();
+            }
+
+            if (!hasEnded)
+                process.Crash(isNoticed);
+        });
+        return new Cleanup(() =>
+        {
+            hasEnded = true;
+            unsubscribe();
+            timer.Dispose();
+            process.Start();
+        });
     }
 
     private static IEnumerable<PeerId> IdsOf(TestProcess[] processes) =>

@@ -12,6 +12,8 @@ internal sealed class FaultSchedule
     // About as many as a message needs from its handler, through an actor and a journal, to its confirmation.
     private const int MaxTurnsBeforeCrash = 12;
 
+    private const int MaxCommitsBeforeCrash = 3;
+
     private readonly TestScenario _scenario;
     private readonly TestWorld _world;
     private readonly FaultEffects _effects;
@@ -78,6 +80,14 @@ internal sealed class FaultSchedule
         TestProcess process = _draws.Pick(_restartable);
         bool isNoticed = _draws.Next(3) > 0;
         string verb = isNoticed ? "crashes" : "loses power";
+        if (process.UsesDatabase && _draws.Next(2) == 0)
+        {
+            int commits = _draws.Next(1, MaxCommitsBeforeCrash + 1);
+            return new Fault(
+                [process.Name], Invariant($"{process.Name} {verb} after {commits} more commit{(commits == 1 ? "" : "s")}, and is down"),
+                () => _effects.CrashAfterCommits(process, isNoticed, commits, atLatest: length / 2));
+        }
+
         if (_draws.Next(3) == 0)
             return new Fault([process.Name], $"{process.Name} {verb}, and is down", () => FaultEffects.Crash(process, isNoticed));
         int turns = _draws.Next(MaxTurnsBeforeCrash);

@@ -16,6 +16,7 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HostOptions _options = new();
     private IHost? _host;
+    private ActorSystem? _system;
     private Task _exited = Task.CompletedTask;
     private int _requests;
     private bool _hasStoppedItself;
@@ -32,7 +33,7 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
     public void Begin(Action<HostApplicationBuilder> configure)
     {
         Started = Application.Begin(() => StartAsync(configure), "the start");
-        _exited = Application.Begin(ExitAsync, "the stop");
+        _exited = Application.Begin(ExitAsync, "the exit");
     }
 
     public async Task RunInScopeAsync(IServiceProvider services, Func<IServiceProvider, Task> work)
@@ -59,7 +60,7 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
 
     private async Task StartAsync(Action<HostApplicationBuilder> configure)
     {
-        ActorSystem? system = Build(configure);
+        Build(configure);
         IHost host = _host!;
         _options = host.Services.GetRequiredService<IOptions<HostOptions>>().Value;
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() =>
@@ -69,7 +70,7 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
         });
 
         // Running a stream blocks its thread until this actor has started.
-        if (system?.Materializer() is { } materializer)
+        if (_system?.Materializer() is { } materializer)
             await materializer.Supervisor.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan);
 
         BackgroundService[] background = [.. host.Services.GetServices<IHostedService>().OfType<BackgroundService>()];
@@ -84,16 +85,15 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
         }
     }
 
-    private ActorSystem? Build(Action<HostApplicationBuilder> configure)
+    private void Build(Action<HostApplicationBuilder> configure)
     {
         HostScheduler.Creating = machine;
         try
         {
             _host = VirtualHostBuilder.Build(machine, world, configure);
-            ActorSystem? system = _host.Services.GetService<ActorSystem>();
-            if (system is not null)
-                LogSubscriber.Subscribe(system, "world-log", world.EventStream.Publish);
-            return system;
+            _system = _host.Services.GetService<ActorSystem>();
+            if (_system is not null)
+                LogSubscriber.Subscribe(_system, "world-log", world.EventStream.Publish);
         }
         finally
         {
@@ -112,25 +112,30 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
 
     private async Task ExitAsync()
     {
-        try
-        {
-            await Task.WhenAny(Started, _stopRequested.Task);
-            if (!Started.IsFaulted)
-                await StopWhenRequestedAsync(_host!);
-            if (_host is IAsyncDisposable disposable)
-                await disposable.DisposeAsync();
-        }
-        finally
-        {
-            _ = machine.Process.Leave();
-        }
-    }
+        await Task.Yield();      // until Begin has stored this task
+        await Task.WhenAny(Started, _stopRequested.Task);
+        if (!Started.IsFaulted)
+            await _stopRequested.Task;
 
-    private async Task StopWhenRequestedAsync(IHost host)
-    {
-        await _stopRequested.Task;
+        // The host may be ending by itself. From here on, it is killed if it hangs.
+        _ = machine.Process.Leave();
+        if (_host is not { } host)
+            return;
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await Task.WhenAny(Started);
+
+        // The stop repeats the exception of a background service, which has been recorded under its own name by now.
+        if (!Started.IsFaulted)
+            await Task.WhenAny(Application.Begin(() => StopHostAsync(host), "the stop"));
+
+        // Its Dispose would block the thread until it has terminated.
+        if (_system is not null)
+            await _system.Terminate();
+        await ((IAsyncDisposable)host).DisposeAsync();
+    }
+
+    private async Task StopHostAsync(IHost host)
+    {
         using CancellationTokenSource limit = new(_options.ShutdownTimeout, machine.Timers);
 
         // A web server finishes its requests first.

@@ -217,10 +217,10 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Outbox_of_a_room_sends_without_a_disk_and_keeps_a_key_only_for_minutes()
+    public void Outbox_sends_without_a_disk_and_keeps_a_key_only_for_minutes()
     {
         TestPeer replica = Add("replica");
-        ((PeerPigeonMesh)replica.Mesh).View.Queue.ChangeHost(host => host with { HasRoomOutbox = true });
+        ((PeerPigeonMesh)replica.Mesh).View.Queue.ChangeHost(host => host with { HasOutbox = true });
         List<int> received = ServeIgnoringToken(Edge, seconds: 0);
         Pass(10);
         CallOptions ofRow = new() { DeduplicationKey = "row/0", ReceiverKey = "row" };

@@ -92,6 +92,34 @@ public sealed class TestDatabaseTests : IDisposable
     }
 
     [Fact]
+    public void Scenario_finds_two_writes_that_belong_in_one_transaction()
+    {
+        TestScenario scenario = new("two-writes") { Seeds = 3, Faults = FaultKinds.Crash, ReportDirectory = Path.GetTempPath() };
+
+        ScenarioFailedException failure = Assert.Throws<ScenarioFailedException>(() => scenario.Run(run =>
+        {
+            TestDatabase database = run.World.AddDatabase();
+            Execute("CREATE TABLE sales (cents INTEGER)", database);
+            TestHost host = run.World.AddHost("shop", _ => { });
+            run.Every(TimeSpan.FromSeconds(1), () =>
+            {
+                if (host.IsRunning)
+                    _ = host.Begin(_ => TransferAsync());
+            });
+            run.Eventually("the books balance", () => Execute("SELECT SUM(cents) FROM sales", database) is 0L);
+
+            async Task TransferAsync()
+            {
+                await ExecuteAsync(Insert, database);
+                await ExecuteAsync("INSERT INTO sales VALUES (-1)", database);
+            }
+        }));
+
+        File.Delete(failure.TimelinePath!);
+        Assert.Contains("commit", Assert.Single(failure.Faults), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Disposing_the_world_deletes_the_file()
     {
         TestWorld world = new();
@@ -126,17 +154,17 @@ public sealed class TestDatabaseTests : IDisposable
         _world.Advance(TimeSpan.FromSeconds(1));
     }
 
-    private object? Execute(string sql)
+    private object? Execute(string sql, TestDatabase? database = null)
     {
-        using DbConnection connection = _database.CreateConnection();
+        using DbConnection connection = (database ?? _database).CreateConnection();
         connection.Open();
         using DbCommand command = CommandOf(connection, sql);
         return command.ExecuteScalar();
     }
 
-    private async Task<object?> ExecuteAsync(string sql)
+    private async Task<object?> ExecuteAsync(string sql, TestDatabase? database = null)
     {
-        await using DbConnection connection = _database.CreateConnection();
+        await using DbConnection connection = (database ?? _database).CreateConnection();
         await connection.OpenAsync();
         await using DbCommand command = CommandOf(connection, sql);
         return await command.ExecuteScalarAsync();

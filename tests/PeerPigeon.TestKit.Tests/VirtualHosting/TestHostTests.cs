@@ -106,13 +106,15 @@ public sealed class TestHostTests
         Assert.Empty(host.Peers);
     }
 
-    [Fact]
-    public void Failed_background_service_stops_its_host_and_fails_the_test()
+    [Theory]
+    [InlineData(0.001)]
+    [InlineData(1)]
+    public void Failed_background_service_stops_its_host_and_fails_the_test(double minutes)
     {
         TestWorld world = new(seed: 5, "akka.loglevel = OFF");
         TestHost host = world.AddHost("worker", builder => AddWork(builder, async (time, stop) =>
         {
-            await Task.Delay(Minute, time, stop);
+            await Task.Delay(Minute * minutes, time, stop);
             throw new IOException("busy");
         }));
 
@@ -163,9 +165,22 @@ public sealed class TestHostTests
     }
 
     [Fact]
+    public void Host_whose_start_fails_ends_with_its_actor_system()
+    {
+        using TestWorld world = new(seed: 10, "akka.loglevel = OFF");
+
+        Assert.Throws<IOException>(() => world.AddHost("shop", builder => builder.Services
+            .AddHostedService<FailingStart>()
+            .AddPeerPigeon(options => Configure(options, statePath: null))));
+        world.Advance(Minute);
+
+        Assert.Empty(world.Peers);
+    }
+
+    [Fact]
     public void Settings_of_the_world_apply_to_a_host()
     {
-        using TestWorld world = new(seed: 9, "peerpigeon.fallback.delay = 1 h");
+        using TestWorld world = new(seed: 9, "peerpigeon.fallback { delay = 1 h, max-delay = 1 h }");
         TestHost host = world.AddHost("office", builder => builder.Services.AddPeerPigeon(options => Configure(options, statePath: null)));
 
         world.Advance(Minute * 30);
@@ -194,6 +209,13 @@ public sealed class TestHostTests
     private sealed class Work(TimeProvider time, Func<TimeProvider, CancellationToken, Task> work) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => work(time, stoppingToken);
+    }
+
+    private sealed class FailingStart : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => throw new IOException("no migration");
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Ticker(string name, List<string> events) : UntypedActor, IWithTimers

@@ -26,7 +26,6 @@ internal sealed class RoomOutboxes(MeshRegistry registry, SharedDatabases databa
     public void Add(MeshHandle room)
     {
         OutboxSender outbox = Get(room);
-        outbox.View.Queue.ChangeHost(host => host with { HasRoomOutbox = true });
         outbox.Attach();
         lock (_running)
         {

@@ -62,7 +62,7 @@ internal sealed class OutboxSender(
     public void Attach()
     {
         TableQueue queue = new(this, environment);
-        peer.QueueView.ChangeHost(host => host with { Outboxes = host.Outboxes.Add(queue) });
+        peer.QueueView.ChangeHost(host => host with { Outboxes = host.Outboxes.Add(queue), HasOutbox = true });
     }
 
     /// <summary>Extends the tables of an earlier version for a call that comes before the loop has reached the database.</summary>
