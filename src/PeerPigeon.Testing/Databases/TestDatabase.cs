@@ -36,11 +36,7 @@ public sealed class TestDatabase
     internal VirtualConnection? Writer { get; set; }
 
     /// <summary>Creates a closed connection, which belongs to the process whose code is running. Each unit of work needs its own.</summary>
-    /// <example>
-    /// <code>
-    /// services.AddDbContext&lt;ShopDb&gt;(options => options.UseSqlite(database.CreateConnection(), contextOwnsConnection: true));
-    /// </code>
-    /// </example>
+    /// <remarks>With EF Core, call <c>options.UseSqlite(database.CreateConnection(), contextOwnsConnection: true)</c>.</remarks>
     public DbConnection CreateConnection() => new VirtualConnection(this, Runtime.Thread.IsInside ? Runtime.CurrentProcess : Runtime.Tasks);
 
     internal void OnOpened(VirtualConnection connection) => _open.Add(connection);

@@ -180,12 +180,12 @@ public sealed class TestHostTests
     [Fact]
     public void Settings_of_the_world_apply_to_a_host()
     {
-        using TestWorld world = new(seed: 9, "peerpigeon.fallback { delay = 1 h, max-delay = 1 h }");
+        using TestWorld world = new(seed: 9, "peerpigeon.fallback.delay = 4 m");
         TestHost host = world.AddHost("office", builder => builder.Services.AddPeerPigeon(options => Configure(options, statePath: null)));
 
-        world.Advance(Minute * 30);
+        world.Advance(Minute * 3);
         Assert.False(host.Peers[0].Mesh.IsUsingGlobalFallback);
-        world.WaitUntil(() => host.Peers[0].Mesh.IsUsingGlobalFallback, Minute * 60);
+        world.WaitUntil(() => host.Peers[0].Mesh.IsUsingGlobalFallback);
     }
 
     private static void End(TestHost host, bool crashes)
