@@ -117,8 +117,9 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
         if (!Started.IsFaulted)
             await _stopRequested.Task;
 
-        // The host may be ending by itself. From here on, it is killed if it hangs.
-        _ = machine.Process.Leave();
+        // A host that ends by itself is also killed if it hangs.
+        if (!Application.IsStopping)
+            _ = machine.Process.Leave();
         if (_host is not { } host)
             return;
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
