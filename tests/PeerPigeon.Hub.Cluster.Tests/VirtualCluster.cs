@@ -205,7 +205,10 @@ internal sealed class VirtualCluster : IDisposable
                     _waiting = null;
                     break;
                 case Passivate passivate:
-                    _entities.Remove(_entities.First(known => known.Value.Equals(Sender)).Key);
+                    // Like Cluster Sharding, it ignores an entity that it has lost meanwhile.
+                    if (_entities.FirstOrDefault(known => known.Value.Equals(Sender)).Key is not { } id)
+                        break;
+                    _entities.Remove(id);
                     Sender.Tell(passivate.StopMessage);
                     break;
                 default:

@@ -263,7 +263,11 @@ public sealed class DeterministicRuntime
         bool hasEnded = Drive((this, system), static call =>
         {
             Task end = call.system.Terminate();
-            return call.Item1.RunTo(() => end.IsCompleted, TerminationTimeout);
+            bool hasEnded = call.Item1.RunTo(() => end.IsCompleted, TerminationTimeout);
+
+            // Akka.NET completes that task before it has run all termination callbacks.
+            call.Item1.RunReady(long.MaxValue);
+            return hasEnded;
         });
         if (!hasEnded)
         {

@@ -80,7 +80,7 @@ public sealed class FaultStepTests : IDisposable
     [InlineData("faults = slow-line", "has SlowLine, which needs one of its peers on a machine that runs no hub")]
     [InlineData("faults = Partition", "has Partition, which needs peers on two machines that run no hub")]
     [InlineData("faults = All, for = 1 s", "for '1 s' must be from 2 s to 3600 s")]
-    [InlineData("faults = All, for = 60", "expected a duration with a unit")]
+    [InlineData("faults = All, for = 60", "'60' has no unit")]
     [InlineData("faults = All, for = 60 ms", "for '60 ms' must be from 2 s to 3600 s")]
     [InlineData("faults = All, on = hub", "on names hub, a hub and not a peer")]
     [InlineData("wait = 1 s", "has no faults step that could use --seed 3; add one, or omit --seed")]

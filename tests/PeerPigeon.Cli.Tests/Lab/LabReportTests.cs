@@ -54,8 +54,8 @@ public sealed class LabReportTests : IDisposable
         Assert.Equal(
             ["1: one: held", "2: one: failure", "3: one: skipped"],
             suite.Elements("testcase").Take(3).Select(one => $"{(string?)one.Attribute("name")}: {Verdict(one)}"));
-        Assert.Equal(["failure", "failure"], suite.Elements("testcase").Skip(3).Select(Verdict));
-        Assert.Equal(("5", "3", "1", "0"), (Count("tests"), Count("failures"), Count("skipped"), Count("errors")));
+        Assert.Equal(["failure", "failure", "skipped"], suite.Elements("testcase").Skip(3).Select(Verdict));
+        Assert.Equal(("6", "3", "2", "0"), (Count("tests"), Count("failures"), Count("skipped"), Count("errors")));
         Assert.Equal("gamer-1 did not receive 'one'", (string?)suite.Descendants("failure").First().Attribute("message"));
         // JUnit XML consumers require these elements in this order.
         Assert.Equal(["properties", "testcase", "system-out", "system-err"], suite.Elements().Select(part => part.Name.LocalName).Distinct());

@@ -65,6 +65,7 @@ public sealed class VirtualHub : IDisposable
     /// <summary>Makes the hub actor throw.</summary>
     public void Fail()
     {
+        Time.AllowException<NullReferenceException>();
         _system.ActorSelection("/user/hub").Tell(new HubProtocol.Ended(null!, "planted"), ActorRefs.NoSender);
         Time.RunUntilIdle();
     }

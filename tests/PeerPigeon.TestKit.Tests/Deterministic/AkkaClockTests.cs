@@ -11,6 +11,19 @@ public sealed class AkkaClockTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
 
+    [Fact]
+    public void Every_termination_callback_runs()
+    {
+        TestWorld world = new();
+        List<int> calls = [];
+        world.System.RegisterOnTermination(() => calls.Add(1));
+        world.System.RegisterOnTermination(() => calls.Add(2));
+
+        world.Dispose();
+
+        Assert.Equal([2, 1], calls);
+    }
+
     [Theory]
     [InlineData(false, 31, false)]
     [InlineData(false, 29, true)]
