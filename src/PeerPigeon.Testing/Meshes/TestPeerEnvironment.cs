@@ -76,8 +76,16 @@ internal sealed class TestPeerEnvironment(TestWorld world, TestPeer peer)
         return links?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
-    // The configuration of a host names the hubs of its deployment.
-    private TestHub? Reach(Uri hub) => peer.Outages > 0 ? null : world.FindHub(hub) ?? (peer.Machine is null ? null : peer.Hub);
+    private TestHub? Reach(Uri hub)
+    {
+        if (peer.Outages > 0)
+            return null;
+        if (world.FindHub(hub) is { } named)
+            return named;
+
+        // The configuration of a host names the hubs of its deployment.
+        return peer.Machine is null ? null : peer.Hub;
+    }
 
     private SignalingException Unreachable(Uri hub) => peer.Outages > 0
         ? new($"{WebSocketSignalingConnector.Describe(hub)} is unreachable, because the test has disconnected this peer")

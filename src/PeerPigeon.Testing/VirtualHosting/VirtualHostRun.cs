@@ -148,10 +148,13 @@ internal sealed class VirtualHostRun(VirtualMachine machine, ActorSystem world)
     // The host would start a real timer with these, before its first await. Afterwards the rooms need their values.
     private Task WithoutRealTimeoutsAsync(Func<CancellationToken, Task> step, CancellationToken limit)
     {
-        (TimeSpan startup, TimeSpan shutdown) = (_options.StartupTimeout, _options.ShutdownTimeout);
-        (_options.StartupTimeout, _options.ShutdownTimeout) = (Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        TimeSpan startup = _options.StartupTimeout;
+        TimeSpan shutdown = _options.ShutdownTimeout;
+        _options.StartupTimeout = Timeout.InfiniteTimeSpan;
+        _options.ShutdownTimeout = Timeout.InfiniteTimeSpan;
         Task task = step(limit);
-        (_options.StartupTimeout, _options.ShutdownTimeout) = (startup, shutdown);
+        _options.StartupTimeout = startup;
+        _options.ShutdownTimeout = shutdown;
         return task;
     }
 }
