@@ -148,7 +148,7 @@ public sealed class TestDatabaseTests : IDisposable
             await using DbTransaction transaction = await connection.BeginTransactionAsync();
             await using DbCommand command = CommandOf(connection, Insert);
             await command.ExecuteNonQueryAsync();
-            await Task.Delay(time, _world.Time);
+            await Task.Delay(time, _world.Time);      // keeps the lock, in virtual time
             await transaction.CommitAsync();
         });
         _world.Advance(TimeSpan.FromSeconds(1));

@@ -114,7 +114,7 @@ public sealed class TestHostTests
         TestWorld world = new(seed: 5, "akka.loglevel = OFF");
         TestHost host = world.AddHost("worker", builder => AddWork(builder, async (time, stop) =>
         {
-            await Task.Delay(Minute * minutes, time, stop);
+            await Task.Delay(Minute * minutes, time, stop);      // fails after the start, in virtual time
             throw new IOException("busy");
         }));
 
@@ -144,8 +144,9 @@ public sealed class TestHostTests
         TestHost host = world.AddHost("web", _ => { });
         Task request = host.Begin(async services =>
         {
+            // The request is still running, in virtual time, when the stop begins.
             await Task.Delay(TimeSpan.FromSeconds(5), services.GetRequiredService<TimeProvider>());
-            services.GetRequiredService<IHostEnvironment>();
+            services.GetRequiredService<IHostEnvironment>();      // throws if the host has been disposed
         });
 
         host.Leave();
