@@ -35,6 +35,14 @@ install_npm_packages() {
   done
 }
 
+# The client for web pages, and the samples that use it.
+install_page_packages() {
+  local folder
+  for folder in src/peerpigeon-pages docs/samples/{Lobby,Tenants}; do
+    step npm ci --prefix "$folder" --ignore-scripts --no-audit --no-fund --loglevel error
+  done
+}
+
 # Tests publish single and trimmed files, which needs the trimmer and the runtime packs.
 download_runtime_packs() {
   step dotnet restore src/PeerPigeon.Cli --use-current-runtime -p:PublishSingleFile=true -p:SelfContained=true \

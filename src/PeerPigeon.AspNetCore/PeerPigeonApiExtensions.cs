@@ -53,7 +53,7 @@ public static class PeerPigeonApiExtensions
         else
             MapMesh(endpoints, registry.Get(options.Mesh), options, time);
         if (options.AuthorizeRoom is { } authorize)
-            new RoomApi(registry, authorize, options.CreateAccess(options.AdmitUsersToRooms), time).Map(endpoints);
+            new RoomApi(registry, authorize, options.CreateAccess(), time).Map(endpoints);
     }
 
     private static void MapWithoutMesh(IEndpointRouteBuilder endpoints, PeerPigeonApiOptions options, TimeProvider time)

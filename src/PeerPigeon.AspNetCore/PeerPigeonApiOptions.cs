@@ -30,19 +30,12 @@ public sealed record PeerPigeonApiOptions
     /// </summary>
     /// <remarks>
     /// It is called for each request, also for a room that does not exist, once the caller has passed the check of <see cref="Token"/> or
-    /// <see cref="AdmitUsersToRooms"/>. <c>/metrics</c> then names all rooms.
+    /// <see cref="AuthorizationPolicy"/>. The caller is then an operator of the room, and <c>/metrics</c> names all rooms.
     /// </remarks>
-    /// <example><c>AuthorizeRoom = (http, room) => ValueTask.FromResult(http.User.HasClaim("tenant", room))</c></example>
+    /// <example><c>AuthorizeRoom = (http, room) => ValueTask.FromResult(http.User.HasClaim("operates", room))</c></example>
     public Func<HttpContext, string, ValueTask<bool>>? AuthorizeRoom { get; init; }
 
-    /// <summary>
-    /// Whether a user whom the host has authenticated needs no token for a room, and need not be local. <see cref="AuthorizeRoom"/> and any
-    /// <see cref="AuthorizationPolicy"/> then decide. Backups, roster changes and the routes outside <c>/rooms</c> keep their check.
-    /// The default is false.
-    /// </summary>
-    public bool AdmitUsersToRooms { get; init; }
-
-    internal NodeAccess CreateAccess(bool admitsUsers = false) => new(Checked().Token) { Policy = AuthorizationPolicy, AdmitsUsers = admitsUsers };
+    internal NodeAccess CreateAccess() => new(Checked().Token) { Policy = AuthorizationPolicy };
 
     internal PeerPigeonApiOptions Checked() => Token is { Length: < MinTokenLength }
         ? throw new System.ComponentModel.DataAnnotations.ValidationException(

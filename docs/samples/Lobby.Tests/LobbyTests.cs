@@ -19,7 +19,7 @@ public sealed class LobbyTests : DeterministicTestKit
         OpenAndJoin("poker", "cleo", pokerChat.Ref);
         world.Advance(TimeSpan.FromSeconds(5));
 
-        ben.Tell(new MeshPubSub.Request<int>(To.Any, "roll", new Roll("ben")), TestActor);
+        ben.Tell(new MeshPubSub.Request<int>(To.Any, "roll", new Roll()), TestActor);
 
         int points = ExpectMsg<MemberReply<int>>().Value;
         Assert.Equal($"ben (.NET) rolls {points}.", chessChat.ExpectMsg<TopicMessage<ChatLine>>().Value.Text);

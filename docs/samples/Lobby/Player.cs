@@ -26,9 +26,9 @@ internal static class Player
             try
             {
                 if (text == "/roll")
-                    Print($"You rolled {await game.Mesh.AskAsync<int>(To.Any, "roll", new Roll(name))}.");
+                    Print($"You rolled {await game.Mesh.AskAsync<int>(To.Any, "roll", new Roll())}.");
                 else
-                    await game.Mesh.PublishAsync("chat", new ChatLine(name, text));
+                    await game.Mesh.AskAsync<long>(To.Any, "say", new Say(text));
             }
             catch (MeshException error)
             {

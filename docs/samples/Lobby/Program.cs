@@ -5,6 +5,7 @@ using Lobby;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Mvc;
 using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
 using PeerPigeon.Hub;
 
 if (args is ["play", .. var arguments])
@@ -20,16 +21,22 @@ builder.Services.AddAkka("lobby", akka => akka
     .WithPeerPigeonRooms(builder.Configuration)
     .WithActors((system, actors, services) => actors.Register<LobbyActor>(system.ActorOf(services.Props<LobbyActor>(), "rooms"))));
 
-builder.Services.AddSignalR();
 builder.Services.AddAuthentication().AddCookie(cookies => cookies.Cookie.SameSite = SameSiteMode.Strict);
-builder.Services.AddAuthorizationBuilder().AddPolicy(Room.Policy, policy => policy.RequireAssertion(
-    context => context.Resource is Room room && room.Settings.Admits(context.User.Identity!.Name!)));
+builder.Services.AddAuthorization();
 
 WebApplication app = builder.Build();
 app.UseStaticFiles();
 app.MapGet("/", () => Results.File("index.html", "text/html"));
+app.MapGet("/signalr.js", () => Results.File(
+    Path.Combine(app.Environment.ContentRootPath, "node_modules/@microsoft/signalr/dist/browser/signalr.min.js"), "text/javascript"));
 app.MapPeerPigeonHub("/mesh");
-app.MapHub<Gateway>("/gateway");
+
+PageRights player = new() { Subscribe = ["chat"], Ask = ["say", "history", "roll"], Watch = ["table"], Presence = true };
+app.MapPeerPigeonPages("/pages", async (user, name, services) =>
+{
+    Room? room = await FindAsync(services.GetRequiredService<IRequiredActor<LobbyActor>>(), name);
+    return room?.Settings.Admits(user.Identity!.Name!) == true ? player : null;
+});
 
 // Believes any name. Replace it with your identity provider.
 app.MapPost("/login/{name:maxlength(32)}", (string name, HttpContext http) =>
@@ -40,9 +47,14 @@ rooms.MapPut("/", async (string name, [FromQuery] string[] guest, ClaimsPrincipa
     ToResult(await lobby.ActorRef.Ask(new OpenRoom(name, user.Identity!.Name!, guest), LobbyActor.Timeout)));
 rooms.MapDelete("/", async (string name, ClaimsPrincipal user, IRequiredActor<LobbyActor> lobby) =>
     ToResult(await lobby.ActorRef.Ask(new CloseRoom(name, user.Identity!.Name!), LobbyActor.Timeout)));
+rooms.MapGet("/key", async (string name, ClaimsPrincipal user, IRequiredActor<LobbyActor> lobby) =>
+    await FindAsync(lobby, name) is { Key: { } key } room && room.Settings.Owner == user.Identity!.Name ? Results.Text(key) : Results.NoContent());
 
 await app.RunAsync();
 return 0;
+
+static async Task<Room?> FindAsync(IRequiredActor<LobbyActor> lobby, string name) =>
+    await lobby.ActorRef.Ask(new FindRoom(name), LobbyActor.Timeout) as Room;
 
 static IResult ToResult(object reply) =>
     reply is Refused refused ? Results.Text(refused.Reason, statusCode: StatusCodes.Status409Conflict) : Results.NoContent();

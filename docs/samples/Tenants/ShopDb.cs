@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.DataProtection.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.EntityFrameworkCore;
@@ -5,13 +6,15 @@ using PeerPigeon.EntityFrameworkCore;
 namespace Tenants;
 
 /// <summary>The database of all tenants. A query for bookings or charges sees only those of the scope's room, and fails without one.</summary>
-internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room) : DbContext(options)
+internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room) : DbContext(options), IDataProtectionKeyContext
 {
     public DbSet<Tenant> Tenants => Set<Tenant>();
 
     public DbSet<Booking> Bookings => Set<Booking>();
 
     public DbSet<Charge> Charges => Set<Charge>();
+
+    public DbSet<DataProtectionKey> DataProtectionKeys => Set<DataProtectionKey>();
 
     private string TenantName => room.Name;
 
@@ -30,15 +33,18 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options, CurrentRoom room)
 
 internal sealed record Tenant(string Name, string NetworkKey);
 
-internal sealed record Booking(string Tenant, string OrderId, int Table, int Cents, long Id = 0)
+internal sealed record Booking(string Tenant, string OrderId, int Table, string Dish, int Cents, long Id = 0)
 {
     public bool IsInvoiced { get; set; }
+
+    /// <summary>The cook who has marked it as ready; null until then.</summary>
+    public string? Cook { get; set; }
 }
 
 internal sealed record Charge(string Tenant, int Cents, long Id = 0);
 
 /// <summary>Work from a till, on the topic "orders".</summary>
-internal sealed record Order(string Id, int Cents, int Table = 0);
+internal sealed record Order(string Id, int Cents, int Table = 0, string Dish = "Dish of the day");
 
 /// <summary>Work for any replica, on the topic "invoices".</summary>
 internal sealed record Invoice(int Cents);

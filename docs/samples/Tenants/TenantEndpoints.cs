@@ -15,6 +15,7 @@ internal static class TenantEndpoints
         tenant.AddEndpointFilter(async (call, next) => HasToken(call.HttpContext, adminToken) ? await next(call) : Results.Unauthorized());
         tenant.MapPut("/", AddAsync);
         tenant.MapGet("/bookings", ListBookingsAsync);
+        tenant.MapPost("/sign-in-links", SignIn.CreateLink);
         tenant.MapDelete("/", DeleteAsync);
     }
 

@@ -15,18 +15,22 @@ internal sealed class TenantRooms(ShopDb db) : IRoomSource
         room.AddHandler("orders", BookAsync);
         room.AddHandler("invoices", ChargeAsync);
         room.AddHandler("total", (TopicMessage<int> _, ShopDb shop, CancellationToken cancel) => shop.Bookings.SumAsync(one => one.Cents, cancel));
+        Kitchen.AddHandlers(room);
         return Task.CompletedTask;
     }
 
     // One transaction has the booking, the receipt, and the key by which a repeated order is recognized.
-    private static Task<bool> BookAsync(
-        TopicMessage<Order> order, CurrentRoom room, ShopDb shop, MeshInbox<ShopDb> inbox, MeshOutbox<ShopDb> outbox, CancellationToken cancel) =>
-        inbox.HandleAsync(shop, order, _ =>
+    private static async Task BookAsync(
+        TopicMessage<Order> order, MeshHandle room, ShopDb shop, MeshInbox<ShopDb> inbox, MeshOutbox<ShopDb> outbox, CancellationToken cancel)
+    {
+        await inbox.HandleAsync(shop, order, _ =>
         {
-            shop.Bookings.Add(new Booking(room.Name, order.Value.Id, order.Value.Table, order.Value.Cents));
+            shop.Bookings.Add(new Booking(room.Name, order.Value.Id, order.Value.Table, order.Value.Dish, order.Value.Cents));
             outbox.Add(shop, order.From, "receipts", new Receipt(room.Name, order.Value.Id));
             return Task.CompletedTask;
         }, cancel);
+        await Kitchen.AnnounceAsync(room, cancel);
+    }
 
     private static Task<bool> ChargeAsync(
         TopicMessage<Invoice> invoice, CurrentRoom room, ShopDb shop, MeshInbox<ShopDb> inbox, CancellationToken cancel) =>

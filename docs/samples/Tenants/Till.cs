@@ -10,6 +10,8 @@ internal static class Till
 
     private static readonly TimeSpan BetweenOrders = TimeSpan.FromMilliseconds(250);
 
+    private static readonly string[] Dishes = ["Tomato soup", "Margherita", "Green curry", "Apple pie"];
+
     public static async Task<int> RunAsync(string[] arguments)
     {
         if (arguments is not [var hub, var tenant, var keyFile, var stateDirectory, .. var rest] || !TryReadCount(rest, out int count))
@@ -37,7 +39,8 @@ internal static class Till
 
         foreach (string id in receipts.Keys)
         {
-            await SendAsync(till.Mesh, new Order(id, Cents: 999, Table: Random.Shared.Next(Tables)));
+            string dish = Dishes[Random.Shared.Next(Dishes.Length)];
+            await SendAsync(till.Mesh, new Order(id, Cents: 999, Table: Random.Shared.Next(Tables), dish));
             await Task.Delay(BetweenOrders);
         }
 

@@ -33,7 +33,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     public EndpointRegistry.Snapshot Snapshot => _snapshot ?? view.Endpoints.Current;
 
     private TopicCache<RequestHandler?> Handlers =>
-        field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault(handler => handler.Options.Subscriber is null));
+        field ??= new(topic => Match(topic).OfType<RequestHandler>().FirstOrDefault(handler => TakesRequests(handler, topic)));
 
     public IEnumerable<Endpoint> Match(string topic) =>
         view.Endpoints.Match(topic).Where(one => one.Number <= Snapshot.LastNumber && IsReachable(one));
@@ -94,6 +94,9 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     public RequestHandler? FindHandler(string topic) => topic == ServiceNames.Administration ? view.Administration
         : topic == ServiceNames.Address ? (network.IsFallback ? null : view.Addresses)
         : Handlers[topic];
+
+    private static bool TakesRequests(RequestHandler handler, string topic) =>
+        handler.Options.Subscriber is null && (!GatewayTopics.Includes(topic) || GatewayTopics.Includes(handler.Pattern));
 
     private static void NotifyClients(IEnumerable<ServerSession> sessions)
     {

@@ -18,6 +18,10 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <summary>In a managed network, the sender's roles.</summary>
     public IReadOnlyList<string> FromRoles { get; init; } = [];
 
+    /// <summary>If a web page has sent it through a gateway, the page's user, which is empty if it has no name; otherwise null.</summary>
+    /// <remarks>The page cannot set it. The member in <see cref="From"/> vouches for it.</remarks>
+    public string? User { get; init; }
+
     /// <summary>The sender's <see cref="CallOptions.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = MessageHeaders.None;
 

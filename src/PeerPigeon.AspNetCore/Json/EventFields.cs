@@ -38,6 +38,7 @@ internal static class EventFields
         ("fromRoles", new JArray(message.FromRoles)),
         ("content", message.Value),
         ("headers", Of(message.Headers)),
+        ("user", message.User),
         ("group", group),
         ("networkName", message.NetworkName.Value),
         ("missed", message.Missed),

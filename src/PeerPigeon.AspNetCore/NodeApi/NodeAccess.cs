@@ -21,9 +21,6 @@ internal sealed class NodeAccess
     /// <summary>The host's authorization policy that every caller must satisfy, if any.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>Whether a user whom the host has authenticated needs no token. The caller of the check must then authorize that user.</summary>
-    public bool AdmitsUsers { get; init; }
-
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.ForeignOrigin"/>: a page of another site, or a <c>Host</c> that is not local, which prevents DNS rebinding.
@@ -36,8 +33,6 @@ internal sealed class NodeAccess
         CheckOrigin(request, isPage);
         if (Policy is not null && !Callers.HasPassed(http, Policy))
             throw new MeshException(MeshErrors.Forbidden, $"the host does not apply the policy '{Policy}' to this route; remove AllowAnonymous");
-        if (AdmitsUsers && http.User.Identity is { IsAuthenticated: true })
-            return;
         if (HasToken(request))
             return;
         if (_token is not null)

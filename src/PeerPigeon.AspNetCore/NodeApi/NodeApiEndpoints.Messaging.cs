@@ -9,8 +9,9 @@ internal sealed partial class NodeApiEndpoints
     private ApiRoute SubscribeRoute() => new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", SubscribeAsync)
     {
         IsStreaming = static _ => true,
-        Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content`, `headers`, `group` and `missed`, "
-            + "the number of messages lost before it. The subscription ends with the connection, and counts towards the limit of event streams.",
+        Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content`, `headers`, `user`, `group` and "
+            + "`missed`, the number of messages lost before it. "
+            + "The subscription ends with the connection, and counts towards the limit of event streams.",
         Query =
         [
             ("topic", "string", "Required. A topic, or a pattern in which * matches one token and a final > matches one or more."),

@@ -131,7 +131,8 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
                 ("fromRoles", new JArray(request.FromRoles)),
                 ("content", request.Value), ("headers", EventFields.Of(request.Headers)), ("networkName", request.NetworkName.Value),
                 ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId),
-                ("attempt", EventFields.AttemptOf(request)), ("subscriber", request.Subscriber), ("isReplay", request.IsReplay));
+                ("attempt", EventFields.AttemptOf(request)), ("subscriber", request.Subscriber), ("isReplay", request.IsReplay),
+                ("user", request.User));
             return _isAbandoned ? throw Abandoned() : await answer.Task.WaitAsync(cancel);
         }
         finally

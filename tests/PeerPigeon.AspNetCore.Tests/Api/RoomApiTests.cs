@@ -48,15 +48,16 @@ public sealed class RoomApiTests
     [Fact]
     public async Task Callback_does_not_replace_the_token_or_the_origin_check()
     {
-        await using ApiHost host = await RoomHost.StartAsync(RoomHost.ForAll with { Token = RoomHost.Token, AdmitUsersToRooms = true });
+        await using ApiHost host = await RoomHost.StartAsync(RoomHost.ForAll with { Token = RoomHost.Token });
         await host.OpenAsync("acme");
 
         await host.SendAsync("GET", "/rooms/acme/api/status", 401);
         await host.SendAsync("GET", "/rooms/acme/health/live", 401);
         host.SignIn("acme");
+        await host.SendAsync("GET", "/rooms/acme/health/live", 401);
+        await host.SendAsync("POST", "/rooms/acme/api/disconnect", 401);
+        host.Http.DefaultRequestHeaders.Add("Authorization", $"Bearer {RoomHost.Token}");
         await host.SendAsync("GET", "/rooms/acme/health/live", 200);
-        await host.SendAsync("GET", "/rooms/acme/api/backup", 401);
-        await host.SendAsync("GET", "/metrics", 401);
         host.Http.DefaultRequestHeaders.Add("Origin", "https://other.example");
         await host.SendAsync("GET", "/rooms/acme/api/status", 403);
     }

@@ -18,8 +18,6 @@ internal static class RoomHost
 
     public static PeerPigeonApiOptions ForTenants { get; } = new()
     {
-        Token = Token,
-        AdmitUsersToRooms = true,
         AuthorizeRoom = (http, room) => ValueTask.FromResult(http.User.HasClaim("tenant", room)),
     };
 

@@ -80,5 +80,14 @@ internal sealed class BrowserPage : IAsyncDisposable
         return this;
     }
 
+    public Task SetOfflineAsync(bool isOffline) => _context.SetOfflineAsync(isOffline);
+
+    /// <summary>Keeps a picture of the page, if <c>PIGEON_SCREENSHOTS</c> names a directory.</summary>
+    public async Task SaveScreenshotAsync(string name)
+    {
+        if (Environment.GetEnvironmentVariable("PIGEON_SCREENSHOTS") is { } directory)
+            await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(directory, $"{name}.png") });
+    }
+
     public async ValueTask DisposeAsync() => await _context.DisposeAsync();
 }

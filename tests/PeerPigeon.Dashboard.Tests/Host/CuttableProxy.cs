@@ -4,13 +4,14 @@ using System.Net.Sockets;
 namespace PeerPigeon.Dashboard.Tests.Host;
 
 /// <summary>
-/// A TCP proxy between the browser and the dashboard. It can be cut, and restored to the same or another dashboard at the same address.
+/// A TCP proxy between the browser and a web server. It can be cut, and restored to the same or another server at the same address.
 /// </summary>
 internal sealed class CuttableProxy : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<Socket> _ends = [];
     private readonly TimeSpan _delay;
+    private volatile Uri[] _targets = [];
     private TcpListener? _listener;
     private Task _serving = Task.CompletedTask;
 
@@ -40,19 +41,23 @@ internal sealed class CuttableProxy : IAsyncDisposable
         }
     }
 
+    /// <summary>Spreads new connections over these servers in turn, as a load balancer without sticky sessions does.</summary>
+    public void Balance(params string[] urls) => _targets = [.. urls.Select(url => new Uri(url))];
+
     public void Restore(string url)
     {
+        Balance(url);
         TcpListener listener = new(IPAddress.Loopback, Port);
         listener.Start();
         (_listener, Port) = (listener, ((IPEndPoint)listener.LocalEndpoint).Port);
-        _serving = ServeAsync(listener, new(url));
+        _serving = ServeAsync(listener);
     }
 
     public async ValueTask DisposeAsync() => await CutAsync();
 
-    private async Task ServeAsync(TcpListener listener, Uri target)
+    private async Task ServeAsync(TcpListener listener)
     {
-        while (true)
+        for (var count = 0; ; count++)
         {
             Socket near;
             try
@@ -67,7 +72,8 @@ internal sealed class CuttableProxy : IAsyncDisposable
             Socket far = new(SocketType.Stream, ProtocolType.Tcp);
             lock (_gate)
                 _ends.AddRange(near, far);
-            _ = JoinAsync(near, far, target);
+            Uri[] targets = _targets;
+            _ = JoinAsync(near, far, targets[count % targets.Length]);
         }
     }
 

@@ -6,9 +6,9 @@ using static Microsoft.Playwright.Assertions;
 
 namespace PeerPigeon.Dashboard.Tests.Samples;
 
-/// <summary>Runs the Lobby sample. Set <c>LOBBY_SCREENSHOTS</c> to a directory to keep a picture of each tab.</summary>
+/// <summary>Runs the Lobby sample. Its tabs have the size of a phone.</summary>
 [Collection(InBrowser.Name)]
-[Trait("Category", "Long")]
+[Trait("Tier", "Commit")]
 public sealed class LobbyTests(Chromium chromium)
 {
     private const string Markup = "<img src=x onerror=alert(1)><b>hello</b>";
@@ -18,6 +18,7 @@ public sealed class LobbyTests(Chromium chromium)
     [BrowserFact]
     public async Task Two_tabs_and_a_peer_share_a_private_room_that_another_room_does_not_see()
     {
+        await NpmPackage.InstallSampleAsync(Repository.PathOf("docs/samples/Lobby"));
         using LobbyProcess server = new("--urls", _url);
         await server.PrintsAsync("Now listening");
         await using BrowserPage anna = await EnterAsync("Open", "anna", "chess", guests: "ben");
@@ -33,7 +34,8 @@ public sealed class LobbyTests(Chromium chromium)
         await SayAsync(anna, Markup);
 
         await cleo.PrintsAsync($"anna: {Markup}");
-        await Expect(ben.Page.Locator("#status")).ToContainTextAsync("You rolled");
+        await Expect(ben.Page.Locator("#chat")).ToContainTextAsync("ben rolls");
+        await Expect(ben.Page.Locator("#key")).ToBeHiddenAsync();
         foreach (BrowserPage tab in (BrowserPage[])[anna, ben])
         {
             await Expect(tab.Page.Locator("#chat")).ToContainTextAsync($"anna: {Markup}");
@@ -47,13 +49,13 @@ public sealed class LobbyTests(Chromium chromium)
         await Expect(Items(dora, "players")).ToHaveTextAsync(["dora"]);
         await Expect(Items(dora, "scores")).ToHaveCountAsync(0);
         await RequireRefusalsAsync(dora);
-        await SaveScreenshotsAsync(anna, ben, dora);
+        await anna.SaveScreenshotAsync("lobby");
 
         cleo.EndInput();
         await ben.Page.CloseAsync();
         await Expect(Items(anna, "players")).ToHaveTextAsync(["anna"]);
         await anna.Button("Close room").ClickAsync();
-        await Expect(anna.Page.Locator("#status")).ToHaveTextAsync("The room is closed.");
+        await Expect(anna.Page.Locator("#status")).ToContainTextAsync("The room is closed");
         Assert.Empty(anna.Errors);
         Assert.DoesNotContain(server.Lines, line => line.Contains("dead letters", StringComparison.Ordinal));
     }
@@ -73,35 +75,21 @@ public sealed class LobbyTests(Chromium chromium)
         await tab.Button("Send").ClickAsync();
     }
 
-    private static async Task SaveScreenshotsAsync(params BrowserPage[] tabs)
+    private static async Task RequireRefusalsAsync(BrowserPage uninvited)
     {
-        if (Environment.GetEnvironmentVariable("LOBBY_SCREENSHOTS") is not { } directory)
-            return;
-        foreach ((int index, BrowserPage tab) in tabs.Index())
-            await tab.Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(directory, $"tab-{index}.png") });
-    }
-
-    private async Task RequireRefusalsAsync(BrowserPage uninvited)
-    {
-        string[] errors = await uninvited.Page.EvaluateAsync<string[]>("""
+        Assert.Equal("forbidden", await uninvited.Page.EvaluateAsync<string>("""
             async () => {
-              const call = await (await import("/signalr.js")).connect("/gateway"), room = ["chess"], ignore = () => {};
-              const calls = [
-                call("GetKey", room), call("Roll", room), call("Say", ["chess", "x"]), call("Listen", room, ignore), call("Watch", room, ignore)];
-              return Promise.all(calls.map(one => one.then(() => "allowed", error => error.message)));
+              const room = (await import("/pages/client.js")).connect("/pages", { room: "chess" });
+              return room.ask("history", {}).catch(error => error.code).finally(() => room.close());
             }
-            """);
-        Assert.Equal(Enumerable.Repeat("There is no room chess, or you are not invited.", 5), errors);
+            """));
+        Assert.Equal(204, await uninvited.Page.EvaluateAsync<int>("async () => (await fetch('/rooms/chess/key')).status"));
         Assert.Equal(409, await uninvited.Page.EvaluateAsync<int>("async () => (await fetch('/rooms/chess', { method: 'DELETE' })).status"));
-
-        using HttpClient anonymous = new();
-        using HttpResponseMessage response = await anonymous.PostAsync(new Uri($"{_url}/gateway/negotiate"), content: null);
-        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
     }
 
     private async Task<BrowserPage> EnterAsync(string button, string name, string room, string guests = "")
     {
-        BrowserPage tab = await chromium.OpenAsync(_url, width: 820);
+        BrowserPage tab = await chromium.OpenAsync(_url, width: 390);
         await tab.Page.FillAsync("#name", name);
         await tab.Page.FillAsync("#room", room);
         await tab.Page.FillAsync("#guests", guests);

@@ -22,13 +22,13 @@ internal static class NpmPackage
     {
         if (IsInstalled)
             return;
-        // The signalling server needs no native module, so no package runs a script here.
-        string[] install = ["ci", "--ignore-scripts", "--no-audit", "--no-fund"];
-
-        // On Windows npm is a batch file.
-        await (OperatingSystem.IsWindows() ? RunAsync("cmd.exe", ["/c", "npm", .. install]) : RunAsync("npm", install));
+        await InstallInAsync(Folder);
         File.Copy(LockFile, Mark, overwrite: true);
     }
+
+    /// <summary>Installs the packages of a sample's page, unless it has them.</summary>
+    public static Task InstallSampleAsync(string folder) =>
+        Directory.Exists(Path.Combine(folder, "node_modules")) ? Task.CompletedTask : InstallInAsync(folder);
 
     public static Process Start(string program, params string[] arguments)
     {
@@ -49,6 +49,15 @@ internal static class NpmPackage
             throw new InvalidOperationException(
                 $"these tests run PeerPigeon 1.1.3's own server, and '{program}' cannot be started; install Node.js 26 with npm", missing);
         }
+    }
+
+    private static Task InstallInAsync(string folder)
+    {
+        // The signalling server needs no native module, so no package runs a script here.
+        string[] install = ["ci", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund"];
+
+        // On Windows npm is a batch file.
+        return OperatingSystem.IsWindows() ? RunAsync("cmd.exe", ["/c", "npm", .. install]) : RunAsync("npm", install);
     }
 
     private static async Task RunAsync(string program, params string[] arguments)

@@ -126,6 +126,9 @@ public sealed record CallOptions
 
     internal ImmutableSortedDictionary<string, string> SortedHeaders { get; private init; } = MessageHeaders.None;
 
+    /// <summary>For a call that a gateway makes for a web page, the <see cref="TopicMessage{T}.User"/> that its receiver sees.</summary>
+    internal string? User { get; init; }
+
     /// <summary>For a durable message that has waited in a database's outbox, when it was saved there.</summary>
     internal DateTimeOffset? CreatedAt { get; init; }
 
@@ -231,6 +234,9 @@ public sealed record ReceiveOptions
 
     /// <summary>Whether these are the options of a handler that also gets publications, or of the subscription that feeds it.</summary>
     internal bool AcceptsPublications { get; init; }
+
+    /// <summary>Is called on an actor when a subscription learns of lost messages, which it would report only with the next one.</summary>
+    internal Action? OnMissed { get; init; }
 
     /// <summary>Whether two handlers may have one pattern, because they get different messages.</summary>
     internal bool MayShareTopicWith(ReceiveOptions other) => Subscriber != other.Subscriber;

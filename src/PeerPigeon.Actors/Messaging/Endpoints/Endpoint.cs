@@ -104,6 +104,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
         {
             FromName = Access is { } access ? access.LastEntryOf(From)?.Name : FromName,
             FromRoles = Access is null ? Array.Empty<string>() : Access.LastEntryOf(From)?.Roles ?? [],
+            User = MessageMetadata.UserOf(Payload),
             MessageId = MessageId,
             Subscriber = Subscriber,
             Attempt = Attempt,

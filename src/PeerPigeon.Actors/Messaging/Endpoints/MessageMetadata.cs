@@ -7,14 +7,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors.Messaging;
 
 /// <summary>
-/// The baggage, deduplication key, creation time and replay of a message. They travel as reserved headers, and are hidden
+/// The baggage, user, deduplication key, creation time and replay of a message. They travel as reserved headers, and are hidden
 /// from <see cref="TopicMessage{T}.Headers"/>.
 /// </summary>
 internal static class MessageMetadata
 {
     private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key", CreatedHeader = "peerpigeon-created-at";
 
-    private const string TimeLimitHeader = "peerpigeon-time-limit", ReplayHeader = "peerpigeon-replay";
+    private const string TimeLimitHeader = "peerpigeon-time-limit", ReplayHeader = "peerpigeon-replay", UserHeader = "peerpigeon-user";
 
     // The sizes that W3C Baggage requires a platform to propagate.
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
@@ -25,7 +25,7 @@ internal static class MessageMetadata
     /// <exception cref="MeshException">An option of a durable message does not fit beside the application's headers.</exception>
     public static ImmutableSortedDictionary<string, string> HeadersOf(CallOptions options, NetworkName home, bool isDurable)
     {
-        ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
+        ImmutableSortedDictionary<string, string> headers = AddRequired(Strip(options.SortedHeaders), UserHeader, options.User);
         if (isDurable)
         {
             headers = AddRequired(headers, KeyHeader, options.ReceiverKey ?? options.DeduplicationKey);
@@ -43,7 +43,9 @@ internal static class MessageMetadata
 
     /// <summary>The application's own headers.</summary>
     public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
-        headers.IsEmpty ? headers : headers.RemoveRange([TimeLimitHeader, BaggageHeader, KeyHeader, CreatedHeader, ReplayHeader]);
+        headers.IsEmpty ? headers : headers.RemoveRange([TimeLimitHeader, BaggageHeader, KeyHeader, CreatedHeader, ReplayHeader, UserHeader]);
+
+    public static string? UserOf(TopicPayload payload) => payload.Headers.GetValueOrDefault(UserHeader);
 
     public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : KeyOf(delivery.Payload);
 

@@ -95,6 +95,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     {
         lock (_gate)
             _missedAtTail += count;
+        Options.OnMissed?.Invoke();
     }
 
     /// <summary>Takes the oldest message, and adds the number of messages that were skipped before it to <paramref name="missed"/>.</summary>

@@ -1,15 +1,6 @@
 using System.Diagnostics;
-using System.Reflection;
-using Xunit.Sdk;
 
-namespace PeerPigeon.EntityFrameworkCore.Tests;
-
-public enum Provider
-{
-    Sqlite,
-    Postgres,
-    MariaDb,
-}
+namespace PeerPigeon.Tests;
 
 /// <summary>A PostgreSQL server on a Unix socket in a temporary directory. It starts when a test first needs it.</summary>
 public sealed class Postgres : IAsyncLifetime
@@ -73,20 +64,4 @@ public sealed class Postgres : IAsyncLifetime
         await shell.WaitForExitAsync();
         Assert.True(shell.ExitCode == 0, $"{command} has failed: {output}");
     }
-}
-
-/// <summary>Runs a theory on SQLite.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class OnSqliteAttribute : DataAttribute
-{
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Provider.Sqlite]];
-}
-
-/// <summary>Runs a theory on PostgreSQL. Skipped where there is none, unless <c>PIGEON_REQUIRE_INTEROP=1</c>.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class OnPostgresAttribute : DataAttribute
-{
-    public OnPostgresAttribute() => Skip = Postgres.SkipReason;
-
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Provider.Postgres]];
 }

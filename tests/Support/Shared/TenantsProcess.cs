@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 
-namespace PeerPigeon.EntityFrameworkCore.Tests;
+namespace PeerPigeon.Tests;
 
 /// <summary>The Tenants sample as a child process: a replica, or one of its commands.</summary>
 internal sealed class TenantsProcess : IDisposable
@@ -46,6 +46,9 @@ internal sealed class TenantsProcess : IDisposable
 
     public ConcurrentQueue<string> Lines { get; } = [];
 
+    /// <summary>Its address, once it is ready.</summary>
+    public string Url => _http.BaseAddress!.AbsoluteUri;
+
     /// <returns>The time from the start of the process until its readiness probe has passed.</returns>
     public async Task<TimeSpan> UntilReadyAsync()
     {
@@ -76,6 +79,8 @@ internal sealed class TenantsProcess : IDisposable
         await _process.WaitForExitAsync().WaitAsync(HangGuard);
         Assert.True(_process.ExitCode == 0, $"exit code {_process.ExitCode}:\n{string.Join('\n', Lines.TakeLast(30))}");
     }
+
+    public void Kill() => _process.Kill();
 
     public void Dispose()
     {

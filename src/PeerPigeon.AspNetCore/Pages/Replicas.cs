@@ -1,0 +1,18 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>Requests among the gateways of one network.</summary>
+internal static class Replicas
+{
+    // The replicas need not share the application's serializer.
+    private static readonly CallOptions Call = new() { Serializer = PayloadSerializer.NewtonsoftJson };
+    private static readonly ReceiveOptions Receive = new() { Serializer = PayloadSerializer.NewtonsoftJson, AcceptDurable = false };
+
+    public static IAsyncDisposable Handle<T>(IPeerPigeonMesh mesh, string topic, Func<string, T> answer) =>
+        mesh.Handle<string, T>(topic, (request, _) => Task.FromResult(answer(request)), Receive);
+
+    /// <summary>The outcome at each gateway, including this one. A member that only has a wildcard handler, or is stopping, is left out.</summary>
+    public static async Task<List<MemberReply<T>>> AskAsync<T>(IPeerPigeonMesh mesh, string topic, string request, CancellationToken stop) =>
+        await mesh.AskAllAsync<T>(To.All, topic, request, Call, stop).Where(reply => reply.Error?.Code != MeshErrors.NoHandler).ToListAsync(stop);
+}
