@@ -34,6 +34,12 @@ if (args is [LedgerLab.ClientOption, var ledgerRole, var connection, var ledgerH
     return 0;
 }
 
+if (args is [PageServer.Option, var pageProduct, var backplane])
+{
+    await PageServer.RunAsync(Enum.Parse<PageProduct>(pageProduct), backplane);
+    return 0;
+}
+
 if (args is ["--line-client", var hub, var member, var statePath])
 {
     await LineClient.RunAsync(hub, member, statePath);

@@ -73,6 +73,9 @@ internal sealed class PageGateway(
         lock (_gate)
             _isStopping = true;
         await Task.WhenAll(_sessions.Keys.Select(session => session.LeaveAsync()));
+
+        // SignalR then aborts what is left, and would discard the last messages if it did so at once.
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
         await _stopped.CancelAsync();
     }
 

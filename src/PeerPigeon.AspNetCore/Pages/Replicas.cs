@@ -6,13 +6,26 @@ namespace PeerPigeon.AspNetCore;
 internal static class Replicas
 {
     // The replicas need not share the application's serializer.
-    private static readonly CallOptions Call = new() { Serializer = PayloadSerializer.NewtonsoftJson };
     private static readonly ReceiveOptions Receive = new() { Serializer = PayloadSerializer.NewtonsoftJson, AcceptDurable = false };
+
+    // A room that has just opened needs ten seconds to be sure that it is alone, and a call waits for that for only part of its timeout.
+    private static readonly CallOptions Call = new() { Serializer = Receive.Serializer, Timeout = TimeSpan.FromSeconds(15) };
 
     public static IAsyncDisposable Handle<T>(IPeerPigeonMesh mesh, string topic, Func<string, T> answer) =>
         mesh.Handle<string, T>(topic, (request, _) => Task.FromResult(answer(request)), Receive);
 
     /// <summary>The outcome at each gateway, including this one. A member that only has a wildcard handler, or is stopping, is left out.</summary>
-    public static async Task<List<MemberReply<T>>> AskAsync<T>(IPeerPigeonMesh mesh, string topic, string request, CancellationToken stop) =>
-        await mesh.AskAllAsync<T>(To.All, topic, request, Call, stop).Where(reply => reply.Error?.Code != MeshErrors.NoHandler).ToListAsync(stop);
+    public static async Task<List<MemberReply<T>>> AskAsync<T>(IPeerPigeonMesh mesh, string topic, string request, CancellationToken stop)
+    {
+        try
+        {
+            IAsyncEnumerable<MemberReply<T>> replies = mesh.AskAllAsync<T>(To.All, topic, request, Call, stop);
+            return await replies.Where(reply => reply.Error?.Code != MeshErrors.NoHandler).ToListAsync(stop);
+        }
+        catch (MeshException error) when (error.Code == MeshErrors.HomeAway)
+        {
+            // The peer has fallen back because it was alone, and has no gateway itself.
+            return [];
+        }
+    }
 }

@@ -51,8 +51,9 @@ public sealed class PageReplicaTests : IAsyncLifetime
         await anna.SubscribeAsync("", "presence");
         Assert.Equal("""value ["presence","",["anna"]]""", await anna.NextAsync());
 
-        await using TestPage ben = await TestPage.JoinAsync(_west, user: "ben"), benAgain = await TestPage.JoinAsync(_east, user: "ben");
+        await using TestPage ben = await TestPage.JoinAsync(_west, user: "ben");
         Assert.Equal("""presence [["ben"],[]]""", await anna.NextAsync());
+        TestPage benAgain = await TestPage.JoinAsync(_east, user: "ben");
         await benAgain.DisposeAsync();
         await using TestPage cleo = await TestPage.JoinAsync(_west, user: "cleo");
         Assert.Equal("""presence [["cleo"],[]]""", await anna.NextAsync());
@@ -68,7 +69,6 @@ public sealed class PageReplicaTests : IAsyncLifetime
         await using PageReplica service = await new PageReplica { Hub = _hub.Urls[0] }.StartAsync();
         MeshHandle room = await service.OpenAsync(
             "acme", opened => opened.AddHandler(">", (TopicMessage<JToken> message) => handled.Enqueue(message.Topic)));
-        await room.Mesh.RevokePagesAsync("nobody");
         await OpenAtBothAsync("acme");
         await using TestPage east = await TestPage.JoinAsync(_east), west = await TestPage.JoinAsync(_west);
         await using TestPage ben = await TestPage.JoinAsync(_west, user: "ben");
@@ -83,6 +83,18 @@ public sealed class PageReplicaTests : IAsyncLifetime
         Assert.Contains("rights have changed", await west.NextAsync());
         Assert.Equal("ok", await ben.SubscribeAsync("news"));
         Assert.Empty(handled);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Revocation_succeeds_at_a_lone_replica_without_pages(bool fallsBack)
+    {
+        MeshOptions options = new() { SignalingUrl = new(_hub.Urls[0]), AllowGlobalFallback = fallsBack };
+        MeshHandle room = await _east.Registry.OpenAsync("team", options);
+        await Polling.UntilAsync(() => room.Mesh.IsUsingGlobalFallback == fallsBack, TestPage.HangGuard, "fallback");
+
+        Assert.Null(await Record.ExceptionAsync(() => room.Mesh.RevokePagesAsync("anna")));
     }
 
     [Fact]

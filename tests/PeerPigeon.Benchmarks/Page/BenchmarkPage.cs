@@ -12,7 +12,8 @@ internal static class BenchmarkPage
 
     public static IReadOnlyList<Section> Sections { get; } =
     [
-        ServicesBenchmark.Services, ServicesBenchmark.Topics, DurableBenchmark.Section, EventsBenchmark.Section, BacklogBenchmark.Section,
+        ServicesBenchmark.Services, ServicesBenchmark.Topics, PagesBenchmark.Section,
+        DurableBenchmark.Section, EventsBenchmark.Section, BacklogBenchmark.Section,
         WolverineBenchmark.Section, DocumentRateBenchmark.Section, StartBenchmark.Section, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
         CommandBenchmarks.Records, CommandBenchmarks.Hub, DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
         ShopLineBenchmark.MixedLoad, ShopLineBenchmark.Bytes, FleetBenchmark.Section,

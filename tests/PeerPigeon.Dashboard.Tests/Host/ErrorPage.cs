@@ -10,7 +10,6 @@ internal sealed class ErrorPage : IAsyncDisposable
 {
     private readonly WebApplication _proxy;
     private int _asked;
-    private int _events;
 
     private ErrorPage(int status)
     {
@@ -21,8 +20,6 @@ internal sealed class ErrorPage : IAsyncDisposable
         {
             if (http.Request.Path.Value!.EndsWith("/_blazor/initializers", StringComparison.Ordinal))
                 Interlocked.Increment(ref _asked);
-            else if (http.Request.Path == "/api/events")
-                Interlocked.Increment(ref _events);
             http.Response.StatusCode = status;
             http.Response.ContentType = "text/html";
             return http.Response.WriteAsync("<h1>Please come back later</h1>");
@@ -33,9 +30,6 @@ internal sealed class ErrorPage : IAsyncDisposable
 
     /// <summary>How often a page probed whether its peer is back.</summary>
     public int Asked => Volatile.Read(ref _asked);
-
-    /// <summary>The number of requests for the event stream.</summary>
-    public int Events => Volatile.Read(ref _events);
 
     public static async Task<ErrorPage> StartAsync(int status)
     {
