@@ -28,6 +28,8 @@ public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
     private BrowserPage _tab = null!;
     private int _state;
 
+    internal static string SignalR => Path.Combine(NpmPackage.Folder, "node_modules/@microsoft/signalr/dist/browser/signalr.min.js");
+
     public async Task InitializeAsync()
     {
         await _replica.StartAsync();
@@ -190,9 +192,8 @@ public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
 
     private static void MapPage(WebApplication web)
     {
-        string signalR = Path.Combine(NpmPackage.Folder, "node_modules/@microsoft/signalr/dist/browser/signalr.min.js");
         web.MapGet("/", () => Results.Content(Html, "text/html; charset=utf-8"));
-        web.MapGet("/signalr.js", () => Results.File(signalR, "text/javascript"));
+        web.MapGet("/signalr.js", () => Results.File(SignalR, "text/javascript"));
     }
 
     private Task ChangeStateAsync(int state)

@@ -42,8 +42,15 @@ internal static class LogPage
         .OfType<LogEvent>()
         .OrderBy(entry => entry.Id)];
 
-    private static string AreaOf(LogEvent entry) =>
-        entry.Id switch { < 2000 => "Peer", < 2100 => "Hub", < 2200 => "Hub cluster", < 2300 => "Outbox and inbox", _ => "Dashboard" };
+    private static string AreaOf(LogEvent entry) => entry.Id switch
+    {
+        < 2000 => "Peer",
+        < 2100 => "Hub",
+        < 2200 => "Hub cluster",
+        < 2300 => "Outbox and inbox",
+        < 2400 => "Dashboard",
+        _ => "Web pages",
+    };
 
     private static LogEvent? EventOf(SyntaxNode member, string name)
     {
