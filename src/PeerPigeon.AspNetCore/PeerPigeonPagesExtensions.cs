@@ -28,6 +28,15 @@ public static class PeerPigeonPagesExtensions
         return endpoints.MapPeerPigeonPages(path, (user, room, _) => Task.FromResult(grant(user, room)), options);
     }
 
+    /// <summary>Maps the gateway for only the declared mesh. The callback gets the user, and a page that names a room is refused.</summary>
+    /// <inheritdoc cref="MapPeerPigeonPages(IEndpointRouteBuilder, string, Func{ClaimsPrincipal, string, PageRights}, PeerPigeonPagesOptions)" />
+    public static IEndpointConventionBuilder MapPeerPigeonPages(
+        this IEndpointRouteBuilder endpoints, string path, Func<ClaimsPrincipal, PageRights?> grant, PeerPigeonPagesOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(grant);
+        return endpoints.MapPeerPigeonPages(path, (user, room) => room.Length == 0 ? grant(user) : null, options);
+    }
+
     /// <summary>Maps the gateway with an asynchronous callback, which also gets the services of a new scope.</summary>
     /// <inheritdoc cref="MapPeerPigeonPages(IEndpointRouteBuilder, string, Func{ClaimsPrincipal, string, PageRights}, PeerPigeonPagesOptions)" />
     public static IEndpointConventionBuilder MapPeerPigeonPages(
@@ -42,7 +51,10 @@ public static class PeerPigeonPagesExtensions
     }
 
     /// <summary>Disconnects a user's pages in this network, at every replica. They reconnect, and the gateway's callback decides anew.</summary>
-    /// <remarks>Change the data on which the callback decides first. Any member can call this, also one without a gateway.</remarks>
+    /// <remarks>
+    /// They are disconnected once more after 20 seconds, in case one has returned before the change took effect, such as the deletion of its cookie.
+    /// Any member can call this, also one without a gateway.
+    /// </remarks>
     /// <param name="mesh">The room's mesh, or the declared one.</param>
     /// <param name="user">The <see cref="PageRights.User"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -52,7 +64,7 @@ public static class PeerPigeonPagesExtensions
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(user);
 
-        // The request below can fail before it has reached anyone.
+        // This replica comes first, because the request below can fail before it has reached anyone.
         PageRoom.Find(mesh)?.Revoke(user);
         List<MemberReply<bool>> replies = await Replicas.AskAsync<bool>(mesh, GatewayTopics.Revoke, user, cancellationToken);
         if (replies.Find(reply => reply.Error is not null) is { Error: { } error })

@@ -1,5 +1,5 @@
 import * as signalR from '@microsoft/signalr';
-import { PageError, toError } from './errors.js';
+import { PageError, closedError, toError } from './errors.js';
 import { backoff, timeUntil } from './timing.js';
 
 /** @import { ConnectOptions, Network, StatusType } from './client.js' */
@@ -39,8 +39,7 @@ export class Connection {
   #events;
   #maxValueBytes = 0;
   #lastReport = '';
-  /** @type {PageError | null} A refusal that waiting would not end. */
-  #refusal = null;
+  #isRefused = false;
   /** @type {Set<WaitingCall>} */
   #waiting = new Set();
   #listening = new AbortController();
@@ -82,15 +81,18 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const send = () => this.#invoke(method, json, deadline, createArguments()).then(resolve, reject);
       if (this.hub) void send();
-      else if (this.#refusal) reject(this.#refusal);
+      else if (this.isClosed) reject(closedError());
       else this.#wait(deadline, send, reject);
+
+      // The user may have signed in since the last refusal, so the call does not wait for the backoff.
+      if (this.#isRefused) this.#endPause();
     });
   }
 
   close() {
     this.isClosed = true;
     this.hub = null;
-    this.#refuse(new PageError('not_connected', 'the page has closed the room'));
+    this.#failWaiting(closedError());
     this.#listening.abort();
     this.#endAttempt();
     this.#endPause();
@@ -176,7 +178,7 @@ export class Connection {
     this.hub = hub;
     this.user = user;
     this.#maxValueBytes = maxValueBytes;
-    this.#refusal = null;
+    this.#isRefused = false;
     this.#events.joined(network);
     for (const call of this.#waiting) call.send();
     this.#report('connected', 'the page is in the room');
@@ -185,14 +187,14 @@ export class Connection {
   /** @param {ErrorBody} reason */
   #onEnded(reason) {
     if (this.isClosed) return;
-    if (reason.code === 'unauthorized' || reason.code === 'forbidden') this.#refuse(toError(reason));
+    this.#isRefused = reason.code === 'unauthorized' || reason.code === 'forbidden';
+    if (this.#isRefused) this.#failWaiting(toError(reason));
     if (reason.code === 'not_connected') this.#report('disconnected', reason.message);
     else this.#report('error', reason.message, reason.code);
   }
 
   /** @param {PageError} error */
-  #refuse(error) {
-    this.#refusal = error;
+  #failWaiting(error) {
     for (const call of this.#waiting) call.fail(error);
   }
 

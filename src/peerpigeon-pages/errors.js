@@ -50,6 +50,10 @@ export function isWorthRepeating(error, idempotent) {
   return error.code === 'busy' || error.code === 'not_connected' || (idempotent && error.code === 'outcome_unknown');
 }
 
+export function closedError() {
+  return new PageError('not_connected', 'the page has closed the room');
+}
+
 /** @param {ErrorBody} body */
 export function toError({ code, message, mayHaveRun }) {
   return new PageError(code, message, mayHaveRun);

@@ -1,8 +1,11 @@
-import { PageError, checkName, guard, isWorthRepeating, reportTo, toError } from './errors.js';
+import { checkName, closedError, guard, isWorthRepeating, reportTo, toError } from './errors.js';
 import { backoff, sleep } from './timing.js';
 
 /** @import { Message } from './client.js' */
 /** @import { Connection } from './connection.js' */
+/** @import { PageError } from './errors.js' */
+
+const SILENT_RETRIES = 3;
 
 /**
  * @typedef {object} Listener
@@ -43,7 +46,7 @@ export class Feeds {
    */
   listen(kind, name, listener) {
     checkName(name);
-    if (this.#connection.isClosed) throw new PageError('not_connected', 'the page has closed the room');
+    if (this.#connection.isClosed) throw closedError();
     const feed = this.#find(kind, name) ?? this.#create(kind, name);
     feed.listeners.add(listener);
 
@@ -146,8 +149,11 @@ export class Feeds {
     this.#connection.hub?.send('Unsubscribe', feed.kind, feed.name).catch(() => {});
   }
 
-  /** @param {Feed} feed */
-  async #open(feed) {
+  /**
+   * @param {Feed} feed
+   * @param {number} [failures]
+   */
+  async #open(feed, failures = 0) {
     const { hub } = this.#connection;
     const isWanted = () => this.#connection.hub === hub && this.#find(feed.kind, feed.name) === feed;
     feed.isOpen = false;
@@ -163,11 +169,12 @@ export class Feeds {
       return;
     }
 
-    if (!isWorthRepeating(toError(result.error), false)) this.onFailed(feed.kind, feed.name, toError(result.error));
+    const error = toError(result.error);
+    if (!isWorthRepeating(error, false) || failures >= SILENT_RETRIES) this.onFailed(feed.kind, feed.name, error);
 
     // A limit or the network's policy can change without a reconnection.
-    await sleep(backoff(result.error.code === 'busy' ? 2 : Infinity));
-    if (isWanted()) void this.#open(feed);
+    await sleep(backoff(failures));
+    if (isWanted()) void this.#open(feed, failures + 1);
   }
 }
 

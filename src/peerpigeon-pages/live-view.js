@@ -82,9 +82,12 @@ export class LiveView {
     try {
       /** @type {State} */
       let state = await this.#source.load();
-      this.#failures = 0;
       for (const message of messages) state = this.#apply(state, message);
-      if (!this.#shown || JSON.stringify(state) !== JSON.stringify(this.#shown.state)) this.#update(state);
+
+      // After a failure, showing the state again tells the application that the view is right.
+      const isKnown = this.#shown && JSON.stringify(state) === JSON.stringify(this.#shown.state);
+      if (!isKnown || this.#failures > 0) this.#update(state);
+      this.#failures = 0;
     } catch (error) {
       this.#failures++;
       // The event statusChanged reports a missing connection.

@@ -34,10 +34,11 @@ public sealed class LobbyTests : DeterministicTestKit
         IActorRef OpenAndJoin(string room, string player, IActorRef chat)
         {
             lobby.Tell(new OpenRoom(room, Owner: "anna", Guests: []), TestActor);
-            ExpectMsg<Room>();
+            string key = ExpectMsg<Room>().Key;
             TestPeer peer = world.AddPeer(options =>
             {
                 options.NetworkName = $"lobby-{room}";
+                options.NetworkKey = key;
                 options.Name = player;
             });
             peer.PubSub.Mediator.Tell(new MeshPubSub.Subscribe<ChatLine>("chat", chat), TestActor);

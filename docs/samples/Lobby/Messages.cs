@@ -4,9 +4,7 @@ namespace Lobby;
 
 internal sealed record OpenRoom(string Name, string Owner, string[] Guests)
 {
-    public bool IsPrivate => Guests.Length > 0;
-
-    public bool Admits(string user) => !IsPrivate || user == Owner || Guests.Contains(user, StringComparer.Ordinal);
+    public bool Admits(string user) => Guests.Length == 0 || user == Owner || Guests.Contains(user, StringComparer.Ordinal);
 }
 
 internal sealed record FindRoom(string Name);
@@ -15,8 +13,8 @@ internal sealed record CloseRoom(string Name, string User);
 
 internal sealed record Refused(string Reason);
 
-/// <summary>The reply to <see cref="OpenRoom"/> and <see cref="FindRoom"/>. Only a private room has a key.</summary>
-internal sealed record Room(OpenRoom Settings, string? Key);
+/// <summary>The reply to <see cref="OpenRoom"/> and <see cref="FindRoom"/>.</summary>
+internal sealed record Room(OpenRoom Settings, string Key);
 
 // Values in a room's network.
 

@@ -7,16 +7,19 @@ internal static class Player
 {
     public static async Task<int> RunAsync(string[] arguments)
     {
-        if (arguments is not [var hub, var room, var name, .. var rest])
+        if (arguments is not [var hub, var room, var name, var keyFile])
         {
-            await Console.Error.WriteLineAsync("usage: Lobby play HUB ROOM NAME [KEY_FILE]");
+            await Console.Error.WriteLineAsync("usage: Lobby play HUB ROOM NAME KEY_FILE");
             return 2;
         }
 
-        MeshOptions options = new() { SignalingUrl = new Uri(hub), NetworkName = $"lobby-{room}", Name = name, AllowGlobalFallback = false };
-        if (rest is [var keyFile])
-            options.NetworkKey = await File.ReadAllTextAsync(keyFile);
-
+        MeshOptions options = new()
+        {
+            SignalingUrl = new Uri(hub),
+            NetworkName = $"lobby-{room}",
+            NetworkKey = await File.ReadAllTextAsync(keyFile),
+            Name = name,
+        };
         await using MeshHandle game = await PeerPigeonMesh.OpenAsync(options);
         game.AddHandler("chat", (TopicMessage<ChatLine> line) => Print($"{line.Value.Player}: {line.Value.Text}"));
 

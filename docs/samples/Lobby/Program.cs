@@ -48,7 +48,7 @@ rooms.MapPut("/", async (string name, [FromQuery] string[] guest, ClaimsPrincipa
 rooms.MapDelete("/", async (string name, ClaimsPrincipal user, IRequiredActor<LobbyActor> lobby) =>
     ToResult(await lobby.ActorRef.Ask(new CloseRoom(name, user.Identity!.Name!), LobbyActor.Timeout)));
 rooms.MapGet("/key", async (string name, ClaimsPrincipal user, IRequiredActor<LobbyActor> lobby) =>
-    await FindAsync(lobby, name) is { Key: { } key } room && room.Settings.Owner == user.Identity!.Name ? Results.Text(key) : Results.NoContent());
+    await FindAsync(lobby, name) is { } room && room.Settings.Owner == user.Identity!.Name ? Results.Text(room.Key) : Results.NoContent());
 
 await app.RunAsync();
 return 0;

@@ -37,12 +37,13 @@ internal sealed class RoomActor : ReceiveActor
     // Peers choose their own names, so they are marked to tell them from users who have signed in.
     private static string NameOfPeer(string? name) => $"{name} (.NET)";
 
+    private static string PlayerOf<T>(TopicMessage<T> request) => request.User ?? NameOfPeer(request.FromName);
+
     private async Task OpenAsync(MeshRegistry registry, OpenRoom settings)
     {
-        string? key = settings.IsPrivate ? NetworkKey.Create().ToText() : null;
-        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}" };
-        if (key is not null)
-            options.NetworkKey = key;
+        // A peer is not bound by the pages' rights, and could forge lines. So every room has a key, which only its owner can pass on.
+        string key = NetworkKey.Create().ToText();
+        MeshOptions options = new() { NetworkName = $"lobby-{settings.Name}", NetworkKey = key };
 
         IActorRef self = Self;
         try
@@ -92,10 +93,6 @@ internal sealed class RoomActor : ReceiveActor
         await StoreTableAsync();
         Sender.Tell(points);
     }
-
-    // Anyone can join an open room as a peer, so only this process may speak for a user.
-    private string PlayerOf<T>(TopicMessage<T> request) =>
-        request.From == Mesh.PeerId && request.User is { } user ? user : NameOfPeer(request.FromName);
 
     private void AddLine(string player, string text)
     {

@@ -27,7 +27,8 @@ internal static class Kitchen
     }
 
     /// <summary>Makes the displays ask for the tickets again. Call it after the commit, or they could read the former state.</summary>
-    public static Task AnnounceAsync(MeshHandle room, CancellationToken cancel) => room.Mesh.PublishAsync("tickets.changed", true, cancel);
+    /// <remarks>It cannot be cancelled, because the other displays need it also if the caller has gone.</remarks>
+    public static Task AnnounceAsync(MeshHandle room) => room.Mesh.PublishAsync("tickets.changed", true, CancellationToken.None);
 
     // One query reads both lists, so that a ticket is in exactly one of them.
     private static Task<List<Ticket>> ListAsync(TopicMessage<object?> _, ShopDb shop, CancellationToken cancel)
@@ -52,7 +53,7 @@ internal static class Kitchen
         await shop.Bookings
             .Where(booking => booking.Id == ticket.Value && booking.Cook == null)
             .ExecuteUpdateAsync(set => set.SetProperty(booking => booking.Cook, cook), cancel);
-        await AnnounceAsync(room, cancel);
+        await AnnounceAsync(room);
     }
 
     private sealed record Ticket(long Id, int Table, string Dish, string? Cook);

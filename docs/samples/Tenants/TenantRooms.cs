@@ -29,7 +29,7 @@ internal sealed class TenantRooms(ShopDb db) : IRoomSource
             outbox.Add(shop, order.From, "receipts", new Receipt(room.Name, order.Value.Id));
             return Task.CompletedTask;
         }, cancel);
-        await Kitchen.AnnounceAsync(room, cancel);
+        await Kitchen.AnnounceAsync(room);
     }
 
     private static Task<bool> ChargeAsync(

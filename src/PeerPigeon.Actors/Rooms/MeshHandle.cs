@@ -44,6 +44,9 @@ public class MeshHandle : IAsyncDisposable
     /// <summary>Completes when the room has closed, for any reason, and has released its name and state directory.</summary>
     public Task Closed => _room.Released;
 
+    /// <summary>Completes when the room begins to close.</summary>
+    internal Task Closing => _room.Closing;
+
     /// <summary>The handle that the room's opening has returned.</summary>
     private MeshHandle Original => _room.Handle!;
 

@@ -35,6 +35,8 @@ internal sealed class Room
     /// <summary>Whether the room was disposed, its mesh has ended, or its opening was cancelled or has failed.</summary>
     public bool IsClosing => _closing.Task.IsCompleted;
 
+    public Task Closing => _closing.Task;
+
     public Task Released => _released.Task;
 
     public bool IsOpen => _hasOpened && !IsClosing;

@@ -103,6 +103,7 @@ internal sealed class PageConnection(HubConnectionContext connection, TimeProvid
         if (_bytes <= PageLimits.MaxQueuedBytes)
             return;
 
+        // Every feed in the queue keeps exactly one entry, which is its catch-up.
         Feed[] affected = [.. _queue.Select(entry => entry.Feed)];
         _queue.Clear();
         _behind.Clear();

@@ -55,8 +55,8 @@ internal static class PageEndpoints
                 hub.KeepAliveInterval = TimeSpan.FromSeconds(10);
                 hub.MaximumReceiveMessageSize = gateway.Options.MaxValueBytes + MaxEnvelopeBytes;
 
-                // By default, a slow request blocks the page's other calls. At this limit, SignalR stops reading from the page.
-                hub.MaximumParallelInvocationsPerClient = 4 * PageLimits.MaxRequests;
+                // By default, a slow request blocks the page's other calls.
+                hub.MaximumParallelInvocationsPerClient = PageLimits.MaxCalls;
             })
             .AddJsonProtocol(json => PageMessage.Configure(json.PayloadSerializerOptions));
         return services.BuildServiceProvider();

@@ -84,22 +84,21 @@ internal sealed class PageGateway(
 
     private async Task JoinAsync(PageConnection page, HubConnectionContext connection)
     {
-        HttpContext http = connection.Features.Get<Microsoft.AspNetCore.Http.Connections.Features.IHttpContextFeature>()!.HttpContext!;
+        HttpContext http = connection.GetHttpContext()!;
         RequireSignIn(http);
         string name = http.Request.Query["room"].ToString();
-        long revocations = FindRoom(name) is { } before ? PageRoom.Find(before.Mesh)?.Revocations ?? 0 : 0;
 
         // The rights come first, so that a refusal is the same for a room that exists and for one that does not.
         ClaimsPrincipal user = http.User;
         PageRights rights = await GrantAsync(user, name);
-        (IPeerPigeonMesh mesh, Task? closed) = FindRoom(name) ?? throw NotOpen(name);
-        PageSession session = new(page, PageRoom.Of(mesh, closed, _time), rights, options, _time);
-        connection.Features.Set(session);
+        (IPeerPigeonMesh mesh, Task? closing) = FindRoom(name) ?? throw NotOpen(name);
+        PageSession session = new(page, PageRoom.Of(mesh, closing, _time), rights, options, _time);
         lock (_gate)
         {
             if (_isStopping)
                 throw new MeshException(PageError.Stopping.Code, PageError.Stopping.Message);
-            session.Join(revocations);
+            session.Join();
+            connection.Features.Set(session);
             _sessions[session] = true;
         }
 
@@ -122,7 +121,7 @@ internal sealed class PageGateway(
     {
         try
         {
-            if (await CallAsync().WaitAsync(GrantTimeout, _time) is { } rights)
+            if (await Task.Run(CallAsync).WaitAsync(GrantTimeout, _time) is { } rights)
                 return rights with { User = rights.User ?? UserOf(user) };
         }
         catch (Exception error)
@@ -144,9 +143,13 @@ internal sealed class PageGateway(
     {
         try
         {
-            do
+            PageRights current = session.Rights;
+            while (current.IsSameAs(session.Rights))
+            {
                 await Task.Delay(RecheckInterval, _time, session.Aborted);
-            while (session.Rights.IsSameAs(await GrantAsync(user, room)));
+                current = await GrantAsync(user, room);
+            }
+
             await session.CloseAsync(PageError.RightsChanged);
         }
         catch (MeshException refusal)
@@ -163,11 +166,11 @@ internal sealed class PageGateway(
         }
     }
 
-    // A page cannot name a declared mesh, so a callback that was written for one mesh never opens a second one.
-    private (IPeerPigeonMesh Mesh, Task? Closed)? FindRoom(string name)
+    // A name selects only rooms. The options select the declared mesh, so a page cannot reach a second one that the host declares later.
+    private (IPeerPigeonMesh Mesh, Task? Closing)? FindRoom(string name)
     {
         if (name.Length > 0)
-            return _registry.FindRoom(name) is { } room ? (room.Mesh, room.Closed) : null;
+            return _registry.FindRoom(name) is { } room ? (room.Mesh, room.Closing) : null;
         return _registry.Options.ContainsKey(options.Mesh) ? (_registry.Get(options.Mesh), null) : null;
     }
 

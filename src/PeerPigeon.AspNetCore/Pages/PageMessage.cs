@@ -81,6 +81,8 @@ internal sealed record PageError(string Code, string Message, bool MayHaveRun = 
 
     public static PageError RightsChanged { get; } = new(MeshErrors.NotConnected, "the page's rights have changed; connect again");
 
+    public static PageError RoomClosed { get; } = new(MeshErrors.NotFound, "the room has closed");
+
     public static PageError Of(MeshException error) =>
         new(error.Code, error.Message, MayHaveRun: error.Code is MeshErrors.OutcomeUnknown or MeshErrors.HandlerFailed);
 }

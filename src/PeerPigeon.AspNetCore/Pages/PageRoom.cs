@@ -7,18 +7,22 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>The pages of one mesh in this process, from the first page until the mesh ends. All gateways of a host share it.</summary>
 internal sealed class PageRoom
 {
+    // It exceeds the time that a revocation can take, after which a sign-out's response deletes the cookie.
+    private static readonly TimeSpan RevocationRepeatDelay = TimeSpan.FromSeconds(20);
+
     private static readonly ConditionalWeakTable<IPeerPigeonMesh, PageRoom> Rooms = [];
     private static readonly Lock Creation = new();
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, HashSet<PageSession>> _pagesOfUser = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, User> _users = new(StringComparer.Ordinal);
     private readonly Presence _presence;
-    private long _revocations;
+    private readonly TimeProvider _time;
     private bool _isClosed;
 
     private PageRoom(IPeerPigeonMesh mesh, TimeProvider time)
     {
         Mesh = mesh;
+        _time = time;
         _presence = new(mesh, ListUsers, time);
         Feeds = new(mesh, _presence, time);
     }
@@ -27,16 +31,13 @@ internal sealed class PageRoom
 
     public RoomFeeds Feeds { get; }
 
-    /// <summary>The number of revocations so far. Rights that were determined before the last one may be outdated.</summary>
-    public long Revocations => Volatile.Read(ref _revocations);
-
     public static PageRoom? Find(IPeerPigeonMesh mesh) => Rooms.TryGetValue(mesh, out PageRoom? room) ? room : null;
 
     /// <param name="mesh">The mesh of a room, or a declared one.</param>
-    /// <param name="closed">Completes when the room has closed. It is null for a declared mesh, which ends after the web server.</param>
+    /// <param name="closing">Completes when the room begins to close. It is null for a declared mesh, which ends after the web server.</param>
     /// <param name="time">The host's clock.</param>
     /// <exception cref="MeshException">The mesh cannot answer the requests of other gateways, for example because of its policy.</exception>
-    public static PageRoom Of(IPeerPigeonMesh mesh, Task? closed, TimeProvider time)
+    public static PageRoom Of(IPeerPigeonMesh mesh, Task? closing, TimeProvider time)
     {
         lock (Creation)
         {
@@ -45,26 +46,34 @@ internal sealed class PageRoom
             PageRoom room = new(mesh, time);
             room.AnswerReplicas();
             Rooms.Add(mesh, room);
-            if (closed is not null)
-                _ = room.CloseAfterAsync(closed);
+            if (closing is not null)
+                _ = room.CloseAfterAsync(closing);
             return room;
         }
     }
 
+    /// <returns>The budget of the page's user, or null for an anonymous page.</returns>
     /// <exception cref="MeshException">The page cannot join now.</exception>
-    public void Add(PageSession page, long revocations, int maxPagesPerUser)
+    public PageBudget? Add(PageSession page, PeerPigeonPagesOptions options)
     {
         lock (_gate)
         {
-            if (_isClosed || revocations != _revocations)
-                throw new MeshException(MeshErrors.NotConnected, "the room has changed while the page was joining; connect again");
+            if (_isClosed)
+                throw new MeshException(PageError.RoomClosed.Code, PageError.RoomClosed.Message);
 
-            HashSet<PageSession> pages = _pagesOfUser.GetValueOrDefault(page.User) ?? [];
-            if (pages.Count >= maxPagesPerUser && page.User.Length > 0)
-                throw new MeshException(MeshErrors.Busy, $"this user has {pages.Count} pages in the room; close one, or raise MaxPagesPerUser");
-            pages.Add(page);
-            if (_pagesOfUser.TryAdd(page.User, pages))
+            bool isAnonymous = page.User.Length == 0;
+            if (!_users.TryGetValue(page.User, out User? user))
+            {
+                user = new(Pages: [], isAnonymous ? null : PageBudget.OfUser(options, _time));
+                _users.Add(page.User, user);
+            }
+
+            if (user.Pages.Count >= options.MaxPagesPerUser && !isAnonymous)
+                throw new MeshException(MeshErrors.Busy, $"this user has {user.Pages.Count} pages in the room; close one, or raise MaxPagesPerUser");
+            user.Pages.Add(page);
+            if (user.Pages.Count == 1)
                 _presence.Announce();
+            return user.Budget;
         }
     }
 
@@ -72,41 +81,55 @@ internal sealed class PageRoom
     {
         lock (_gate)
         {
-            if (!_pagesOfUser.TryGetValue(page.User, out HashSet<PageSession>? pages))
+            if (!_users.TryGetValue(page.User, out User? user))
                 return;
-            pages.Remove(page);
-            if (pages.Count > 0)
+            bool wasPresent = user.Pages.Remove(page);
+            if (!wasPresent || user.Pages.Count > 0)
                 return;
-            _pagesOfUser.Remove(page.User);
             _presence.Announce();
+            _ = ForgetAsync(page.User);
         }
     }
 
-    /// <summary>Ends the rights of a user's pages.</summary>
+    /// <summary>Ends the rights of a user's pages, and again of those that join before the application's change has taken effect.</summary>
     /// <returns>Whether the user had a page here.</returns>
     public bool Revoke(string user)
     {
+        _ = RepeatAsync();
+        return Disconnect(user);
+
+        async Task RepeatAsync()
+        {
+            await Task.Delay(RevocationRepeatDelay, _time);
+            Disconnect(user);
+        }
+    }
+
+    private bool Disconnect(string user)
+    {
         PageSession[] pages;
         lock (_gate)
-        {
-            _revocations++;
-            pages = [.. _pagesOfUser.GetValueOrDefault(user) ?? []];
-        }
-
-        Close(pages, PageError.RightsChanged);
+            pages = [.. _users.GetValueOrDefault(user)?.Pages ?? []];
+        foreach (PageSession page in pages)
+            _ = page.CloseAsync(PageError.RightsChanged);
         return pages.Length > 0;
     }
 
-    private static void Close(PageSession[] pages, PageError reason)
+    // A user who reconnects earlier gets the same budget.
+    private async Task ForgetAsync(string name)
     {
-        foreach (PageSession page in pages)
-            _ = page.CloseAsync(reason);
+        await Task.Delay(PageBudget.RefillTime, _time);
+        lock (_gate)
+        {
+            if (_users.GetValueOrDefault(name) is { Pages.Count: 0 })
+                _users.Remove(name);
+        }
     }
 
     private string[] ListUsers()
     {
         lock (_gate)
-            return [.. _pagesOfUser.Keys.Where(user => user.Length > 0)];
+            return [.. _users.Where(user => user.Key.Length > 0 && user.Value.Pages.Count > 0).Select(user => user.Key)];
     }
 
     // The handlers end with the mesh.
@@ -124,16 +147,18 @@ internal sealed class PageRoom
         }
     }
 
-    private async Task CloseAfterAsync(Task closed)
+    private async Task CloseAfterAsync(Task closing)
     {
-        await closed.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await closing.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         PageSession[] pages;
         lock (_gate)
         {
             _isClosed = true;
-            pages = [.. _pagesOfUser.Values.SelectMany(ofUser => ofUser)];
+            pages = [.. _users.Values.SelectMany(user => user.Pages)];
         }
 
-        Close(pages, new(MeshErrors.NotFound, "the room has closed"));
+        await Task.WhenAll(pages.Select(page => page.CloseAfterCallsAsync(PageError.RoomClosed)));
     }
+
+    private sealed record User(HashSet<PageSession> Pages, PageBudget? Budget);
 }

@@ -11,8 +11,6 @@ namespace PeerPigeon.AspNetCore;
 internal sealed class PageSession(PageConnection page, PageRoom room, PageRights rights, PeerPigeonPagesOptions options, TimeProvider time)
     : IDisposable
 {
-    private const int BytesPerCall = 4096, BurstSeconds = 10;
-
     // A refusal holds one of the page's parallel invocations for this long, so SignalR stops reading from a page that floods.
     private static readonly TimeSpan BusyDelay = TimeSpan.FromSeconds(1);
 
@@ -23,7 +21,7 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
     private readonly HashSet<FeedKey> _feeds = [];
     private readonly WorkCounter _calls = new();
     private readonly CallOptions _asUser = new() { User = rights.User, Serializer = PayloadSerializer.Raw };
-    private TokenBucket _rate = new(options.MaxCallsPerSecond, BurstSeconds * options.MaxCallsPerSecond);
+    private readonly List<PageBudget> _budgets = [PageBudget.OfPage(options, time)];
     private int _requests;
     private bool _hasEnded;
 
@@ -33,13 +31,13 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
 
     public CancellationToken Aborted => page.Aborted;
 
-    /// <param name="revocations">The room's <see cref="PageRoom.Revocations"/> before the rights were determined.</param>
     /// <exception cref="MeshException">The room refuses the page.</exception>
-    public void Join(long revocations)
+    public void Join()
     {
         lock (_gate)
         {
-            room.Add(this, revocations, options.MaxPagesPerUser);
+            if (room.Add(this, options) is { } ofUser)
+                _budgets.Add(ofUser);
             page.Notify(PageMessage.Joined(User, options.MaxValueBytes, PageStatus.Of(room.Mesh.GetStatus())));
             room.Feeds.Attach(FeedKey.Status, page);
         }
@@ -51,10 +49,8 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
         lock (_gate)
         {
             RequireOpen();
-            if (_feeds.Count >= PageLimits.MaxFeeds && !_feeds.Contains(feed))
-                throw new MeshException(MeshErrors.TooLarge, $"a page may have {PageLimits.MaxFeeds} subscriptions and watches; use a wildcard");
-            room.Feeds.Attach(feed, page);
-            _feeds.Add(feed);
+            if (!_feeds.Contains(feed))
+                Attach(feed);
         }
 
         return Task.FromResult(PageResult.Done);
@@ -64,16 +60,26 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
     {
         lock (_gate)
         {
-            if (_feeds.Remove(feed))
-                room.Feeds.Detach(feed, page);
+            if (!_feeds.Remove(feed))
+                return;
+            room.Feeds.Detach(feed, page);
+            _budgets.ForEach(budget => budget.RemoveFeed(feed));
         }
     }
 
     public Task<PageResult> PublishAsync(string topic, JsonElement value) => RunAsync(SizeOf(value), async () =>
     {
         PageAccess.RequireTopic(rights.Publish, nameof(rights.Publish), topic);
-        await room.Mesh.PublishAsync(topic, BytesOf(value), _asUser, Aborted);
-        return PageResult.Done;
+        try
+        {
+            await room.Mesh.PublishAsync(topic, BytesOf(value), _asUser, Aborted);
+            return PageResult.Done;
+        }
+        catch (MeshException error) when (MeshShutdown.IsEnd(error))
+        {
+            // This replica's own subscribers get a publication before it waits for the others.
+            return new(Error: PageError.Of(error) with { MayHaveRun = true });
+        }
     });
 
     public Task<PageResult> AskAsync(string topic, JsonElement value, TimeSpan timeout, bool isIdempotent) => RunAsync(SizeOf(value), async () =>
@@ -99,11 +105,16 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
     {
         page.Notify(PageMessage.Leaving);
         await PauseAsync(TransitTime);
-        await _calls.WhenIdle().WaitAsync(MaxLeaveTime, time, Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // SignalR writes a call's result only after the call has ended.
-        await PauseAsync(TransitTime);
+        await WaitForCallsAsync();
         await CloseAsync(PageError.Stopping);
+    }
+
+    /// <summary>Ends the page's rights at once, and disconnects it once its calls are answered.</summary>
+    public async Task CloseAfterCallsAsync(PageError reason)
+    {
+        Dispose();
+        await WaitForCallsAsync();
+        await page.CloseAsync(reason);
     }
 
     /// <summary>Ends the page's rights at once, and then disconnects it.</summary>
@@ -118,9 +129,8 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
         lock (_gate)
         {
             _hasEnded = true;
-            foreach (FeedKey feed in _feeds.Append(FeedKey.Status))
-                room.Feeds.Detach(feed, page);
-            _feeds.Clear();
+            Array.ForEach([.. _feeds], Unsubscribe);
+            room.Feeds.Detach(FeedKey.Status, page);
             room.Remove(this);
         }
     }
@@ -157,6 +167,31 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
         }
     }
 
+    private void Attach(FeedKey feed)
+    {
+        int charged = 0;
+        try
+        {
+            for (; charged < _budgets.Count; charged++)
+                _budgets[charged].AddFeed(feed);
+            room.Feeds.Attach(feed, page);
+            _feeds.Add(feed);
+        }
+        catch (MeshException)
+        {
+            _budgets[..charged].ForEach(budget => budget.RemoveFeed(feed));
+            throw;
+        }
+    }
+
+    private async Task WaitForCallsAsync()
+    {
+        await _calls.WhenIdle().WaitAsync(MaxLeaveTime, time, Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // SignalR writes a call's result only after the call has ended.
+        await PauseAsync(TransitTime);
+    }
+
     private async Task PauseAsync(TimeSpan duration) =>
         await Task.Delay(duration, time, Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -165,12 +200,7 @@ internal sealed class PageSession(PageConnection page, PageRoom room, PageRights
         lock (_gate)
         {
             RequireOpen();
-            MonotonicTime now = MonotonicTime.Start + time.GetElapsedTime(0);
-            if (!_rate.TryTake(now, cost: 1 + (valueBytes / BytesPerCall), required: 1))
-            {
-                throw new MeshException(
-                    MeshErrors.Busy, $"a page may make {options.MaxCallsPerSecond} calls a second; send fewer, or raise MaxCallsPerSecond");
-            }
+            _budgets.ForEach(budget => budget.Charge(valueBytes));
         }
 
         if (valueBytes > options.MaxValueBytes)

@@ -46,7 +46,7 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
                 Task<(Dictionary<PeerId, Answer>, bool)> asking = AskAsync(answers, stop);
 
                 // A replica that has crashed must not delay the users of this one.
-                while (await Task.WhenAny(asking, Task.Delay(AnnounceDelay, time, stop)) != asking && !stop.IsCancellationRequested)
+                while (await IsSlowAsync(asking, stop))
                     yield return UsersOf(answers);
                 (answers, bool isComplete) = await asking;
                 SortedSet<string> users = UsersOf(answers);
@@ -65,6 +65,13 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
             if (answers.ContainsKey(member.PeerId))
                 _changed.Writer.TryWrite(true);
         }
+    }
+
+    private async Task<bool> IsSlowAsync(Task asking, CancellationToken stop)
+    {
+        await asking.WaitAsync(AnnounceDelay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stop.ThrowIfCancellationRequested();
+        return !asking.IsCompleted;
     }
 
     private SortedSet<string> UsersOf(Dictionary<PeerId, Answer> others) =>

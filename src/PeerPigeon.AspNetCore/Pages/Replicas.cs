@@ -8,7 +8,7 @@ internal static class Replicas
     // The replicas need not share the application's serializer.
     private static readonly ReceiveOptions Receive = new() { Serializer = PayloadSerializer.NewtonsoftJson, AcceptDurable = false };
 
-    // A room that has just opened needs ten seconds to be sure that it is alone, and a call waits for that for only part of its timeout.
+    // A room that has just opened needs ten seconds to be sure that it is alone. AskAllAsync waits for three quarters of its timeout.
     private static readonly CallOptions Call = new() { Serializer = Receive.Serializer, Timeout = TimeSpan.FromSeconds(15) };
 
     public static IAsyncDisposable Handle<T>(IPeerPigeonMesh mesh, string topic, Func<string, T> answer) =>
@@ -24,7 +24,7 @@ internal static class Replicas
         }
         catch (MeshException error) when (error.Code == MeshErrors.HomeAway)
         {
-            // The peer has fallen back because it was alone, and has no gateway itself.
+            // During a fallback, a request fails if this peer has no handler for it. The peer has fallen back because it was alone.
             return [];
         }
     }

@@ -154,6 +154,37 @@ public sealed class PageAdmissionTests
     }
 
     [Fact]
+    public async Task Page_that_returns_with_its_former_cookie_after_a_revocation_is_disconnected_again()
+    {
+        ManualTime time = new();
+        await using PageReplica replica = await WithClock(time).StartAsync();
+        MeshHandle room = await replica.OpenAsync("acme");
+        await using TestPage page = await TestPage.JoinAsync(replica);
+        PageRoom.Find(room.Mesh)!.Revoke("anna");
+        await page.UntilDisconnectedAsync();
+        await using TestPage returned = await TestPage.JoinAsync(replica);
+        Assert.Equal("ok", await returned.SubscribeAsync("news"));
+
+        time.Advance(TimeSpan.FromSeconds(20));
+
+        Assert.Contains("rights have changed", await returned.NextAsync());
+    }
+
+    [Fact]
+    public async Task Callback_for_the_declared_mesh_opens_no_room()
+    {
+        await using PageReplica replica = await new PageReplica
+        {
+            Map = (web, _) => web.MapPeerPigeonPages("/own/pages", _ => PageReplica.Everything),
+        }.StartAsync();
+        await replica.OpenAsync("acme");
+
+        await using TestPage page = await TestPage.ConnectAsync(replica, "acme", "anna", path: "own/pages");
+
+        Assert.Contains("forbidden", await page.NextAsync());
+    }
+
+    [Fact]
     public async Task Page_is_disconnected_with_its_room_and_joins_the_reopened_one()
     {
         await using PageReplica replica = await new PageReplica().StartAsync();

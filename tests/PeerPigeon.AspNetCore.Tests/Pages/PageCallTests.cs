@@ -143,6 +143,23 @@ public sealed class PageCallTests
     }
 
     [Fact]
+    public async Task Watch_refuses_a_private_document_and_follows_a_name_that_resembles_an_owner()
+    {
+        await using PageReplica replica = await new PageReplica().StartAsync();
+        IMeshStorage storage = (await replica.OpenAsync("acme")).Mesh.Storage;
+        await storage.StoreAsync("costs", "secret", new StoreOptions { TimeToLive = TimeSpan.FromDays(1) });
+        await using TestPage page = await TestPage.JoinAsync(replica);
+
+        await page.SubscribeAsync("costs", "document");
+        Assert.Contains("not_readable", await page.NextAsync());
+        await page.SubscribeAsync("@anna/profile", "document");
+        await page.UntilAsync("""value ["document","@anna/profile",null]""");
+        await storage.StoreAsync("@anna/profile", 1, Shared);
+
+        await page.UntilAsync("""value ["document","@anna/profile",1]""");
+    }
+
+    [Fact]
     public async Task Watch_follows_a_map_a_set_and_a_counter()
     {
         await using PageReplica replica = await new PageReplica().StartAsync();

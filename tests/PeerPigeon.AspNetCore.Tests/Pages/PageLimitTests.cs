@@ -76,6 +76,36 @@ public sealed class PageLimitTests
     }
 
     [Fact]
+    public async Task New_connections_gain_a_user_no_calls()
+    {
+        await using PageReplica replica = await new PageReplica { Options = new() { MaxCallsPerSecond = 1, MaxValueBytes = 1 << 20 } }.StartAsync();
+        await replica.OpenAsync("acme");
+        await using (TestPage flooding = await TestPage.JoinAsync(replica))
+            Assert.Equal("ok", await flooding.PublishAsync("news", new string('x', 1_000_000)));
+
+        await using TestPage again = await TestPage.JoinAsync(replica), other = await TestPage.JoinAsync(replica, user: "ben");
+
+        Assert.Equal("busy", await again.PublishAsync("news"));
+        Assert.Equal("ok", await other.PublishAsync("news"));
+    }
+
+    [Fact]
+    public async Task Pages_of_a_user_share_a_limit_of_different_subscriptions()
+    {
+        await using PageReplica replica = await new PageReplica().StartAsync();
+        await replica.OpenAsync("acme");
+        await using TestPage first = await TestPage.JoinAsync(replica), second = await TestPage.JoinAsync(replica);
+        await using TestPage third = await TestPage.JoinAsync(replica);
+        await Task.WhenAll(Enumerable.Range(0, PageLimits.MaxFeeds).Select(number => first.SubscribeAsync($"first.{number}")));
+        await Task.WhenAll(Enumerable.Range(0, PageLimits.MaxFeeds).Select(number => second.SubscribeAsync($"second.{number}")));
+
+        Assert.Equal("too_large", await third.SubscribeAsync("third"));
+        Assert.Equal("ok", await third.SubscribeAsync("first.0"));
+        await second.UnsubscribeAsync("second.0");
+        Assert.Equal("ok", await third.SubscribeAsync("third"));
+    }
+
+    [Fact]
     public async Task Size_subscriptions_requests_and_pages_have_limits()
     {
         TaskCompletionSource<int> reply = new();

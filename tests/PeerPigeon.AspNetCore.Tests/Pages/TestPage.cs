@@ -27,9 +27,9 @@ internal sealed class TestPage : IAsyncDisposable
         _hub.Closed += _ => Task.FromResult(_disconnected.TrySetResult());
     }
 
-    public static async Task<TestPage> ConnectAsync(PageReplica replica, string room, string user)
+    public static async Task<TestPage> ConnectAsync(PageReplica replica, string room, string user, string path = "pages")
     {
-        TestPage page = new($"{replica.Url}/pages?room={Uri.EscapeDataString(room)}&access_token={Uri.EscapeDataString(user)}");
+        TestPage page = new($"{replica.Url}/{path}?room={Uri.EscapeDataString(room)}&access_token={Uri.EscapeDataString(user)}");
         await page._hub.StartAsync();
         return page;
     }

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
+using PeerPigeon.AspNetCore.Tests;
 using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Gateway;
@@ -88,6 +89,17 @@ public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
         Volatile.Write(ref _state, 2);
 
         await ExpectNotesAsync("0", "1", "\"refreshed 1\"", "\"refreshed 2\"");
+    }
+
+    [BrowserFact]
+    public async Task Live_view_shows_an_unchanged_state_again_after_a_failure()
+    {
+        int loads = 0;
+        _room.AddHandler("flaky", (TopicMessage<object?> _) => Interlocked.Increment(ref loads) == 2 ? throw new IOException("no database") : 7);
+
+        await RunAsync("room.live('changed', 'flaky', note, { refreshMs: 100, onError: error => note(error.code) });");
+
+        await ExpectNotesAsync("7", "\"handler_failed\"", "7");
     }
 
     [BrowserFact]
@@ -186,6 +198,7 @@ public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
         await _room.Mesh.Storage.Counter("guests").AddAsync(1);
         Assert.Equal("forbidden false", await _tab.Page.EvaluateAsync<string>("() => room.ask('state').catch(failure)"));
         _replica.Grant = (_, _) => PageReplica.Everything;
+        Assert.Equal(0, await _tab.Page.EvaluateAsync<int>("() => room.ask('state')"));
 
         await ExpectNotesAsync("1", "\"disconnected acme\"", "\"error forbidden\"", "\"connected acme\"", "2");
     }

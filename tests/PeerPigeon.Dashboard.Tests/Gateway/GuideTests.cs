@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore.Tests;
 using PeerPigeon.Dashboard.Tests.Host;
 using PeerPigeon.Hub;
 

@@ -11,11 +11,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore;
 using PeerPigeon.Hub;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Tests;
+namespace PeerPigeon.AspNetCore.Tests;
 
 /// <summary>A web server with a gateway at <c>/pages</c>. A page's access token is its user's name, with an optional <c>@EXPIRY</c> in ms.</summary>
 internal sealed class PageReplica : IAsyncDisposable, ILoggerProvider, ILogger

@@ -9,6 +9,8 @@ internal readonly record struct FeedKey(string Kind, string Name)
 
     /// <summary>The room's network, which every page follows.</summary>
     public static FeedKey Status { get; } = new("status", "");
+
+    public bool IsWatch => Kind is Document or Map or Set or Counter;
 }
 
 /// <summary>One subscription or watch in the mesh, which all its pages share. It runs from its first page until the last one has left.</summary>

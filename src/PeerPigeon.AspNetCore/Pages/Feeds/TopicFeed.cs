@@ -14,7 +14,7 @@ internal sealed class TopicFeed(IPeerPigeonMesh mesh, string pattern) : Feed
     {
         CatchUp = PageMessage.Gap(pattern);
 
-        // The gateway is never slow. As an ordinary subscriber, it would end the backpressure that protects the topic's other subscribers.
+        // The fastest ordinary subscriber paces a publisher. That would always be the gateway, and slower ones would then lose messages.
         ReceiveOptions options = new() { IsMonitor = true, Serializer = PayloadSerializer.Raw, OnMissed = ScheduleGap };
         IAsyncEnumerator<TopicMessage<ReadOnlyMemory<byte>>> messages =
             mesh.SubscribeAsync<ReadOnlyMemory<byte>>(pattern, options, Stop).GetAsyncEnumerator(Stop);

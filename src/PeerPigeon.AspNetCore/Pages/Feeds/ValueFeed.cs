@@ -23,8 +23,8 @@ internal sealed class ValueFeed(FeedKey key, IPeerPigeonMesh mesh, TimeProvider 
     private static async IAsyncEnumerable<RawJson> WatchDocumentAsync(
         IMeshStorage storage, string name, [EnumeratorCancellation] CancellationToken stop)
     {
-        // A subscription ignores owners, and takes a prefix. Only a read knows which document a name means.
-        string label = name[0] is '@' or '!' ? name[(name.IndexOf('/', StringComparison.Ordinal) + 1)..] : name;
+        // A subscription takes a prefix without the owner, so it also reports other documents. Each change therefore only causes a read.
+        string label = DhtKey.TryName(storage.NetworkName, name, out DhtKey? parsed, out _) ? parsed.Label : name;
         IAsyncEnumerable<DocumentChange> changes = storage.SubscribeAsync(label, stop);
         await using IAsyncEnumerator<DocumentChange> next =
             changes.Where(change => change.Name.EndsWith(label, StringComparison.Ordinal)).GetAsyncEnumerator(stop);
@@ -32,7 +32,7 @@ internal sealed class ValueFeed(FeedKey key, IPeerPigeonMesh mesh, TimeProvider 
         {
             (bool isRead, Document? document) = await Watches.UntilCaughtUpAsync(() => storage.GetAsync(name, options: null, stop));
             if (isRead)
-                yield return document is null ? Null : RawTokens.ToJson(document.Json.Raw);
+                yield return ValueOf(document);
         }
         while (await next.MoveNextAsync());
     }
@@ -54,6 +54,15 @@ internal sealed class ValueFeed(FeedKey key, IPeerPigeonMesh mesh, TimeProvider 
 
         void OnChanged(object? sender, MeshStatusChanged change) => changed.Writer.TryWrite(true);
     }
+
+    // Private is the default space. Such a document is a secret of this replica, and pages at the others would see nothing.
+    private static RawJson ValueOf(Document? document) => document switch
+    {
+        null => Null,
+        { Space: DocumentSpace.Private } => throw new MeshException(
+            MeshErrors.NotReadable, "a page cannot watch a private document; delete it, and store it with Space = DocumentSpace.Shared"),
+        _ => RawTokens.ToJson(document.Json.Raw),
+    };
 
     private static RawJson ToObject(IEnumerable<KeyValuePair<string, JToken>> fields) =>
         RawJson.From(new JObject(fields.Select(field => new JProperty(field.Key, field.Value))));
