@@ -5,7 +5,7 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>The log events of the gateway for web pages.</summary>
 internal static partial class PageLog
 {
-    /// <summary>The callback of <c>MapPeerPigeonPages</c> has thrown, or has not returned within 10 seconds. The page is refused, and tries again.</summary>
+    /// <summary>The callback of <c>MapPeerPigeonPages</c> has thrown, or has taken more than 10 seconds. The page tries again.</summary>
     /// <remarks>Correct the callback, or restore the service that it uses.</remarks>
     [LoggerMessage(2400, LogLevel.Error, "The rights of a page in the room '{Room}' cannot be determined; it is refused")]
     public static partial void PageRightsFailed(this ILogger log, Exception error, string room);

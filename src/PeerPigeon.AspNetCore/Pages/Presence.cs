@@ -21,7 +21,9 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
 
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _changed =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private int _isAnnouncing;
 
     /// <summary>Reports that a user's first page has joined here, or the last one has left.</summary>

@@ -7,7 +7,7 @@ using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Gateway;
 
-/// <summary>The module that the gateway serves. The page has <c>connect</c>, and <c>note</c>, which records a value as JSON in <c>notes</c>.</summary>
+/// <summary>The module that the gateway serves. The page has a <c>room</c>, and <c>note</c>, which records a value as JSON.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Tier", "Commit")]
 public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
