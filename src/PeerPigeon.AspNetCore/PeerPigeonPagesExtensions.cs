@@ -11,6 +11,8 @@ namespace PeerPigeon.AspNetCore;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
 public static class PeerPigeonPagesExtensions
 {
+    private static readonly TimeSpan ConfirmationWait = TimeSpan.FromSeconds(2), RevocationTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>Maps the gateway for web pages, and its JavaScript module at <c>PATH/client.js</c>.</summary>
     /// <remarks>The gateway runs on a SignalR instance of its own, so it needs no <c>AddSignalR</c>, and no backplane.</remarks>
     /// <param name="endpoints">The host.</param>
@@ -52,22 +54,41 @@ public static class PeerPigeonPagesExtensions
 
     /// <summary>Disconnects a user's pages in this network, at every replica. They reconnect, and the gateway's callback decides anew.</summary>
     /// <remarks>
-    /// They are disconnected once more after 20 seconds, in case one has returned before the change took effect, such as the deletion of its cookie.
+    /// They are disconnected once more after five seconds, in case one has returned before the change took effect, such as the deletion of its cookie.
     /// Any member can call this, also one without a gateway.
     /// </remarks>
     /// <param name="mesh">The room's mesh, or the declared one.</param>
     /// <param name="user">The <see cref="PageRights.User"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="MeshException">A replica has not confirmed it. That one runs the callback again within a minute.</exception>
-    public static async Task RevokePagesAsync(this IPeerPigeonMesh mesh, string user, CancellationToken cancellationToken = default)
+    /// <returns>
+    /// Whether all replicas that this peer knows have confirmed it within two seconds. The others may still get it. In any case they run the
+    /// callback again within a minute.
+    /// </returns>
+    public static async Task<bool> RevokePagesAsync(this IPeerPigeonMesh mesh, string user, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(user);
 
-        // This replica comes first, because the request below can fail before it has reached anyone.
+        // This replica comes first, because the request can fail before it has reached anyone.
         PageRoom.Find(mesh)?.Revoke(user);
-        List<MemberReply<bool>> replies = await Replicas.AskAsync<bool>(mesh, GatewayTopics.Revoke, user, cancellationToken);
-        if (replies.Find(reply => reply.Error is not null) is { Error: { } error })
-            throw error;
+
+        // A replica that has crashed must neither delay a sign-out nor fail it.
+        Task<bool> confirmed = RevokeAtReplicasAsync(mesh, user);
+        await ((Task)confirmed).WaitAsync(ConfirmationWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return confirmed.IsCompleted && await confirmed;
+    }
+
+    private static async Task<bool> RevokeAtReplicasAsync(IPeerPigeonMesh mesh, string user)
+    {
+        try
+        {
+            List<MemberReply<bool>> replies = await Replicas.AskAsync<bool>(mesh, GatewayTopics.Revoke, user, RevocationTimeout, default);
+            return replies.TrueForAll(reply => reply.Error is null);
+        }
+        catch (MeshException)
+        {
+            return false;
+        }
     }
 }

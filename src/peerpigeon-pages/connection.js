@@ -133,7 +133,8 @@ export class Connection {
       this.#onEnded(reason);
     };
     const drop = () => {
-      end({ code: 'not_connected', message: `there is no connection to ${this.#url.origin}${this.#url.pathname}; trying again` });
+      const outcome = this.hub === hub ? 'has ended' : 'has failed';
+      end({ code: 'not_connected', message: `the connection to ${this.#url.origin}${this.#url.pathname} ${outcome}; trying again` });
       void hub.stop();
     };
     this.#endAttempt = drop;
@@ -162,10 +163,20 @@ export class Connection {
       .withUrl(this.#url.href, {
         transport: signalR.HttpTransportType.WebSockets,
         skipNegotiation: true,
-        accessTokenFactory: this.#options.accessTokenFactory,
+        accessTokenFactory: () => this.#getToken(),
       })
       .configureLogging(signalR.LogLevel.None)
       .build();
+  }
+
+  async #getToken() {
+    try {
+      return await this.#options.accessTokenFactory?.() ?? '';
+    } catch (error) {
+      // SignalR would report only that the connection has failed.
+      console.error(error);
+      throw error;
+    }
   }
 
   /**

@@ -109,7 +109,12 @@ internal sealed class PageGateway(
     {
         bool isSignedIn = http.User.Identities.Any(identity => identity.IsAuthenticated);
         if (!isSignedIn && http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
-            throw new MeshException(MeshErrors.Unauthorized, "nobody is signed in, or the sign-in has expired; sign in again");
+        {
+            string reason = http.RequestServices.GetService<IAuthenticationService>() is null
+                ? "the server has no authentication; call AddAuthentication, or AllowAnonymous on the gateway"
+                : "nobody is signed in with the server's default scheme, or the sign-in has expired; sign in again";
+            throw new MeshException(MeshErrors.Unauthorized, reason);
+        }
 
         // A bearer token passes for five minutes after its expiry, during which SignalR would close each new connection a second later.
         DateTimeOffset? expiry = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc;

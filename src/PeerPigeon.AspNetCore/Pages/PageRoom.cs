@@ -7,8 +7,8 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>The pages of one mesh in this process, from the first page until the mesh ends. All gateways of a host share it.</summary>
 internal sealed class PageRoom
 {
-    // It exceeds the time that a revocation can take, after which a sign-out's response deletes the cookie.
-    private static readonly TimeSpan RevocationRepeatDelay = TimeSpan.FromSeconds(20);
+    // It exceeds the time for which RevokePagesAsync waits, after which a sign-out's response deletes the cookie.
+    private static readonly TimeSpan RevocationRepeatDelay = TimeSpan.FromSeconds(5);
 
     private static readonly ConditionalWeakTable<IPeerPigeonMesh, PageRoom> Rooms = [];
     private static readonly Lock Creation = new();

@@ -3,7 +3,6 @@ using System.Text.Json;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Messaging;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 

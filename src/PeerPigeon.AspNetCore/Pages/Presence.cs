@@ -20,6 +20,10 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
     private static readonly TimeSpan PausePerUser = TimeSpan.FromMilliseconds(1);
 
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+
+    // A replica that stops or is silent may still have its pages, or they are moving to another one.
+    private static readonly TimeSpan AbsenceGrace = TimeSpan.FromSeconds(10);
 
     private readonly Channel<bool> _changed =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -86,7 +90,7 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
         _changed.Writer.TryWrite(true);
         try
         {
-            await Replicas.AskAsync<bool>(mesh, GatewayTopics.UsersChanged, "", CancellationToken.None);
+            await Replicas.AskAsync<bool>(mesh, GatewayTopics.UsersChanged, "", AnswerTimeout, CancellationToken.None);
         }
         catch (MeshException)
         {
@@ -94,30 +98,41 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
         }
     }
 
-    // A replica that does not answer may still have its pages, so its last answer stands for a while.
     private async Task<(Dictionary<PeerId, Answer> Answers, bool IsComplete)> AskAsync(Dictionary<PeerId, Answer> former, CancellationToken stop)
     {
-        Dictionary<PeerId, Answer> recent = former.Where(known => time.GetElapsedTime(known.Value.At) < 2 * RepairInterval).ToDictionary();
-        List<MemberReply<string[]>> replies;
+        long askedAt = time.GetTimestamp();
+        List<MemberReply<string[]>>? replies = await TryAskAsync(stop);
+        Dictionary<PeerId, Answer> answers = [];
+        foreach (MemberReply<string[]> reply in replies ?? [])
+        {
+            if (reply.From != mesh.PeerId && reply is { Error: null, Value: { } users })
+                answers[reply.From] = new([.. users.OfType<string>()]);
+        }
+
+        bool isComplete = replies?.TrueForAll(reply => reply.Error is null) == true;
+        foreach ((PeerId replica, Answer last) in former)
+        {
+            long absentSince = last.AbsentSince ?? askedAt;
+            if (answers.ContainsKey(replica) || time.GetElapsedTime(absentSince) >= AbsenceGrace)
+                continue;
+            answers[replica] = last with { AbsentSince = absentSince };
+            isComplete = false;
+        }
+
+        return (answers, isComplete);
+    }
+
+    /// <returns>Null if the members are not known.</returns>
+    private async Task<List<MemberReply<string[]>>?> TryAskAsync(CancellationToken stop)
+    {
         try
         {
-            replies = await Replicas.AskAsync<string[]>(mesh, GatewayTopics.Users, "", stop);
+            return await Replicas.AskAsync<string[]>(mesh, GatewayTopics.Users, "", AnswerTimeout, stop);
         }
         catch (MeshException)
         {
-            return (recent, IsComplete: false);
+            return null;
         }
-
-        Dictionary<PeerId, Answer> answers = [];
-        foreach (MemberReply<string[]> reply in replies.Where(reply => reply.From != mesh.PeerId))
-        {
-            if (reply is { Error: null, Value: { } users })
-                answers[reply.From] = new([.. users.OfType<string>()], time.GetTimestamp());
-            else if (recent.TryGetValue(reply.From, out Answer? last))
-                answers[reply.From] = last;
-        }
-
-        return (answers, IsComplete: replies.TrueForAll(reply => reply.Error is null));
     }
 
     private async Task WaitForChangeAsync(TimeSpan timeout, CancellationToken stop)
@@ -126,5 +141,5 @@ internal sealed class Presence(IPeerPigeonMesh mesh, Func<string[]> listOwnUsers
         await _changed.Reader.ReadAsync(stop);
     }
 
-    private sealed record Answer(string[] Users, long At);
+    private sealed record Answer(string[] Users, long? AbsentSince = null);
 }

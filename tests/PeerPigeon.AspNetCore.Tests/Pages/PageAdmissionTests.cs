@@ -165,7 +165,7 @@ public sealed class PageAdmissionTests
         await using TestPage returned = await TestPage.JoinAsync(replica);
         Assert.Equal("ok", await returned.SubscribeAsync("news"));
 
-        time.Advance(TimeSpan.FromSeconds(20));
+        time.Advance(TimeSpan.FromSeconds(5));
 
         Assert.Contains("rights have changed", await returned.NextAsync());
     }

@@ -85,16 +85,30 @@ public sealed class PageReplicaTests : IAsyncLifetime
         Assert.Empty(handled);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Revocation_succeeds_at_a_lone_replica_without_pages(bool fallsBack)
+    [Fact]
+    public async Task Revocation_that_cannot_be_confirmed_says_so_and_still_ends_the_rights_here()
     {
-        MeshOptions options = new() { SignalingUrl = new(_hub.Urls[0]), AllowGlobalFallback = fallsBack };
-        MeshHandle room = await _east.Registry.OpenAsync("team", options);
-        await Polling.UntilAsync(() => room.Mesh.IsUsingGlobalFallback == fallsBack, TestPage.HangGuard, "fallback");
+        await _east.Registry.OpenAsync("offline", new MeshOptions());
+        await using TestPage page = await TestPage.JoinAsync(_east, "offline");
 
-        Assert.Null(await Record.ExceptionAsync(() => room.Mesh.RevokePagesAsync("anna")));
+        Assert.False(await _east.Registry.Get("offline").RevokePagesAsync("anna"));
+
+        Assert.Contains("rights have changed", await page.NextAsync());
+    }
+
+    [Fact]
+    public async Task Users_of_a_stopped_replica_stay_present_while_they_could_be_moving()
+    {
+        await OpenAtBothAsync("acme");
+        await using TestPage anna = await TestPage.JoinAsync(_east), ben = await TestPage.JoinAsync(_west, user: "ben");
+        await anna.SubscribeAsync("", "presence");
+        await anna.UntilAsync("\"ben\"");
+
+        await _west.StopAsync();
+        await using TestPage cleo = await TestPage.JoinAsync(_east, user: "cleo");
+
+        Assert.Equal("""presence [["cleo"],[]]""", await anna.NextAsync());
+        Assert.Equal("""presence [[],["ben"]]""", await anna.NextAsync());
     }
 
     [Fact]

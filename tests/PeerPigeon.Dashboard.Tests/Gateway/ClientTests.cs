@@ -198,9 +198,11 @@ public sealed class ClientTests(Chromium chromium) : IAsyncLifetime
         await _room.Mesh.Storage.Counter("guests").AddAsync(1);
         Assert.Equal("forbidden false", await _tab.Page.EvaluateAsync<string>("() => room.ask('state').catch(failure)"));
         _replica.Grant = (_, _) => PageReplica.Everything;
-        Assert.Equal(0, await _tab.Page.EvaluateAsync<int>("() => room.ask('state')"));
+        Assert.Equal(0, await _tab.Page.EvaluateAsync<int>("() => room.ask('state', null, { idempotent: true })"));
 
-        await ExpectNotesAsync("1", "\"disconnected acme\"", "\"error forbidden\"", "\"connected acme\"", "2");
+        // The repetition of the revocation can add further events.
+        await _tab.Page.WaitForFunctionAsync("() => notes.includes('2')");
+        Assert.Equal(["\"connected acme\"", "2"], await _tab.Page.EvaluateAsync<string[]>("() => notes.slice(3, 5)"));
     }
 
     private static void MapPage(WebApplication web)

@@ -423,7 +423,11 @@ internal sealed class MessagingCalls
         if (_view.Ending.Ended.IsCancellationRequested)
             throw MeshShutdown.HasEnded();
         if (!_view.Status.IsActive && !_isConnecting())
-            throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnected; connect first");
+        {
+            string remedy = _view.Status.LacksDiscovery ? "set SignalingUrl to the address of a hub, or connect first" : "connect first";
+            throw new MeshException(MeshErrors.NotConnected, $"the mesh is disconnected; {remedy}");
+        }
+
         call.Network = CallNetworks.NetworkOf(call, options, _view);
         if (call.Network.IsPrivate && _view.Managed is { } managed && Deny(call, managed) is { } denied)
             throw denied;
