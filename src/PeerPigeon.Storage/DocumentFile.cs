@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -18,7 +19,7 @@ internal sealed class DocumentFile : IDisposable
     private readonly DiskReserve _reserve;
     private readonly FileShrinker _shrinker;
     private readonly long _maxPages;
-    private readonly SqliteCommand _read;
+    private readonly SqliteCommand _read, _readMany;
 
     private DocumentFile(SqliteDatabase database, string file, SqliteRecordOptions options, LossReport losses)
     {
@@ -30,6 +31,7 @@ internal sealed class DocumentFile : IDisposable
         _shrinker.OnOpened();
         Queue = new(_connection, () => losses.Add(QueueTables.DescribeLostHeads(file)));
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
+        _readMany = _connection.Command($"{SelectEntries} AND number IN (SELECT value FROM json_each($numbers))", "$network", "$numbers");
     }
 
     public SqliteDatabase Database { get; }
@@ -177,6 +179,22 @@ internal sealed class DocumentFile : IDisposable
         return entry;
     }
 
+    /// <inheritdoc cref="IIndexedDocumentStorage.ReadEntries" />
+    public Dictionary<ulong, ProvenEntry> ReadEntries(NetworkName network, IReadOnlyCollection<ulong> numbers)
+    {
+        _readMany.Parameters[0].Value = network.WireName;
+        _readMany.Parameters[1].Value = JsonSerializer.Serialize(numbers.Select(number => unchecked((long)number)));
+        Dictionary<ulong, ProvenEntry> found = new(numbers.Count);
+        using SqliteDataReader rows = _readMany.ExecuteReader();
+        while (rows.Read())
+        {
+            if (ProvenEntryOf(rows) is { } entry)
+                found[unchecked((ulong)rows.GetInt64(0))] = entry;
+        }
+
+        return found;
+    }
+
     /// <summary>Verifies the checksums of one batch of rows, starting at a row number.</summary>
     /// <returns>The first number of the next batch; null at the end.</returns>
     public long? Check(NetworkName network, long from, List<ulong> damaged)
@@ -199,6 +217,7 @@ internal sealed class DocumentFile : IDisposable
     public void Dispose()
     {
         _read.Dispose();
+        _readMany.Dispose();
         _shrinker.Dispose();
         Queue.Dispose();
         Database.Dispose();
@@ -278,15 +297,20 @@ internal sealed class DocumentFile : IDisposable
             ? entry
             : null;
 
-    private static StoredEntry? EntryOf(SqliteDataReader row)
+    // The checksum covers the row's number, so it also shows that the entry belongs there.
+    private static ProvenEntry? ProvenEntryOf(SqliteDataReader row)
     {
         if (ContentOf(row) is not { } content || !RawJson.TryParse(content, ProtocolLimits.Default, out RawJson json, out _)
-            || !DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
-            || DocumentSlots.NumberOf(entry.Slot) != unchecked((ulong)row.GetInt64(0)))
+            || !DocumentEntry.TryRead(json, out DocumentEntry? entry, out _))
             return null;
         PeerId? signer = row.GetValue(4) is string text && PeerId.TryParse(text, out PeerId id) ? id : null;
-        return new(entry.Slot, new(entry, new((ProofLevel)row.GetInt32(3), signer)), row.GetInt64(1) != 0) { IsWrittenHere = row.GetInt64(2) != 0 };
+        return new(entry, new((ProofLevel)row.GetInt32(3), signer));
     }
+
+    private static StoredEntry? EntryOf(SqliteDataReader row) =>
+        ProvenEntryOf(row) is { } proven && DocumentSlots.NumberOf(proven.Entry.Slot) == unchecked((ulong)row.GetInt64(0))
+            ? new(proven.Entry.Slot, proven, row.GetInt64(1) != 0) { IsWrittenHere = row.GetInt64(2) != 0 }
+            : null;
 
     private SqliteCommand Delete() =>
         _connection.Command("DELETE FROM entries WHERE network = $network AND number = $number", "$network", "$number");

@@ -108,6 +108,9 @@ internal sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocument
         return found;
     });
 
+    IReadOnlyDictionary<ulong, ProvenEntry> IIndexedDocumentStorage.ReadEntries(NetworkName network, IReadOnlyCollection<ulong> numbers) =>
+        ReadNow(file => file.ReadEntries(network, numbers));
+
     async ValueTask<IReadOnlyList<NetworkName>> IQueueStorage.ListQueuesAsync() => await UseAsync(file => Reading(file.Queue.ListNetworks));
 
     async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) =>

@@ -179,6 +179,8 @@ internal sealed class BucketStore : ISyncedStore
     public object Read(ICommand command) => command switch
     {
         Get m => new Found(_names.Find(m.Name, m.Options.Owner, m.Options.Space) is { } key ? _catalogue.Read(key, m.Admit) : null),
+        GetPage m => new FoundPage(_catalogue.ReadPage(m.Places.Span)),
+        GetItem m => _shared.Get(m),
         GetItems m => _shared.Get(m),
         GetConflicts m => _shared.Get(m),
         GetTotal m => _counters.Writes.Get(m.Name),

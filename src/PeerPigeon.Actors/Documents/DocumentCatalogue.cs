@@ -6,12 +6,71 @@ namespace PeerPigeon.Actors.Documents;
 /// <summary>Reads single documents and pages of the document list for the application.</summary>
 internal sealed class DocumentCatalogue(DocumentTable table)
 {
+    // A page is small, because other calls wait for it, and a slow reader keeps it in memory.
+    private const int MaxPageDocuments = 256, MaxPageBytes = 256 * 1024;
+
     /// <summary>Reads a document; null if it does not exist.</summary>
     /// <exception cref="MeshException">This peer cannot decrypt it, or it is still arriving.</exception>
-    public Document? Read(DhtKey key, Action<long>? admit = null)
+    public Document? Read(DhtKey key, Action<long>? admit = null) => table.Shown(EntryHead.PlaceOf(key)) is { } head ? Read(head, admit) : null;
+
+    /// <summary>Reads the documents in the first of some places, and stops before one that is gone or unreadable.</summary>
+    public List<Document> ReadPage(ReadOnlySpan<ulong> places)
     {
-        if (table.Shown(EntryHead.PlaceOf(key)) is not { } head)
-            return null;
+        List<EntryHead> heads = [];
+        long bytes = 0;
+        foreach (ulong place in places[..Math.Min(places.Length, MaxPageDocuments)])
+        {
+            if (bytes >= MaxPageBytes || table.Shown(place) is not { Description.IsReadable: true } head)
+                break;
+            heads.Add(head);
+            bytes += head.Description.Number;
+        }
+
+        return table.Cache.Scan(heads, () => ReadUntilRefused(heads));
+    }
+
+    /// <summary>Returns the document for a visible version; null if this peer cannot read it.</summary>
+    public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
+
+    /// <summary>Returns the readable documents of all owners that have this label.</summary>
+    public IEnumerable<Document> Readable(string label) => table.Index.From(label, after: null).TakeWhile(name => name.Label == label)
+        .Select(name => VersionOf(table.Shown(name.Place)!)).OfType<Document>();
+
+    /// <summary>Lists one page of documents without loading their values.</summary>
+    public DocumentPage List(DocumentQuery query, DhtKey? after)
+    {
+        ListedName? previous = after is null ? null : new ListedName(after.Label, after.Name, Place: 0);
+        EntryHead[] found = [.. table.Index.From(query.Prefix, previous)
+            .Select(name => table.Shown(name.Place)!)
+            .Where(head => query.Space is not { } space || DocumentMapper.SpaceOf(head) == space)
+            .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
+            .Take(query.Limit + 1)];
+        string? next = found.Length > query.Limit ? found[query.Limit - 1].DisplayName : null;
+        return new([.. found.Take(query.Limit).Select(InfoOf)], next)
+        {
+            Unreadable = table.Index.Unreadable,
+            Places = [.. found.Take(query.Limit).Select(head => head.Place)],
+        };
+    }
+
+    private List<Document> ReadUntilRefused(List<EntryHead> heads)
+    {
+        List<Document> page = new(heads.Count);
+        try
+        {
+            foreach (EntryHead head in heads)
+                page.Add(Read(head, admit: null));
+        }
+        catch (MeshException)
+        {
+            // The caller reads that document alone, and gets its error then.
+        }
+
+        return page;
+    }
+
+    private Document Read(EntryHead head, Action<long>? admit)
+    {
         admit?.Invoke(head.Description.Number);
         OpenedEntry? opened = table.Open(head);
         if (opened is not null && LegacyDocument.TryRead(opened.Value, out LegacyDocument? legacy) && legacy.IsEncrypted)
@@ -30,33 +89,13 @@ internal sealed class DocumentCatalogue(DocumentTable table)
         if (opened.Value.IsAbsent)
             throw new MeshException(
                 MeshErrors.NotReadable,
-                $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, "
-                + "to grant this peer access");
-        return WithConflicts(DocumentMapper.Of(table.Home, table.Cache.Load(head), opened), head);
-    }
-
-    /// <summary>Returns the document for a visible version; null if this peer cannot read it.</summary>
-    public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
-
-    /// <summary>Returns the readable documents of all owners that have this label.</summary>
-    public IEnumerable<Document> Readable(string label) => table.Index.From(label, after: null).TakeWhile(name => name.Label == label)
-        .Select(name => VersionOf(table.Shown(name.Place)!)).OfType<Document>();
-
-    /// <summary>Lists one page of documents without loading their values.</summary>
-    public DocumentPage List(DocumentQuery query, DhtKey? after)
-    {
-        ListedName? previous = after is null ? null : new ListedName(after.Label, after.Name, Place: 0);
-        DocumentInfo[] found = [.. table.Index.From(query.Prefix, previous)
-            .Select(name => table.Shown(name.Place)!)
-            .Where(head => query.Space is not { } space || DocumentMapper.SpaceOf(head) == space)
-            .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
-            .Take(query.Limit + 1).Select(InfoOf)];
-        string? next = found.Length > query.Limit ? found[query.Limit - 1].Name : null;
-        return new([.. found.Take(query.Limit)], next) { Unreadable = table.Index.Unreadable };
+                $"document '{DocumentEncryption.DisplayName(table.Cache.Load(head).Entry.Key, opened.Label)}' is private; "
+                + $"ask its owner, {head.Writer}, to grant this peer access");
+        return WithConflicts(DocumentMapper.Of(table.Home, head, table.Cache.Load(head), opened), head);
     }
 
     private Document? VersionOf(EntryHead head) => table.Cache.Find(head) is { } entry && table.Open(head) is { Value.IsAbsent: false } opened
-        ? DocumentMapper.Of(table.Home, entry, opened)
+        ? DocumentMapper.Of(table.Home, head, entry, opened)
         : null;
 
     private Document WithConflicts(Document document, EntryHead head)

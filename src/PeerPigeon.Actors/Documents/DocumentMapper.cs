@@ -1,4 +1,3 @@
-using System.Globalization;
 using PeerPigeon.Actors.Common;
 using PeerPigeon.Actors.Legacy;
 using PeerPigeon.Core;
@@ -10,14 +9,13 @@ namespace PeerPigeon.Actors.Documents;
 internal static class DocumentMapper
 {
     /// <summary>Creates a document from an entry and its decrypted content.</summary>
-    public static Document Of(NetworkName network, ProvenEntry held, OpenedEntry opened)
+    public static Document Of(NetworkName network, EntryHead head, ProvenEntry held, OpenedEntry opened)
     {
         DocumentEntry entry = held.Entry;
         LegacyDocument? legacy = LegacyDocument.TryRead(opened.Value, out LegacyDocument? read) ? read : null;
         return new(
             DocumentEncryption.DisplayName(entry.Key, opened.Label), legacy?.Value ?? RawTokens.Of(opened.Value),
-            SpaceOf(entry.Key.IsFrozen, entry.IsPrivate, entry.Key.IsOwned), entry.Writer, entry.Time,
-            entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), network, held.Proof.Level == ProofLevel.Verified)
+            SpaceOf(head), entry.Writer, entry.Time, head.Version, network, held.Proof.Level == ProofLevel.Verified)
         {
             Readers = [.. opened.Grants?.Keys.Keys.Select(reader => reader.Id) ?? []],
             Metadata = legacy?.Metadata,
@@ -28,14 +26,11 @@ internal static class DocumentMapper
     }
 
     /// <summary>Returns the space of an entry, which determines who may read and write it.</summary>
-    public static DocumentSpace SpaceOf(EntryHead head) => SpaceOf(head.IsFrozen, head.IsPrivate, head.IsOwned);
-
-    private static DocumentSpace SpaceOf(bool isFrozen, bool isPrivate, bool isOwned)
+    public static DocumentSpace SpaceOf(EntryHead head) => head switch
     {
-        if (isFrozen)
-            return DocumentSpace.Frozen;
-        if (isPrivate)
-            return DocumentSpace.Private;
-        return isOwned ? DocumentSpace.Public : DocumentSpace.Shared;
-    }
+        { IsFrozen: true } => DocumentSpace.Frozen,
+        { IsPrivate: true } => DocumentSpace.Private,
+        { IsOwned: true } => DocumentSpace.Public,
+        _ => DocumentSpace.Shared,
+    };
 }

@@ -35,6 +35,12 @@ internal static class StorageProtocol
         public Action<long>? Admit { get; init; }
     }
 
+    /// <summary>Read the first of some listed documents; answered with <see cref="FoundPage"/>.</summary>
+    public sealed record GetPage(ReadOnlyMemory<ulong> Places) : ICommand;
+
+    /// <summary>A page of documents. It ends before one that is gone or unreadable, which only <see cref="Get"/> explains.</summary>
+    public sealed record FoundPage(IReadOnlyList<Document> Documents);
+
     /// <summary>Delete a document; answered with <see cref="Changed"/>.</summary>
     public sealed record Delete(string Name, DocumentOptions Options) : IWrite;
 
@@ -46,6 +52,9 @@ internal static class StorageProtocol
 
     /// <summary>Read a map or a set, or only the items in some places; answered with <see cref="Items"/>.</summary>
     public sealed record GetItems(DocumentKind Kind, string Name, IReadOnlyCollection<ulong>? Places = null) : ICommand;
+
+    /// <summary>Read one item of a map or a set; answered with <see cref="Items"/>, which is empty if it does not exist.</summary>
+    public sealed record GetItem(DocumentKind Kind, string Name, string Item) : ICommand;
 
     /// <summary>Read the losing values of a field; answered with <see cref="Items"/>.</summary>
     public sealed record GetConflicts(string Name, string Field) : ICommand;

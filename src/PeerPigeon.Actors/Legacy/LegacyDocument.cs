@@ -30,6 +30,10 @@ internal sealed class LegacyDocument
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out LegacyDocument? document)
     {
         document = null;
+
+        // This runs for every read, and a search is ten times faster than a scan.
+        if (json.Utf8.Span.IndexOf("\"metadata\""u8) < 0 && json.Utf8.Span.IndexOf("\\u00"u8) < 0)
+            return false;
         if (json.Kind != RawJsonKind.Object || !json.TryGetMember("metadata", out RawJson metadata) || metadata.Kind != RawJsonKind.Object)
             return false;
         if (!metadata.TryGetMember("type", out RawJson type) || !type.TryGetString(out string? named) || named != StorageType)

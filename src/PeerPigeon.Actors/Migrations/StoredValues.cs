@@ -27,14 +27,17 @@ internal static class StoredValues
             return serializer.Deserialize<T>(json);
 
         Attempt<T> current = Attempt<T>.Run(serializer, json);
+        ReadOnlyMemory<byte>? again = current.Write(serializer.Chosen);
+        if (current.Error is null && again is { } written && written.Span.SequenceEqual(json.Span))
+            return current.Value;
         int fields = CountFields(stored, stored, StringComparison.Ordinal);
-        int matched = current.Match(stored, serializer.Chosen, StringComparison.Ordinal);
+        int matched = Match(stored, again, StringComparison.Ordinal);
         if (current.Error is null && matched < 0)
             return released.Deserialize<T>(json);      // a binary serializer has misread the JSON
         if (matched < fields && Attempt<T>.Run(released, json) is { Error: null } former)
         {
             // An error stands if the older format would hide it by skipping every field.
-            int formerly = former.Match(stored, released, StringComparison.OrdinalIgnoreCase);
+            int formerly = Match(stored, former.Write(released), StringComparison.OrdinalIgnoreCase);
             if (formerly > matched && (formerly > 0 || fields == 0))
                 return former.Value;
         }
@@ -69,6 +72,14 @@ internal static class StoredValues
             if (settings.PreserveReferencesHandling != PreserveReferencesHandling.None || settings.TypeNameHandling.HasFlag(TypeNameHandling.Arrays))
                 json.MetadataPropertyHandling = MetadataPropertyHandling.Default;      // $ref and $values
         });
+    }
+
+    /// <returns>The number of stored fields that a value accounts for; -1 if there is no value, or its format is not JSON.</returns>
+    private static int Match(RawJson stored, ReadOnlyMemory<byte>? written, StringComparison names)
+    {
+        if (written is not { } bytes)
+            return 0;
+        return PayloadReader.TryParse(bytes) is { } json ? CountFields(stored, json, names) : -1;
     }
 
     // Counts the fields of the stored value that the other one also has. A serializer may omit nulls.
@@ -111,18 +122,16 @@ internal static class StoredValues
             }
         }
 
-        /// <returns>The number of stored fields that the value accounts for; -1 if there is no value, or the format is not JSON.</returns>
-        public int Match(RawJson stored, PayloadSerializer serializer, StringComparison names)
+        /// <returns>The value written again: empty if there is none, and null if its type can only be read.</returns>
+        public ReadOnlyMemory<byte>? Write(PayloadSerializer serializer)
         {
             try
             {
-                return Error is null && PayloadReader.TryParse(serializer.Serialize(Value)) is { } json
-                    ? CountFields(stored, json, names)
-                    : -1;
+                return Error is null ? serializer.Serialize(Value) : ReadOnlyMemory<byte>.Empty;
             }
             catch (Exception)
             {
-                return 0;      // the type can only be read
+                return null;
             }
         }
     }

@@ -14,6 +14,10 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     private NetworkCountsData? _counts;
     private MembersProtocol.Expect _reported = new(Members: null);
 
+    /// <summary>Whether the hub has introduced every peer of a small network, so that no better choice of links will come.</summary>
+    public bool KnowsSmallNetwork =>
+        _hasHub && _counts is { Active: > 1 and <= SmallNetwork } counts && topology.State.Known.Count == counts.Active - 1;
+
     /// <summary>A member's hub knows only newcomers, so its count is not that of the network.</summary>
     public void OnHub(NetworkProtocol.HubAvailability hub)
     {

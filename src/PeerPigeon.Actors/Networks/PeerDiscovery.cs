@@ -144,6 +144,9 @@ internal sealed class PeerDiscovery
         HubReports.OnSignal(signal.Message);
         Lan?.OnHubSignal(signal.Message);
         _servers?.OnHubSignal(signal.Message);
+        bool isIntroduction = signal.Message.Kind is SignalKind.PeerDiscovered or SignalKind.NetworkCounts;
+        if (isIntroduction && HubReports.KnowsSmallNetwork)
+            _links.Decisions.Decide();
     }
 
     private void OnHub(HubAvailability hub)

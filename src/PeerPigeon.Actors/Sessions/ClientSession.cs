@@ -58,6 +58,17 @@ internal sealed class ClientSession : Session
         }
     }
 
+    /// <summary>Repeats an unanswered hello at once, because it had no link to leave by.</summary>
+    /// <remarks>A neighbour's announcement can overtake the news of the link that carries it, and a request then finds its member too early.</remarks>
+    public void OnFirstLink()
+    {
+        if (Cipher is not null)
+            return;
+        _hellos = 0;
+        Path.Release();
+        TransmitSoon();
+    }
+
     public override void Transmit()
     {
         // Detects a member that died with a request long before the membership protocol does.

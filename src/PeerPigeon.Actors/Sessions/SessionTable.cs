@@ -90,6 +90,9 @@ internal sealed class SessionTable(SessionTransport transport)
             SetLeft(change.Entry.Peer, change is LinkChange.Closed { Closure: { Reason: LinkReasons.LeftNetwork, MayBeGone: true } });
             OnLinkChanged(change.Entry.Peer);
         }
+
+        if (before.Count == 0 && links.Count > 0 && transport.OnDemandLinks.IsEmpty)
+            Array.ForEach([.. All.OfType<ClientSession>()], session => session.OnFirstLink());
     }
 
     public void OnMembers(MembersProtocol.MembersChanged changed)

@@ -18,6 +18,8 @@ internal sealed record BodyField(PropertyInfo Property, bool IsOptional)
     /// <summary>The type of its values other than null.</summary>
     public Type ValueType { get; } = Nullable.GetUnderlyingType(Property.PropertyType) ?? Property.PropertyType;
 
+    public bool IsNullable { get; } = new NullabilityInfoContext().Create(Property).ReadState == NullabilityState.Nullable;
+
     /// <inheritdoc cref="PresentWithAttribute" />
     public PropertyInfo? Companion { get; } =
         Property.GetCustomAttribute<PresentWithAttribute>() is { } with ? Property.DeclaringType!.GetProperty(with.Other) : null;
@@ -47,6 +49,7 @@ internal sealed record BodyField(PropertyInfo Property, bool IsOptional)
         _ when ValueType == typeof(string[]) => fields.Texts(Name),
         _ when ValueType == typeof(Dictionary<string, string>) => fields.OptionalTextMap(Name),
         _ when ValueType == typeof(AnyJson) => new AnyJson(fields.Content(Name)),
+        _ when ValueType == typeof(AnyJson[]) => fields.Contents(Name).Select(content => new AnyJson(content)).ToArray(),
         _ => throw new NotSupportedException($"a request cannot have a field of the type {ValueType}"),
     };
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.Json;
+using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
@@ -35,16 +36,13 @@ internal static class BodyJson
     public static JObject ToJson(this IBody body)
     {
         JObject json = [];
-        foreach (BodyField field in BodyField.AllOf(body.GetType()))
-        {
-            object? value = field.Property.GetValue(body);
-            bool isUnset = value is null || (value is false && field.Property.PropertyType == typeof(bool));
-            if (!isUnset || !field.IsOptional || field.Companion?.GetValue(body) is not null)
-                json.Add(field.Name, Of(value));
-        }
-
+        foreach ((string name, object? value) in FieldsOf(body))
+            json.Add(name, Of(value));
         return json;
     }
+
+    /// <summary>Like <see cref="Of"/>, for a response that is only written. It builds no tree, which costs more than a list's query.</summary>
+    public static JToken ToOutput(object? response) => new JRaw((JsonWriter writer) => Write(response, writer));
 
     /// <exception cref="MeshException">A field is missing or invalid.</exception>
     public static T Read<T>(this CommandFields fields)
@@ -76,4 +74,44 @@ internal static class BodyJson
 
     public static string NameOf<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
+
+    private static void Write(object? value, JsonWriter writer)
+    {
+        switch (value)
+        {
+            case IBody body:
+                writer.WriteStartObject();
+                foreach ((string name, object? field) in FieldsOf(body))
+                {
+                    writer.WritePropertyName(name);
+                    Write(field, writer);
+                }
+
+                writer.WriteEndObject();
+                break;
+            case Array items:
+                writer.WriteStartArray();
+                foreach (object? item in items)
+                    Write(item, writer);
+                writer.WriteEndArray();
+                break;
+            case null or string or bool or int or long:
+                writer.WriteValue(value);
+                break;
+            default:
+                JsonText.Write(Of(value), writer);
+                break;
+        }
+    }
+
+    private static IEnumerable<(string Name, object? Value)> FieldsOf(IBody body)
+    {
+        foreach (BodyField field in BodyField.AllOf(body.GetType()))
+        {
+            object? value = field.Property.GetValue(body);
+            bool isUnset = value is null || (value is false && field.Property.PropertyType == typeof(bool));
+            if (!isUnset || !field.IsOptional || field.Companion?.GetValue(body) is not null)
+                yield return (field.Name, value);
+        }
+    }
 }

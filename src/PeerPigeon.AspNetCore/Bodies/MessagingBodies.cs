@@ -20,6 +20,17 @@ internal sealed record PublishRequest(
 [Description("A message that was accepted for publishing.")]
 internal sealed record PublishedBody([property: Description("Its topic.")] string Topic) : IBody;
 
+[Description("Messages for the subscribers of a topic, which are published in order.")]
+internal sealed record PublishBatchRequest(
+    [property: Description("Tokens separated by dots, such as telemetry.edge-1.")] string Topic,
+    [property: Description("Any JSON value for each message.")] AnyJson[] Contents,
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null) : IBody;
+
+[Description("The first messages of a batch, which were accepted for publishing.")]
+internal sealed record PublishedBatchBody(
+    [property: Description("Their number. Send the others again, unless there is an error.")] int Published,
+    [property: Description("Why the next message was not published; otherwise absent.")] ReplyErrorBody? Error = null) : IBody;
+
 [Description("The members that must know. Without `to` and `tag`, all of them.")]
 internal sealed record WaitUntilKnownRequest(
     [property: Description("The name or id of one member.")] string? To = null,
@@ -62,7 +73,7 @@ internal sealed record ReplyBody(
     };
 }
 
-[Description("Why a member gave no reply.")]
+[Description("Why a member gave no reply, or a message was not published.")]
 internal sealed record ReplyErrorBody(
     [property: Description("The error code, as in a problem document.")] string Code,
     [property: Description("What went wrong.")] string Message) : IBody;

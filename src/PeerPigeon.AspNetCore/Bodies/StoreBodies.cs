@@ -9,7 +9,7 @@ namespace PeerPigeon.AspNetCore;
 [Description("A map, a set or a counter.")]
 internal sealed record CollectionBody(
     [property: Description("Its name.")] string Name,
-    [property: Description("An object for a map, an array for a set or a number for a counter; with `field`, its value.")] AnyJson? Value,
+    [property: Description("An object for a map, an array for a set or a number for a counter; with `field` or `element`, its result.")] AnyJson? Value,
     [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] AnyJson?[]? Conflicts = null,
     [property: Description("With `entries`: the signed entries of a counter, or none if they exceed 12 MiB; omitted otherwise.")] string[]? Entries = null)
     : IBody;

@@ -20,7 +20,7 @@ internal sealed class MeshCommands : IDisposable
     {
         _mesh = mesh;
         _time = time;
-        Messaging = new(mesh);
+        Messaging = new(mesh, time);
         Queue = new(mesh, time);
         Roster = new(mesh);
         Fleet = new(mesh, time);

@@ -65,7 +65,7 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time, IMe
         foreach (QueuedMessage message in found.Take(query.Limit).TakeWhile(_ => bytes < MaxContentBytes))
         {
             QueuedBody body = withContent ? await WithContentAsync(message, stop) : QueuedBody.Of(message);
-            bytes += withContent ? JsonText.Of(body.ToJson()).Length : 0;
+            bytes += withContent ? JsonText.Of(BodyJson.ToOutput(body)).Length : 0;
             messages.Add(body);
         }
 

@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -14,6 +17,8 @@ internal sealed class ServerSentEvents
     public const int MaxStreams = 32;
 
     public const string MediaType = "text/event-stream";
+
+    private const int MaxUnflushedBytes = 32 * 1024;
 
     // A browser's delay before it reconnects, in milliseconds.
     private const int RetryMilliseconds = 2000;
@@ -105,7 +110,7 @@ internal sealed class ServerSentEvents
         await http.Response.WriteAsync($"retry: {RetryMilliseconds}\n\n", stop);
         foreach (NumberedLine line in first)
             await WriteLineAsync(http, line, stop);
-        await http.Response.Body.FlushAsync(stop);
+        await http.Response.BodyWriter.FlushAsync(stop);
 
         // One timer at a time, however many events come.
         Task keepAlive = Task.Delay(KeepAlive, _time, stop);
@@ -116,7 +121,7 @@ internal sealed class ServerSentEvents
             {
                 stop.ThrowIfCancellationRequested();
                 await http.Response.WriteAsync(": still here\n\n", stop);
-                await http.Response.Body.FlushAsync(stop);
+                await http.Response.BodyWriter.FlushAsync(stop);
                 keepAlive = Task.Delay(KeepAlive, _time, stop);
             }
 
@@ -128,7 +133,7 @@ internal sealed class ServerSentEvents
                 written(line);
             }
 
-            await http.Response.Body.FlushAsync(stop);
+            await http.Response.BodyWriter.FlushAsync(stop);
         }
     }
 
@@ -156,8 +161,16 @@ internal sealed class ServerSentEvents
     private static bool IsEventSource(HttpRequest request) =>
         request.Headers.Accept.ToString().Contains(MediaType, StringComparison.OrdinalIgnoreCase);
 
-    private static Task WriteLineAsync(HttpContext http, NumberedLine line, CancellationToken stop) =>
-        http.Response.WriteAsync(line.Id.Length == 0 ? $"data: {line.Line}\n\n" : $"id: {line.Id}\ndata: {line.Line}\n\n", stop);
+    // Events that are ready together are sent together.
+    private static async ValueTask WriteLineAsync(HttpContext http, NumberedLine line, CancellationToken stop)
+    {
+        PipeWriter output = http.Response.BodyWriter;
+        Encoding.UTF8.GetBytes(line.Id.Length == 0 ? "data: " : $"id: {line.Id}\ndata: ", output);
+        Encoding.UTF8.GetBytes(line.Line, output);
+        output.Write("\n\n"u8);
+        if (!output.CanGetUnflushedBytes || output.UnflushedBytes >= MaxUnflushedBytes)
+            await output.FlushAsync(stop);
+    }
 
     // A browser's EventSource reconnects when a stream ends, but never after a status other than 200. The event has no id, so the client's last event
     // id is unchanged.

@@ -81,6 +81,8 @@ internal sealed partial class NodeApiEndpoints
             (shared as SharedCalls<T>)?.ReadsRaw = true;
             if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
                 await OkAsync(http, await FieldAsync(map, field, http.RequestAborted));
+            else if (shared is ISharedSet set && fields.OptionalText("element") is { } element)
+                await OkAsync(http, ValueOf(set.Name, await set.ContainsAsync(ElementOf(element), http.RequestAborted)));
             else if (shared is ISharedCounter && fields.OptionalFlag("entries") && StorageOf(http) is StorageCalls calls)
                 await OkAsync(http, await ExportCounterAsync(calls, shared.Name, http.RequestAborted));
             else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
@@ -93,7 +95,7 @@ internal sealed partial class NodeApiEndpoints
         {
             IsStreaming = IsWatch,
             Description = "With `watch` the response is text/event-stream: one event with the current value, and one after each change.",
-            Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts."), .. EntriesOf(what)],
+            Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts."), .. OwnQueryOf(what)],
             Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
@@ -114,8 +116,15 @@ internal sealed partial class NodeApiEndpoints
 
     private static (string, string, string)[] FieldOf(string what, string meaning) => what == "map" ? [("field", "string", meaning)] : [];
 
-    private static (string, string, string)[] EntriesOf(string what) =>
-        what == "counter" ? [("entries", "boolean", "Also return its signed entries, for a backup.")] : [];
+    private static (string, string, string)[] OwnQueryOf(string what) => what switch
+    {
+        "set" => [("element", "string", "Test only for this element, given as JSON. The value is then true or false.")],
+        "counter" => [("entries", "boolean", "Also return its signed entries, for a backup.")],
+        _ => [],
+    };
+
+    private static JToken ElementOf(string json) => JsonText.TryTyped(json)?.Text.ToToken() ?? throw new MeshException(
+        MeshErrors.BadContent, $"'element' is {Printable.Brief(json)}, which is not JSON; put a text in double quotes");
 
     // The entries are strings, so that tools which reformat JSON cannot invalidate their signatures.
     private static async Task<CollectionBody> ExportCounterAsync(StorageCalls storage, string name, CancellationToken stop)
@@ -142,7 +151,7 @@ internal sealed partial class NodeApiEndpoints
 
     private static async Task<CollectionBody> FieldAsync(ISharedMap map, string field, CancellationToken stop)
     {
-        if (!(await map.GetAsync(stop)).TryGetValue(field, out JToken? value))
+        if (await map.GetFieldAsync(field, stop) is not { } value)
             throw new MeshException(MeshErrors.NotFound, $"map '{Printable.Brief(map.Name)}' has no field '{Printable.Brief(field)}'");
         IEnumerable<JToken> conflicts = await map.GetConflictsAsync(field, stop);
         return ValueOf(map.Name, value) with { Conflicts = [.. conflicts.Select(conflict => new AnyJson(conflict))] };

@@ -23,7 +23,7 @@ internal sealed partial class NodeApiEndpoints
         Problems = [400, 409, 503],
     };
 
-    // Messages wait in the subscription, which counts those that a slow client misses.
+    // Messages wait in the subscription, which counts those that a slow client misses. Those of a group can still go to another member there.
     private Task SubscribeAsync(HttpContext http)
     {
         // Repeated values would be joined into one topic with a comma, which never matches.
@@ -36,6 +36,6 @@ internal sealed partial class NodeApiEndpoints
             http,
             stop => _commands.Messaging.SubscribeAsync(topic, options, stop),
             message => _eventLines.Of("message", EventFields.FieldsOf(message, options.Group)),
-            capacity: 1);
+            capacity: options.Group is null ? MaxQueuedChanges : 1);
     }
 }

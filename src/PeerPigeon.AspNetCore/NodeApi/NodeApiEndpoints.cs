@@ -83,7 +83,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         _metrics?.Dispose();
     }
 
-    private static Task OkAsync(HttpContext http, IBody body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body.ToJson());
+    private static Task OkAsync(HttpContext http, IBody body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, BodyJson.ToOutput(body));
 
     private CommandFields QueryOf(HttpContext http, bool skipsEmpty = false) => _commands.WithNames(QueryFields.Of(http.Request, skipsEmpty));
 
@@ -98,7 +98,8 @@ internal sealed partial class NodeApiEndpoints : IDisposable
             // Routing leaves an encoded '/' encoded.
             foreach (string name in pathFields)
                 fields.Set(name, ((string)http.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
-            await Problems.WriteJsonAsync(http, operation.Responses[0].Status, await operation.RunAsync(_commands, fields, http.RequestAborted));
+            object? response = await operation.RunAsync(_commands, fields, http.RequestAborted);
+            await Problems.WriteJsonAsync(http, operation.Responses[0].Status, BodyJson.ToOutput(response));
         });
     }
 

@@ -91,7 +91,7 @@ internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
             throw new MeshException(MeshErrors.BadContent, "the body is not UTF-8; send one JSON value in UTF-8");
         try
         {
-            return RawTokens.Of(JsonText.Validate(body));
+            return JsonText.Validate(body).ToContent();
         }
         catch (FormatException refused)
         {

@@ -11,6 +11,15 @@ internal static class MessagingOperations
         Problems = [400, 409, 413, 503],
     };
 
+    public static Operation<PublishBatchRequest, PublishedBatchBody> PublishBatch { get; } =
+        Operation.WithBody<PublishBatchRequest, PublishedBatchBody>(
+            command: null, "POST", "/api/publish/batch", "Publish several messages on a topic",
+            static async (mesh, request, stop) => await mesh.Messaging.PublishAsync(request, stop), status: 202) with
+        {
+            Description = "It stops at the first message that fails, and after a second if subscribers are slow.",
+            Problems = [400, 413],
+        };
+
     public static Operation<WaitUntilKnownRequest, KnownBody> WaitUntilKnown { get; } = Operation.WithBody<WaitUntilKnownRequest, KnownBody>(
         "waitUntilKnown", "POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions",
         static async (mesh, request, stop) => await mesh.Messaging.WaitUntilKnownAsync(request, stop)) with
@@ -38,5 +47,5 @@ internal static class MessagingOperations
         Problems = [400, 409, 413, 503],
     };
 
-    public static Operation[] All => [Publish, WaitUntilKnown, Ask, AskAll];
+    public static Operation[] All => [Publish, PublishBatch, WaitUntilKnown, Ask, AskAll];
 }

@@ -1,6 +1,5 @@
 using System.Net.Mime;
 using Microsoft.AspNetCore.Http;
-using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -49,7 +48,8 @@ internal abstract record Operation(string? Command, string Method, string Path, 
         };
     }
 
-    public abstract ValueTask<JToken> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop);
+    /// <returns>The response, for <see cref="BodyJson"/>.</returns>
+    public abstract ValueTask<object?> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop);
 }
 
 /// <summary>An operation with the records of its request and its response, which the tool also uses to call it.</summary>
@@ -58,6 +58,6 @@ internal sealed record Operation<TRequest, TResponse>(
     : Operation(Command, Method, Path, Summary)
     where TRequest : IBody
 {
-    public override async ValueTask<JToken> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop) =>
-        BodyJson.Of(await Handle(mesh, fields, stop));
+    public override async ValueTask<object?> RunAsync(MeshCommands mesh, CommandFields fields, CancellationToken stop) =>
+        await Handle(mesh, fields, stop);
 }

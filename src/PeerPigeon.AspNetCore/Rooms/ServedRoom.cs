@@ -43,7 +43,7 @@ internal sealed class ServedRoom : IDisposable
         _api.RequireTokenFor(operation, http);
         try
         {
-            return await operation.RunAsync(_commands, _commands.WithNames(fields), http.RequestAborted);
+            return BodyJson.ToOutput(await operation.RunAsync(_commands, _commands.WithNames(fields), http.RequestAborted));
         }
         catch (Exception fault) when (IsClosing(fault))
         {

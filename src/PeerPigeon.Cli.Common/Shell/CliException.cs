@@ -11,6 +11,9 @@ internal sealed class CliException : Exception
     /// <summary>The error code with which a peer refused a request; null if anything else went wrong.</summary>
     public string? ErrorCode { get; init; }
 
+    /// <summary>Whether a peer may have carried out the request, whose answer was lost.</summary>
+    public bool MayHaveRun { get; init; }
+
     /// <summary>The message without the name of the verb.</summary>
     public string Detail { get => field ?? Message; init; }
 }

@@ -13,13 +13,13 @@ internal static partial class TypedValue
     /// <param name="source">What to call the input in an error.</param>
     /// <param name="remedy">Says how to fix the input, or how to mark it as text.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: the input begins like JSON but is invalid.</exception>
-    public static JToken Read(string text, string source, string remedy)
-    {
-        JToken value = JsonText.Typed(text);
-        return IsUnparsed(text, value) && BeginsLikeJson().IsMatch(text) && !BeginsLikeLogLine().IsMatch(text)
-            ? throw new MeshException(MeshErrors.BadContent, $"{source} begins like JSON but is invalid: {Fault(text)}; {remedy}")
-            : value;
-    }
+    public static JToken Read(string text, string source, string remedy) => JsonText.TryTyped(text)?.Text.ToToken() ?? AsText(text, source, remedy);
+
+    /// <summary>Reads input that is not JSON.</summary>
+    /// <inheritdoc cref="Read" />
+    public static JToken AsText(string text, string source, string remedy) => BeginsLikeJson().IsMatch(text) && !BeginsLikeLogLine().IsMatch(text)
+        ? throw new MeshException(MeshErrors.BadContent, $"{source} begins like JSON but is invalid: {Fault(text)}; {remedy}")
+        : new JValue(text);
 
     /// <summary>Reads the value of an interactive command, which has no <c>--text</c>.</summary>
     /// <inheritdoc cref="Read" />

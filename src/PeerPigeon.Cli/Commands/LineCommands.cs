@@ -27,9 +27,12 @@ internal static class LineCommands
     public static LineCommand Find(string name) => ByName.GetValueOrDefault(name)
         ?? throw new MeshException(MeshErrors.UnknownCommand, $"no command '{Printable.Brief(name)}'; use one of {string.Join(", ", Names)}");
 
-    private static LineCommand Of(Operation operation) => operation.Command is "enqueue" or "enqueueAll" or "queueRetry"
-        ? new(operation.Command, operation.Fields, async call => call.Receipts.Watch(await operation.RunAsync(call.Mesh, call.Fields, call.Stop)))
-        : new(operation.Command!, operation.Fields, call => operation.RunAsync(call.Mesh, call.Fields, call.Stop));
+    private static LineCommand Of(Operation operation) => new(operation.Command!, operation.Fields, async call =>
+    {
+        object? response = await operation.RunAsync(call.Mesh, call.Fields, call.Stop);
+        bool hasReceipts = operation.Command is "enqueue" or "enqueueAll" or "queueRetry";
+        return hasReceipts ? call.Receipts.Watch(BodyJson.Of(response)) : BodyJson.ToOutput(response);
+    });
 
     private static LineCommand[] Messages() =>
     [
@@ -80,7 +83,7 @@ internal static class LineCommands
                 ? DocumentBody.Of(found).ToJson()
                 : JValue.CreateNull()),
         new("storeList", ["bucket", "prefix", "owner", "space", "after", "limit"], static async call =>
-            DocumentsBody.Of(await call.Storage.ListAsync(DocumentFields.Query(call.Fields), call.Stop), call.Storage).ToJson()),
+            BodyJson.ToOutput(DocumentsBody.Of(await call.Storage.ListAsync(DocumentFields.Query(call.Fields), call.Stop), call.Storage))),
         new("storeDelete", [.. DocumentSelectors, "ifVersion"], static async call =>
             new DocumentDeletedBody(await call.Storage.DeleteAsync(call.Fields.Text("name"), DocumentFields.Options(call.Fields), call.Stop))
                 .ToJson()),

@@ -1,28 +1,21 @@
 using System.Collections;
-using System.Reflection;
 using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Cli.Remote;
 
 /// <summary>Reads a response into its record, and ignores the fields that a later version has added.</summary>
 /// <remarks>A serializer would round the numbers in the application's values, and refuse a member's text with an unpaired surrogate.</remarks>
-internal sealed class ResponseReader
+internal static class ResponseReader
 {
-    private readonly NullabilityInfoContext _nullability = new();
-
-    private ResponseReader()
-    {
-    }
-
     /// <typeparam name="T">An <see cref="IBody"/>, or an array of them.</typeparam>
     /// <exception cref="FormatException">The response has another shape. The message is "no field PATH" or "no list".</exception>
     public static T Read<T>(JToken response) =>
-        (T)(new ResponseReader().ReadValue(response, typeof(T), path: "") ?? throw new FormatException("no list"));
+        (T)(ReadValue(response, typeof(T), path: "") ?? throw new FormatException("no list"));
 
     private static FormatException NoField(string path) => new($"no field {path}");
 
     /// <returns>Null if the JSON has another type.</returns>
-    private object? ReadValue(JToken json, Type type, string path) => json switch
+    private static object? ReadValue(JToken json, Type type, string path) => json switch
     {
         _ when type == typeof(AnyJson) => new AnyJson(json),
         _ when type.IsAssignableTo(typeof(IBody)) => ReadBody(json as JObject ?? [], type, path),
@@ -34,7 +27,7 @@ internal sealed class ResponseReader
         _ => null,
     };
 
-    private object ReadBody(JObject json, Type type, string path)
+    private static object ReadBody(JObject json, Type type, string path)
     {
         BodyField[] fields = BodyField.AllOf(type);
         object?[] values = Array.ConvertAll(fields, field => ReadField(json, field, path.Length == 0 ? field.Name : $"{path}.{field.Name}"));
@@ -45,16 +38,14 @@ internal sealed class ResponseReader
         return body;
     }
 
-    private object? ReadField(JObject body, BodyField field, string path) => body[field.Name] switch
+    private static object? ReadField(JObject body, BodyField field, string path) => body[field.Name] switch
     {
         null => field.IsOptional ? null : throw NoField(path),
-        { Type: JTokenType.Null } when field.ValueType != typeof(AnyJson) => IsNullable(field) ? null : throw NoField(path),
+        { Type: JTokenType.Null } when field.ValueType != typeof(AnyJson) => field.IsNullable ? null : throw NoField(path),
         var value => ReadValue(value, field.ValueType, path) ?? throw NoField(path),
     };
 
-    private bool IsNullable(BodyField field) => _nullability.Create(field.Property).ReadState == NullabilityState.Nullable;
-
-    private Array ReadArray(JArray items, Type itemType, string path)
+    private static Array ReadArray(JArray items, Type itemType, string path)
     {
         var array = Array.CreateInstance(itemType, items.Count);
         for (var i = 0; i < items.Count; i++)
@@ -62,7 +53,7 @@ internal sealed class ResponseReader
         return array;
     }
 
-    private IDictionary ReadMap(JObject json, Type type, string path)
+    private static IDictionary ReadMap(JObject json, Type type, string path)
     {
         var map = (IDictionary)Activator.CreateInstance(type)!;
         foreach (JProperty entry in json.Properties())

@@ -4,6 +4,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -32,6 +33,9 @@ internal static partial class StoreCommand
             Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "not present"));
         yield return CollectionVerb(
             "set", "fruit", "Read and change a shared set.", env,
+            Sub(
+                "store set", "contains", "Print whether the set has an element: true or false.", env, ContainsAsync, [Collection, ValueInput.Text],
+                [ValueInput.File, ValueInput.AsText], ["pigeon store set contains fruit pear"], ["One set line: name, value."]),
             Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "already present"),
             Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "not present"));
         yield return CollectionVerb(
@@ -99,11 +103,14 @@ internal static partial class StoreCommand
 
     private static async Task WatchCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind)
     {
-        await foreach (JObject value in await node.OpenAsync(CollectionPath(kind, parsed, ("watch", "true"))))
-        {
-            Show(kind, new(NodeJson.Raw(value["name"]) ?? "", new AnyJson(value["value"])), parsed, env);
-            await env.Out.FlushAsync(node.Stopping);
-        }
+        await foreach (RawJson change in await node.OpenAsync(CollectionPath(kind, parsed, ("watch", "true")), env.Out))
+            Show(kind, new(change.StringField("name") ?? "", new AnyJson(change.ToToken()["value"])), parsed, env);
+    }
+
+    private static async Task ContainsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JToken element = await ValueInput.ReadAsync("store set contains", parsed, env, node.Stopping);
+        Show("set", await node.GetAsync<CollectionBody>(CollectionPath("set", parsed, ("element", JsonText.Of(element)))), parsed, env);
     }
 
     private static async Task ChangeAsync(

@@ -3,6 +3,7 @@ using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -88,21 +89,20 @@ internal static partial class StoreCommand
 
     private static async Task WatchAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        IAsyncEnumerable<JObject> changes = await node.OpenAsync(
-            Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), FlagOf("current", Current, parsed), BucketOf(parsed)));
+        IAsyncEnumerable<RawJson> changes = await node.OpenAsync(
+            Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), FlagOf("current", Current, parsed), BucketOf(parsed)), env.Out);
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             env.WriteEvent("ready");
         else if (env.OutIsTerminal)
             env.Out.WriteLine(env.Colors.Dim("watching for changes; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
-        await foreach (JObject change in changes)
+        await foreach (JObject change in changes.Select(change => (JObject)change.ToToken()))
         {
             if (json)
                 env.WriteEvent("document-changed", change);
             else
                 env.Out.WriteLine(DocumentRow.OfChange(change, env.OutIsTerminal));
-            await env.Out.FlushAsync(node.Stopping);
         }
     }
 

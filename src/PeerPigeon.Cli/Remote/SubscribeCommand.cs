@@ -4,6 +4,7 @@ using PeerPigeon.Actors.Common;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -55,9 +56,10 @@ internal static class SubscribeCommand
             : env.OutIsTerminal && group is null ? true
             : null;
         NodeVerb.Validate("sub", () => MessagingFields.SubscribeOptions(group, isMonitor));
-        IAsyncEnumerable<JObject> messages = await node.OpenAsync(
+        IAsyncEnumerable<RawJson> messages = await node.OpenAsync(
             $"api/subscribe?topic={Uri.EscapeDataString(topic)}{(group is null ? "" : $"&group={Uri.EscapeDataString(group)}")}"
-            + isMonitor switch { true => "&monitor=true", false => "&monitor=false", null => "" });
+            + isMonitor switch { true => "&monitor=true", false => "&monitor=false", null => "" },
+            env.Out);
         if (parsed.GetValue(Wait))
             await node.CallAsync(MessagingOperations.WaitUntilKnown, new WaitUntilKnownRequest());
         bool json = parsed.GetValue(NodeUrl.Json);
@@ -66,25 +68,25 @@ internal static class SubscribeCommand
         else if (env.OutIsTerminal)
             env.Out.WriteLine(env.Colors.Dim($"subscribed to {topic}; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
-        await foreach (JObject message in messages)
-        {
+        await foreach (RawJson message in messages)
             Print(message, json, env);
-            await env.Out.FlushAsync(node.Stopping);
-        }
     }
 
-    private static void Print(JObject message, bool json, CliEnvironment env)
+    private static void Print(RawJson message, bool json, CliEnvironment env)
     {
-        if (NodeJson.Number(message["missed"]) is > 0 and var missed)
+        if (message.TryGetMember("missed", out RawJson gap) && NodeJson.Number(gap.ToToken()) is > 0 and var missed)
             env.Error.WriteLine($"pigeon sub: skipped {Counted.Of(missed, "message")} that arrived too fast, were lost or could not be read as JSON");
         if (json)
         {
-            env.Out.Write(JsonText.Of(message) + "\n");
+            env.Out.Write(JsonText.Of(RawTokens.Of(message)) + "\n");
             return;
         }
 
-        string headers = message["headers"] is JObject { Count: > 0 } given ? $"  {JsonText.Of(given)}" : "";
-        string sender = NodeText.Label(NodeJson.Raw(message["from"]), NodeJson.Raw(message["fromName"]));
-        env.Out.WriteLine($"{NodeJson.Text(message["topic"])}  {sender}  {JsonText.Of(message["content"] ?? JValue.CreateNull())}{headers}");
+        OrderedDictionary<string, RawJson> fields = JsonChildren.FieldsOf(message);
+        string headers = JsonText.Of(Field("headers")) is ['{', not '}', ..] given ? $"  {given}" : "";
+        string sender = NodeText.Label(NodeJson.Raw(Field("from")), NodeJson.Raw(Field("fromName")));
+        env.Out.WriteLine($"{NodeJson.Text(Field("topic"))}  {sender}  {JsonText.Of(Field("content"))}{headers}");
+
+        JToken Field(string name) => fields.TryGetValue(name, out RawJson value) ? RawTokens.Of(value) : JValue.CreateNull();
     }
 }

@@ -15,8 +15,9 @@ internal static class DocumentSlots
     /// <summary>The number of a slot in the tree. Parts share their document's leaf, so synchronizing that leaf transfers both.</summary>
     public static ulong NumberOf(DocumentSlot slot)
     {
-        ulong number = BinaryPrimitives.ReadUInt64BigEndian(
-            SHA256.HashData(Encoding.UTF8.GetBytes($"{slot.Key}\n{(int)slot.Kind}\n{slot.Item}")));
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        ThreadSha256.Hash(Encoding.UTF8.GetBytes($"{slot.Key}\n{(int)slot.Kind}\n{slot.Item}"), hash);
+        ulong number = BinaryPrimitives.ReadUInt64BigEndian(hash);
         if (slot.Kind != DocumentKind.Part)
             return number;
         ulong document = NumberOf(new(slot.Key, DocumentKind.Document, ""));

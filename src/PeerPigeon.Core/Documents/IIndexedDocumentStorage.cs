@@ -18,6 +18,10 @@ internal interface IIndexedDocumentStorage : IDocumentStorage
     /// <exception cref="IOException">The storage cannot be read.</exception>
     StoredEntry? Read(NetworkName network, ulong number);
 
+    /// <summary>Reads the entries of some rows together, and omits those that are missing or damaged.</summary>
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    IReadOnlyDictionary<ulong, ProvenEntry> ReadEntries(NetworkName network, IReadOnlyCollection<ulong> numbers);
+
     /// <summary>Checks every row, and returns the numbers of those that are damaged.</summary>
     ValueTask<IReadOnlyList<ulong>> FindDamagedAsync(NetworkName network);
 }

@@ -42,8 +42,16 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
     /// <summary>Reads the next field of the opened object; false at its end or on an error.</summary>
     public bool TryNextField(out JsonSlice name, out JsonSlice value)
     {
+        Skipper skipper = default;
+        return TryNextField(ref skipper, out name, out value);
+    }
+
+    /// <summary>Like <see cref="TryNextField(out JsonSlice, out JsonSlice)"/>, and passes the tokens of the value to a visitor.</summary>
+    public bool TryNextField<TVisitor>(ref TVisitor visitor, out JsonSlice name, out JsonSlice value)
+        where TVisitor : struct, IJsonVisitor
+    {
         name = value = default;
-        return TryStep((byte)'}') && TryName(out name) && TryValue(depth: 1, out value);
+        return TryStep((byte)'}') && TryName(out name) && TryValue(depth: 1, ref visitor, out value);
     }
 
     /// <summary>The next element of the opened array; false at its end or at a fault.</summary>
@@ -56,6 +64,14 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
     /// <summary>Skips one value, which stands inside <paramref name="depth"/> arrays and objects.</summary>
     public bool TryValue(int depth, out JsonSlice value)
     {
+        Skipper skipper = default;
+        return TryValue(depth, ref skipper, out value);
+    }
+
+    /// <summary>Like <see cref="TryValue(int, out JsonSlice)"/>, and passes its tokens to a visitor.</summary>
+    public bool TryValue<TVisitor>(int depth, ref TVisitor visitor, out JsonSlice value)
+        where TVisitor : struct, IJsonVisitor
+    {
         value = default;
         SkipWhite();
         int start = _position, levels = 0;
@@ -66,8 +82,8 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
             if (_position >= _utf8.Length)
                 return Fail(RejectReason.NotJson);
 
-            byte first = _utf8[_position];
-            RawJsonKind current = KindOf(first);
+            int token = _position;
+            RawJsonKind current = KindOf(_utf8[token]);
             if (levels == 0)
                 kind = current;
             bool opened = false;
@@ -76,6 +92,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
                 case RawJsonKind.String:
                     if (!TryString(out JsonSlice text))
                         return false;
+                    visitor.Scalar(_utf8, text);
                     if (levels == 0)
                     {
                         value = text;
@@ -83,18 +100,16 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
                     }
 
                     break;
-                case RawJsonKind.Number:
-                    if (!TryNumber())
-                        return Fail(RejectReason.NotJson);
-                    break;
+                case RawJsonKind.Number when TryNumber():
                 case RawJsonKind.True when TryLiteral("true"u8):
                 case RawJsonKind.False when TryLiteral("false"u8):
                 case RawJsonKind.Null when TryLiteral("null"u8):
+                    visitor.Scalar(_utf8, new(token, _position - token, current, Escaped: false));
                     break;
                 case RawJsonKind.Object or RawJsonKind.Array:
                     if (depth + levels >= _maxDepth)
                         return Fail(RejectReason.TooDeep);
-                    _position++;
+                    visitor.Open(_utf8, _position++);
                     levels++;
                     objects = (objects << 1) | (current == RawJsonKind.Object ? 1UL : 0UL);
                     opened = true;
@@ -113,7 +128,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
                 byte next = _utf8[_position];
                 if (next == (inObject ? (byte)'}' : (byte)']'))
                 {
-                    _position++;
+                    visitor.Close(_utf8, _position++);
                     levels--;
                     objects >>= 1;
                     opened = false;
@@ -128,8 +143,13 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
                     SkipWhite();
                 }
 
-                if (inObject && !TryName(out _))
-                    return false;
+                if (inObject)
+                {
+                    if (!TryName(out JsonSlice name))
+                        return false;
+                    visitor.Name(_utf8, name);
+                }
+
                 SkipWhite();
                 break;
             }
@@ -213,5 +233,25 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         if (Fault == RejectReason.None)
             Fault = reason;
         return false;
+    }
+
+    /// <summary>Ignores every token.</summary>
+    internal readonly struct Skipper : IJsonVisitor
+    {
+        public void Open(ReadOnlySpan<byte> utf8, int position)
+        {
+        }
+
+        public void Close(ReadOnlySpan<byte> utf8, int position)
+        {
+        }
+
+        public void Name(ReadOnlySpan<byte> utf8, JsonSlice name)
+        {
+        }
+
+        public void Scalar(ReadOnlySpan<byte> utf8, JsonSlice value)
+        {
+        }
     }
 }

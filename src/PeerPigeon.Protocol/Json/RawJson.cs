@@ -26,6 +26,15 @@ public readonly struct RawJson : IEquatable<RawJson>
     /// <param name="rejection">The reason for a failure.</param>
     internal static bool TryParse(ReadOnlyMemory<byte> utf8, ProtocolLimits limits, out RawJson value, out Rejection rejection)
     {
+        JsonScanner.Skipper skipper = default;
+        return TryParse(utf8, limits, ref skipper, out value, out rejection);
+    }
+
+    /// <summary>Validates untrusted bytes, and passes their tokens to a visitor.</summary>
+    internal static bool TryParse<TVisitor>(
+        ReadOnlyMemory<byte> utf8, ProtocolLimits limits, ref TVisitor visitor, out RawJson value, out Rejection rejection)
+        where TVisitor : struct, IJsonVisitor
+    {
         ArgumentNullException.ThrowIfNull(limits);
         value = default;
         if (utf8.Length > limits.MaxMessageBytes)
@@ -41,7 +50,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         }
 
         var scanner = new JsonScanner(utf8.Span, limits.MaxDepth);
-        if (!scanner.TryValue(depth: 0, out JsonSlice slice) || !scanner.AtEnd())
+        if (!scanner.TryValue(depth: 0, ref visitor, out JsonSlice slice) || !scanner.AtEnd())
         {
             rejection = JsonFaults.Describe(scanner, limits.MaxDepth);
             return false;
@@ -111,9 +120,11 @@ public readonly struct RawJson : IEquatable<RawJson>
             return false;
         ReadOnlySpan<byte> utf8 = Utf8.Span;
         JsonScanner scanner = Scan('{');
+        bool isAscii = System.Text.Ascii.IsValid(name);
         while (scanner.TryNextField(out JsonSlice key, out JsonSlice member))
         {
-            if (JsonUnescaper.ToText(key.BodyOf(utf8), key.Escaped) == name)
+            ReadOnlySpan<byte> body = key.BodyOf(utf8);
+            if (isAscii && !key.Escaped ? System.Text.Ascii.Equals(body, name) : JsonUnescaper.ToText(body, key.Escaped) == name)
                 value = At(member);
         }
 

@@ -17,4 +17,11 @@ internal static class ThreadSha256
         context.GetHashAndReset(hash);
         _context = context;
     }
+
+    public static byte[] Hash(ReadOnlySpan<byte> data)
+    {
+        var hash = new byte[SHA256.HashSizeInBytes];
+        Hash(data, hash);
+        return hash;
+    }
 }

@@ -168,6 +168,10 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
         public StoredEntry? Read(NetworkName network, ulong number) => disk._written.GetValueOrDefault((network, number));
 
+        public IReadOnlyDictionary<ulong, ProvenEntry> ReadEntries(NetworkName network, IReadOnlyCollection<ulong> numbers) =>
+            numbers.Distinct().Where(number => Read(network, number)?.Entry is not null)
+                .ToDictionary(number => number, number => Read(network, number)!.Entry!);
+
         public ValueTask<IReadOnlyList<ulong>> FindDamagedAsync(NetworkName network) => new([]);
 
         public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => Do(() => disk.Read(network));

@@ -20,7 +20,8 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     // Slots for signatures that cover a batch of frames. Each busy origin needs one; a collision costs one more verification.
     private const int SharedSlots = 1024;
 
-    private sealed record ParsedKey(ECDsa Key, PeerId Id);
+    /// <param name="Idle">The instances that no thread is using. An instance is not thread-safe.</param>
+    private sealed record ParsedKey(byte[] Info, PeerId Id, ConcurrentStack<ECDsa> Idle);
 
     private sealed record SharedSignature(string PublicKey, byte[] Data, byte[] Signature);
 
@@ -45,8 +46,10 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     {
         if (signature.Length != SignatureLength || !TryGet(publicKey, out ParsedKey? parsed))
             return false;
-        lock (parsed)
-            return parsed.Key.VerifyData(data, signature, HashAlgorithmName.SHA256);
+        ECDsa key = parsed.Idle.TryPop(out ECDsa? idle) ? idle : Import(parsed.Info);
+        bool isValid = key.VerifyData(data, signature, HashAlgorithmName.SHA256);
+        parsed.Idle.Push(key);
+        return isValid;
     }
 
     /// <inheritdoc />
@@ -101,9 +104,14 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         parsed = null;
         if (!CurvePoint.TryReadKey(publicKey, out byte[]? info))
             return false;
+        parsed = new(info, PeerId.FromPublicKey(info), Idle: new([Import(info)]));
+        return true;
+    }
+
+    private static ECDsa Import(byte[] info)
+    {
         var key = ECDsa.Create();
         key.ImportSubjectPublicKeyInfo(info, out _);
-        parsed = new(key, PeerId.FromPublicKey(info));
-        return true;
+        return key;
     }
 }

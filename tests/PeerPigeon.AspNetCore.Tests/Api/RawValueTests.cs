@@ -43,7 +43,7 @@ public sealed class RawValueTests
     {
         IPeerPigeonMesh decorator = DispatchProxy.Create<IPeerPigeonMesh, RecordingMesh>();
 
-        await new MessagingCommands(decorator).PublishAsync(
+        await new MessagingCommands(decorator, TimeProvider.System).PublishAsync(
             CommandFields.Read("""{"topic":"sales","content":{"total":5}}"""u8.ToArray(), "line").Read<PublishRequest>(), CancellationToken.None);
 
         Assert.Equal(5, (int)Assert.IsType<JObject>(((RecordingMesh)decorator).Content)["total"]!);

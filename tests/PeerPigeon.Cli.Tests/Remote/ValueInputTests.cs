@@ -99,9 +99,9 @@ public sealed class ValueInputTests : IDisposable
         string text = string.Join(lineEnd, """{"city":"Köln"}""", "", "  ", "[ 12.5] usb 1-1: [new]", "1.10");
         using MemoryStream input = new([.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(text)]);
 
-        List<(long Line, JToken Value)> lines = await ValueLines.ReadAsync(input, isText: false, CancellationToken.None).ToListAsync();
+        List<ValueLine> lines = await ValueLines.ReadAsync(input, isText: false, CancellationToken.None).ToListAsync();
 
-        Assert.Equal(["""1 {"city":"Köln"}""", "4 \"[ 12.5] usb 1-1: [new]\"", "5 1.10"], lines.Select(line => $"{line.Line} {JsonText.Of(line.Value)}"));
+        Assert.Equal(["""1 {"city":"Köln"}""", "4 \"[ 12.5] usb 1-1: [new]\"", "5 1.10"], lines.Select(line => $"{line.Number} {line.Json}"));
     }
 
     [Theory]

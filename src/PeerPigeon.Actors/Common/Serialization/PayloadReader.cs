@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using System.Text.Unicode;
 using Newtonsoft.Json;
@@ -13,6 +14,8 @@ namespace PeerPigeon.Actors.Common;
 /// </summary>
 internal sealed class PayloadReader(RawJson json) : JsonReader
 {
+    private static readonly SearchValues<byte> ScalarEnds = SearchValues.Create(",]} \t\r\n"u8);
+
     private int _start, _end;
     private bool _isEscaped, _isEncoded;
 
@@ -60,6 +63,7 @@ internal sealed class PayloadReader(RawJson json) : JsonReader
             case (byte)'[': SetToken(JsonToken.StartArray); break;
             case (byte)'}': SetToken(JsonToken.EndObject); break;
             case (byte)']': SetToken(JsonToken.EndArray); break;
+            case (byte)'"': ReadString(utf8); break;
             default: ReadScalar(utf8); break;
         }
 
@@ -87,25 +91,45 @@ internal sealed class PayloadReader(RawJson json) : JsonReader
         return text;
     }
 
+    // The text is valid, so a string ends at the first quote that is not escaped.
+    private void ReadString(ReadOnlySpan<byte> utf8)
+    {
+        _isEscaped = false;
+        _end += utf8[_end..].IndexOfAny((byte)'"', (byte)'\\');
+        while (utf8[_end] == '\\')
+        {
+            _isEscaped = true;
+            _end += 2 + utf8[(_end + 2)..].IndexOfAny((byte)'"', (byte)'\\');
+        }
+
+        int next = ++_end;
+        while (next < utf8.Length && utf8[next] <= ' ')
+            next++;
+        if (next < utf8.Length && utf8[next] == ':')
+        {
+            SetToken(JsonToken.PropertyName, JsonUnescaper.ToText(utf8[(_start + 1)..(_end - 1)], _isEscaped));
+            return;
+        }
+
+        SetToken(JsonToken.String);
+        _isEncoded = true;
+    }
+
     private void ReadScalar(ReadOnlySpan<byte> utf8)
     {
-        new JsonScanner(utf8[_start..], maxDepth: 1).TryValue(depth: 0, out JsonSlice scalar);
-        _end = _start + scalar.Length;
-        _isEscaped = scalar.Escaped;
-        switch (scalar.Kind)
+        _end = utf8[_start..].IndexOfAny(ScalarEnds) is >= 0 and var length ? _start + length : utf8.Length;
+        RawJsonKind kind = JsonScanner.KindOf(utf8[_start]);
+        switch (kind)
         {
-            case RawJsonKind.String when utf8[_end..].TrimStart(" \t\r\n"u8) is [(byte)':', ..]:
-                SetToken(JsonToken.PropertyName, JsonUnescaper.ToText(Literal[1..^1], _isEscaped));
-                break;
-            case RawJsonKind.String or RawJsonKind.Number:
-                SetToken(scalar.Kind == RawJsonKind.String ? JsonToken.String : Literal.ContainsAny(".eE"u8) ? JsonToken.Float : JsonToken.Integer);
+            case RawJsonKind.Number:
+                SetToken(utf8[_start.._end].ContainsAny(".eE"u8) ? JsonToken.Float : JsonToken.Integer);
                 _isEncoded = true;
                 break;
             case RawJsonKind.Null:
                 SetToken(JsonToken.Null);
                 break;
             default:
-                SetToken(JsonToken.Boolean, scalar.Kind == RawJsonKind.True);
+                SetToken(JsonToken.Boolean, kind == RawJsonKind.True);
                 break;
         }
     }

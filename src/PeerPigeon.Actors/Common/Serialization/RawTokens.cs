@@ -11,8 +11,18 @@ internal static class RawTokens
 
     public static JToken Of(RawJson json) => JsonChildren.IsContainer(json) ? new JRaw(json) : json.ToToken();
 
+    /// <summary>Like <see cref="Of"/>, for an object or an array that <see cref="JsonNormalizer"/> would not change.</summary>
+    public static JToken OfNormal(RawJson json) => new NormalToken(json);
+
     /// <summary>Like <see cref="RawJson.FromFinite"/>, but also for the result of <see cref="Of"/>.</summary>
-    public static RawJson ToJson(JToken token) => token is JRaw { Value: RawJson json } ? JsonNormalizer.Normalize(json) : RawJson.FromFinite(token);
+    public static RawJson ToJson(JToken token) => token switch
+    {
+        NormalToken { Value: RawJson normal } => normal,
+        JRaw { Value: RawJson json } => JsonNormalizer.Normalize(json),
+        _ => RawJson.FromFinite(token),
+    };
+
+    private sealed class NormalToken(RawJson json) : JRaw(json);
 
     private sealed class RawTokenSerializer : PayloadSerializer
     {

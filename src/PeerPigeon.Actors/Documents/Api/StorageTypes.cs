@@ -195,6 +195,9 @@ public sealed record DocumentPage(ImmutableArray<DocumentInfo> Documents, string
     /// The number of documents that cannot be listed because their names are encrypted with a network key that this peer does not have.
     /// </summary>
     public int Unreadable { get; init; }
+
+    /// <summary>Where each document is stored, so that a watch need not resolve its name again.</summary>
+    internal ImmutableArray<ulong> Places { get; init; } = [];
 }
 
 /// <summary>A notification that a document was written or deleted.</summary>

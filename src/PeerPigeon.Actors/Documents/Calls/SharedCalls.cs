@@ -36,9 +36,6 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     /// </summary>
     protected virtual Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> Follow() => (_, stop) => GetAsync(stop);
 
-    protected async Task<ImmutableArray<StorageProtocol.Item>> ItemsAsync(IReadOnlyCollection<ulong>? places, CancellationToken stop) =>
-        (await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name, places), stop)).All;
-
     /// <summary>Creates a reader that loads all items on its first call, and only the changed items afterwards.</summary>
     /// <param name="apply">Computes the new value from the previous one, the removed items and the added items.</param>
     /// <param name="empty">The value without items.</param>
@@ -53,7 +50,7 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
             places = isFirst ? null : places;
             ImmutableArray<StorageProtocol.Item> added = places is null
                 ? (await ReadAllAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name), static items => items.All.IsEmpty, stop)).All
-                : await ItemsAsync(places, stop);
+                : (await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name, places), stop)).All;
             isFirst = false;
             List<StorageProtocol.Item> removed = [];
             foreach (ulong place in places ?? [.. known.Keys])
@@ -74,6 +71,15 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     /// <summary>Reads the whole value. A joining peer first waits for the items of other members.</summary>
     protected Task<TAnswer> ReadAllAsync<TAnswer>(StorageProtocol.ICommand command, Func<TAnswer, bool> isEmpty, CancellationToken stop) =>
         storage.Reads.ReadAsync<TAnswer>(command, answer => isEmpty(answer) ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Partial, stop);
+
+    /// <summary>Reads one item. A joining peer that lacks it first waits for the items of other members.</summary>
+    protected async Task<StorageProtocol.Item?> FindAsync(string item, CancellationToken stop)
+    {
+        StorageProtocol.Items found = await storage.Reads.ReadAsync<StorageProtocol.Items>(
+            new StorageProtocol.GetItem(kind, name, item),
+            static items => items.All.IsEmpty ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Complete, stop);
+        return found.All.FirstOrDefault();
+    }
 
     protected JToken TokenOf(StorageProtocol.Item item) => ReadsRaw ? RawTokens.Of(item.Value) : item.Value.ToToken();
 
@@ -127,6 +133,12 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
 internal sealed class SharedMap(StorageCalls storage, string name)
     : SharedCalls<ImmutableSortedDictionary<string, JToken>>(storage, DocumentKind.Map, name), ISharedMap
 {
+    public async Task<JToken?> GetFieldAsync(string field, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(field);
+        return await FindAsync(field, cancellationToken) is { } item ? TokenOf(item) : null;
+    }
+
     public Task SetAsync(string field, JToken value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(field);
@@ -167,6 +179,15 @@ internal sealed class SharedMap(StorageCalls storage, string name)
 /// <inheritdoc cref="ISharedSet" />
 internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls<ImmutableArray<JToken>>(storage, DocumentKind.Set, name), ISharedSet
 {
+    public async Task<bool> ContainsAsync(JToken element, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(element);
+        RawJson value = ApplicationJson.Write(element);
+        SharedSet home = new(InCurrentNetwork(), Name);
+        string item = await ItemOfAsync(value, home.FindAsync, cancellationToken);
+        return await home.FindAsync(item, cancellationToken) is { } found && CanonicalJson.AreEqual(found.Value, value);
+    }
+
     public async Task<bool> AddAsync(JToken element, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(element);
@@ -201,11 +222,25 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
     private async Task<bool> ChangeAsync(RawJson element, RawJson value, CancellationToken stop)
     {
         SharedSet home = new(InCurrentNetwork(), Name);
-        return await home.SetAsync(await home.ItemOfAsync(element, stop), value, stop);
+        return await home.SetAsync(await ItemOfAsync(element, home.FindLocallyAsync, stop), value, stop);
+    }
+
+    // A write never waits for other members.
+    private async Task<StorageProtocol.Item?> FindLocallyAsync(string item, CancellationToken stop)
+    {
+        try
+        {
+            return (await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItem(DocumentKind.Set, Name, item), stop)).All.FirstOrDefault();
+        }
+        catch (MeshException unreadable) when (unreadable.Code == MeshErrors.NotReadable)
+        {
+            return null;
+        }
     }
 
     // An element's item name is its canonical hash, so that the order of an object's fields does not matter.
-    private async Task<string> ItemOfAsync(RawJson value, CancellationToken stop)
+    private static async Task<string> ItemOfAsync(
+        RawJson value, Func<string, CancellationToken, Task<StorageProtocol.Item?>> find, CancellationToken stop)
     {
         if (!CanonicalJson.TryHash(value, out string? hash, out Rejection rejection))
             throw new MeshException(MeshErrors.BadContent, $"the element cannot be compared with others: {rejection.Detail}");
@@ -216,7 +251,7 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         ArrayBufferWriter<byte> rounded = new();
         CanonicalJson.TryWrite(value, rounded, out _);
         string former = Convert.ToHexStringLower(SHA256.HashData(rounded.WrittenSpan));
-        return (await ItemsAsync(places: null, stop)).Any(item => item.Name == former && CanonicalJson.AreEqual(item.Value, value)) ? former : hash;
+        return await find(former, stop) is { } item && CanonicalJson.AreEqual(item.Value, value) ? former : hash;
     }
 }
 

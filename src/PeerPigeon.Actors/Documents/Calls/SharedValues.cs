@@ -36,6 +36,11 @@ public interface ISharedValue<T>
 /// <summary>A replicated map that merges per field. The last write to a field wins, and a removal wins over concurrent writes.</summary>
 public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JToken>>
 {
+    /// <summary>Gets one field, at a cost that does not depend on the size of the map.</summary>
+    /// <returns>Null if the map has no such field.</returns>
+    /// <exception cref="MeshException">See <see cref="ISharedValue{T}.GetAsync"/> for the error codes.</exception>
+    Task<JToken?> GetFieldAsync(string field, CancellationToken cancellationToken = default);
+
     /// <summary>Writes a field.</summary>
     /// <param name="field">The name of the field, at most 512 characters.</param>
     /// <param name="value">The value.</param>
@@ -64,6 +69,10 @@ public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JTo
 /// <summary>A replicated set of JSON values (an observed-remove set). An addition wins over a concurrent removal.</summary>
 public interface ISharedSet : ISharedValue<ImmutableArray<JToken>>
 {
+    /// <summary>Tests for one element, at a cost that does not depend on the size of the set.</summary>
+    /// <exception cref="MeshException">See <see cref="ISharedValue{T}.GetAsync"/> for the error codes.</exception>
+    Task<bool> ContainsAsync(JToken element, CancellationToken cancellationToken = default);
+
     /// <summary>Adds an element.</summary>
     /// <returns>True if the element was not already in the set.</returns>
     /// <exception cref="MeshException">See <see cref="IMeshStorage.StoreAsync"/> for the error codes.</exception>

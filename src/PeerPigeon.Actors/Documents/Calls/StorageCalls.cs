@@ -88,6 +88,14 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             new StorageProtocol.Get(name, options ?? DocumentOptions.Default) { Admit = admit },
             static found => found.Document is null ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Complete, cancellationToken)).Document);
 
+    /// <inheritdoc cref="DocumentCatalogue.ReadPage" path="/summary" />
+    internal async Task<Document[]> ReadPageAsync(ReadOnlyMemory<ulong> places, CancellationToken stop)
+    {
+        StorageProtocol.FoundPage page = await Reads.ReadAsync<StorageProtocol.FoundPage>(
+            new StorageProtocol.GetPage(places), static _ => CatchUpReads.Finding.Complete, stop);
+        return [.. page.Documents.Select(document => Bind(document)!)];
+    }
+
     public Task<DocumentUpdate> UpdateAsync(
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
         calls.RunStepsAsync(() => view.Updates.RunAsync(InCurrentNetwork(), name, change, options ?? StoreOptions.Default, cancellationToken));

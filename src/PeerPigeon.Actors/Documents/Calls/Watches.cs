@@ -27,9 +27,16 @@ internal static class Watches
         {
             if (await UntilCaughtUpAsync(() => storage.ListAsync(query, stop)) is not (true, { } page))
                 break;
-            foreach (DocumentInfo listed in page.Documents.Where(listed => listed.Arrived == listed.Bytes))
+            for (var next = 0; next < page.Documents.Length;)
             {
-                if (await ReadAsync(storage, listed.Name, listed.Space, stop) is { } change)
+                Document[] documents = await ReadPageAsync(storage, page, next, stop);
+                foreach (Document document in documents)
+                    yield return new(document.Name, document, IsDeleted: false);
+                next += documents.Length;
+                if (documents.Length > 0)
+                    continue;
+                DocumentInfo listed = page.Documents[next++];
+                if (listed.Arrived == listed.Bytes && await ReadAsync(storage, listed.Name, listed.Space, stop) is { } change)
                     yield return change;
             }
 
@@ -80,5 +87,14 @@ internal static class Watches
         {
             return new(name, Document: null, IsDeleted: false);
         }
+    }
+
+    /// <returns>Empty if the first document has to be read alone.</returns>
+    private static async Task<Document[]> ReadPageAsync(IMeshStorage storage, DocumentPage listing, int first, CancellationToken stop)
+    {
+        if (storage is not StorageCalls own)
+            return [];
+        (bool isRead, Document[] page) = await UntilCaughtUpAsync(() => own.ReadPageAsync(listing.Places.AsMemory()[first..], stop));
+        return isRead ? page : [];
     }
 }

@@ -19,6 +19,27 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
     /// <summary>The entry of a head; null if it cannot be read.</summary>
     public ProvenEntry? Find(EntryHead head) => TryLoad(head, out _);
 
+    /// <summary>Runs a scan of some heads, whose entries are loaded with one query. An unreadable one is reported when the scan uses it.</summary>
+    /// <remarks>A scan evicts nothing. One that is larger than the cache would otherwise leave nothing that is read again.</remarks>
+    public T Scan<T>(IEnumerable<EntryHead> heads, Func<T> scan)
+    {
+        EntryHead[] loaded = TryLoadAll([.. heads.Where(head => head.Entry is null)]);
+        try
+        {
+            return scan();
+        }
+        finally
+        {
+            foreach (EntryHead head in loaded)
+            {
+                if (budget.HasRoomFor(head))
+                    OnDisk(head);
+                else
+                    head.Entry = null;
+            }
+        }
+    }
+
     /// <summary>Marks an entry as persisted, so it may be evicted from memory.</summary>
     public void OnDisk(EntryHead head)
     {
@@ -34,13 +55,15 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
             return cached;
         try
         {
-            if (storage!.Read(network, DocumentSlots.NumberOf(head.SlotIn(network)))?.Entry is { } found && found.Entry.Time == head.Time)
+            ulong number = NumberOf(head);
+            if (TryAttach(head, storage!.ReadEntries(network, [number]).GetValueOrDefault(number)))
             {
-                head.Entry = found;
-                OnDisk(head);
+                ProvenEntry found = head.Entry!;
+                OnDisk(head);      // which may evict it at once
                 return found;
             }
 
+            storage.Read(network, number);      // removes and reports a damaged row
             onLost(head);
         }
         catch (IOException fault)
@@ -50,6 +73,33 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
 
         return null;
     }
+
+    /// <returns>The heads that have got their entries.</returns>
+    private EntryHead[] TryLoadAll(EntryHead[] heads)
+    {
+        if (heads.Length == 0)
+            return [];
+        try
+        {
+            ulong[] numbers = Array.ConvertAll(heads, NumberOf);
+            IReadOnlyDictionary<ulong, ProvenEntry> found = storage!.ReadEntries(network, numbers);
+            return [.. heads.Where((head, i) => TryAttach(head, found.GetValueOrDefault(numbers[i])))];
+        }
+        catch (IOException)
+        {
+            return [];      // each single read meets the fault again
+        }
+    }
+
+    private static bool TryAttach(EntryHead head, ProvenEntry? read)
+    {
+        if (read?.Entry.Time != head.Time)
+            return false;
+        head.Entry = read;
+        return true;
+    }
+
+    private ulong NumberOf(EntryHead head) => DocumentSlots.NumberOf(head.SlotIn(network));
 }
 
 /// <summary>Evicts the oldest cached entries beyond a size limit, and releases replaced ones.</summary>
@@ -61,6 +111,10 @@ internal sealed class CacheBudget(long maxBytes, RoomMemory? room = null)
     private Queue<EntryHead> _cached = new();
     private long _bytes;
     private int _sweepCount = MinSweepCount;
+
+    private long Limit => Math.Min(maxBytes, room?.Process.CacheAllowance ?? long.MaxValue);
+
+    public bool HasRoomFor(EntryHead head) => _bytes + head.Size <= Limit;
 
     public void Add(EntryHead head)
     {
@@ -74,7 +128,7 @@ internal sealed class CacheBudget(long maxBytes, RoomMemory? room = null)
 
         _cached.Enqueue(head);
         _bytes += head.Size;
-        long limit = Math.Min(maxBytes, room?.Process.CacheAllowance ?? long.MaxValue);
+        long limit = Limit;
         while (_bytes > limit && _cached.Count > 1)
         {
             EntryHead oldest = _cached.Dequeue();

@@ -16,6 +16,10 @@ internal sealed class DocumentIntake(
     StorageContext context, DocumentTable table, PendingEntries pending, RefusedEntries refused, Custody custody, Func<EntryHead, bool> isUnwanted,
     Func<bool> isDiskBehind)
 {
+    private const int MinParallelEntries = 16;
+
+    private static readonly ParallelOptions Verifying = new() { MaxDegreeOfParallelism = Math.Min(Environment.ProcessorCount, 4) };
+
     // A disk that is behind for longer has probably failed, and deletions must not wait for it.
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10), FullWarningInterval = TimeSpan.FromHours(1);
 
@@ -95,11 +99,13 @@ internal sealed class DocumentIntake(
     public IntakeResult Take(PeerId from, DocumentMessage message)
     {
         IntakeResult result = new();
-        foreach (RawJson json in message.Entries)
+        EntryHead?[] heads = [.. message.Entries.Select(ReadWellFormed)];
+        RecordProof?[] proofs = ProveInParallel(heads);
+        foreach ((EntryHead? head, RecordProof? proof) in heads.Zip(proofs))
         {
-            if (ReadWellFormed(json) is { } head)
+            if (head is not null)
             {
-                result.Add(head, Take(from, head));
+                result.Add(head, Take(from, head, proof));
                 continue;
             }
 
@@ -142,20 +148,36 @@ internal sealed class DocumentIntake(
         return true;
     }
 
+    /// <summary>Verifies the entries that are likely to be stored. It blocks, so the results do not depend on the order of the threads.</summary>
+    /// <returns>The proof for each head; null where it was not verified.</returns>
+    private RecordProof?[] ProveInParallel(EntryHead?[] heads)
+    {
+        var proofs = new RecordProof?[heads.Length];
+        if (heads.Length < MinParallelEntries || context.Mesh.Ports.Verifier is not EcdsaSignatureVerifier verifier)
+            return proofs;
+        int[] likely = [.. Enumerable.Range(0, heads.Length).Where(i => heads[i] is { } head && !IsKnown(head) && IsNewer(head))];
+        Parallel.ForEach(likely, Verifying, i => proofs[i] = verifier.Prove(heads[i]!.Entry!.Entry));
+        return proofs;
+    }
+
+    private bool IsKnown(EntryHead head) => VersionsAt(head.Place).Any(held => held.Id == head.Id);
+
+    private bool IsNewer(EntryHead head) => !isUnwanted(head) && IsKeptHere(head) && table.Replica.Replaces(head) is not null;
+
     // The signature is verified last, because most entries that are refused need no check.
-    private RecordVerdict Take(PeerId from, EntryHead head)
+    private RecordVerdict Take(PeerId from, EntryHead head, RecordProof? proof)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
-        if (VersionsAt(head.Place).Any(held => held.Id == head.Id))
+        if (IsKnown(head))
             return RecordVerdict.Same;
         if (IsRefusedByDisk(head.IsDeletion))
             return RecordVerdict.Full;
-        if (isUnwanted(head) || !IsKeptHere(head) || table.Replica.Replaces(head) is null)
+        if (!IsNewer(head))
             return OnOlder(head);
         if (!table.Wants(head))
             return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
         DocumentEntry entry = head.Entry!.Entry;
-        head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
+        head.Entry = new(entry, proof ?? context.Mesh.Ports.Verifier.Prove(entry));
         RecordVerdict verdict = AnyTime.Judge(head.Entry, held: null, Clock.UtcNow);
         if (verdict == RecordVerdict.Accept && !IsPermitted(from, head))
             verdict = RecordVerdict.NotOwner;

@@ -104,7 +104,11 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         else if (2 * delay < TargetDelay)
             budget = Math.Max(path.Budget, 2.0 * used);
         path.Budget = (int)Math.Clamp(budget, MinBudget, MaxBudget);
+        path.HasHeadroom = path.Budget == MaxBudget && 2 * delay < TargetDelay;
     }
+
+    /// <summary>Whether the largest answers of a member have arrived without lengthening the round trip.</summary>
+    public bool HasHeadroom(PeerId member) => PathTo(member).HasHeadroom;
 
     /// <summary>The bytes that have arrived on the link to a member, including those of an incomplete answer.</summary>
     public long BytesFrom(PeerId member) => context.Mesh.Sending.Queues.BytesFrom(member);
@@ -145,6 +149,8 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         public bool IsBusy { get; set; }
 
         public bool RefusesPacked { get; set; }
+
+        public bool HasHeadroom { get; set; }
 
         public int Budget { get; set; } = FirstBudget;
 

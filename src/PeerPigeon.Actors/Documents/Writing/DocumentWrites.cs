@@ -258,7 +258,7 @@ internal sealed class DocumentWrites(
             document.Description = new(sharedLabel, length, IsReadable: true, grants?.Keys.Count > 1) { Audience = grants?.Audience };
 
             // Reply with the version that was written, even if another one has replaced it by then.
-            written = new(DocumentMapper.Of(table.Home, document.Entry!, new OpenedEntry(label, "", value) { Grants = grants }));
+            written = new(DocumentMapper.Of(table.Home, document, document.Entry!, new OpenedEntry(label, "", value) { Grants = grants }));
             return [.. parts, document];
         }
     }

@@ -25,10 +25,14 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
         return items.IsEmpty && shown.Length > 0 && get.Places is null ? throw Unreadable(get.Name) : new(items);
     }
 
+    /// <exception cref="MeshException">The name is invalid, or the item is unreadable.</exception>
+    public Items Get(GetItem get) => table.Shown(PlaceOf(get.Kind, get.Name, get.Item)) is { } head
+        ? new([Read(head) ?? throw UnreadableItem(get.Name)])
+        : new([]);
+
     /// <summary>The concurrent values of a field that lose to the one that is read.</summary>
     /// <exception cref="MeshException">The name is invalid.</exception>
-    public Items Get(GetConflicts get) => new([.. table.Replica.Visible(
-            EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, table.Encryption.HideItem(get.Field)))
+    public Items Get(GetConflicts get) => new([.. table.Replica.Visible(PlaceOf(DocumentKind.Map, get.Name, get.Field))
         .Where(head => head.Causality?.IsDefault != true).Select(Read).OfType<Item>().DistinctBy(item => item.Value).Skip(1)]);
 
     /// <summary>Writes a default unless the field exists, and replies with the field as <see cref="Items"/>.</summary>
@@ -81,6 +85,14 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
         else
             writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(Existed: true)));
     }
+
+    private static MeshException UnreadableItem(string name) => new(
+        MeshErrors.NotReadable,
+        $"this item of '{name}' was encrypted with a network key that this peer does not have; restart the peer with that key in its key file, "
+        + "or overwrite the item");
+
+    private ulong PlaceOf(DocumentKind kind, string name, string item) =>
+        EntryHead.PlaceOf(names.CollectionKey(name), kind, table.Encryption.HideItem(item));
 
     // Identical additions that were queued at the same time share one write.
     private bool WasAddedSince(long write, IReadOnlyList<EntryHead> visible)

@@ -113,25 +113,12 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     public void OnFetched(DocumentMessage answer)
     {
-        IntakeResult result = host.Take(partner, answer);
-        if (_request is ({ Step: DocumentStep.Fetch } request, _) && answer.Request == request.Request)
-        {
-            int bytes = answer.Entries.Sum(entry => entry.Utf8.Length);
-            VersionNotice[] answered = [.. request.Versions.Take(Math.Max(1, answer.Answered ?? 0))];
-            if (result.Invalid > 0)
-                sync.Intake.OnInvalid(answered, partner.Id);
-            // This partner was the first with a small change, so it should send the next one without asking.
-            bool wasFirst = result.Taken > 0 && _wanted.HasAnnounced;
-            if (partner.IsLazy && wasFirst && bytes <= OutgoingChanges.EagerBytes)
-            {
-                partner.IsLazy = false;
-                _wantsEager = true;
-            }
-
-            _wanted.OnAnswered(answered);
-            OnAnswer(bytes);
-        }
-
+        bool isDownloading = _comparison is not null && !_wanted.HasAnnounced && !_wanted.HasParts && !_mustOpen
+            && !sync.Intake.MustPause();
+        if (isDownloading && Transport.HasHeadroom(partner.Id) && AnsweredBy(answer) is { } fetched)
+            RequestNextAndStore(answer, fetched);
+        else
+            Store(answer);
         Advance();
     }
 
@@ -170,11 +157,60 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
             Open();
         else if (!isIdle && Transport.AwaitsLink(partner.Id, _wanted.Bytes))
             Poll();
-        else if (!isIdle && !_isInLine)
+        else if (!isIdle)
+            Download();
+    }
+
+    // The partner prepares its next answer while this one is verified. There is still only one request outstanding.
+    private void RequestNextAndStore(DocumentMessage answer, VersionNotice[] answered)
+    {
+        _wanted.OnAnswered(answered);
+        OnAnswer(BytesOf(answer));
+        if (Transport.HasHeadroom(partner.Id))
+            Download();
+        if (host.Take(partner, answer).Invalid > 0)
+            sync.Intake.OnInvalid(answered, partner.Id);
+
+        // Only a stored document reveals its parts.
+        foreach (VersionNotice version in answered)
+            _wanted.AddParts(version.Place);
+    }
+
+    private void Store(DocumentMessage answer)
+    {
+        IntakeResult result = host.Take(partner, answer);
+        if (AnsweredBy(answer) is { } answered)
         {
-            _isInLine = true;
-            Transport.Download(partner.Id, TryRequest);
+            int bytes = BytesOf(answer);
+            if (result.Invalid > 0)
+                sync.Intake.OnInvalid(answered, partner.Id);
+            // This partner was the first with a small change, so it should send the next one without asking.
+            bool wasFirst = result.Taken > 0 && _wanted.HasAnnounced;
+            if (partner.IsLazy && wasFirst && bytes <= OutgoingChanges.EagerBytes)
+            {
+                partner.IsLazy = false;
+                _wantsEager = true;
+            }
+
+            _wanted.OnAnswered(answered);
+            OnAnswer(bytes);
         }
+    }
+
+    /// <returns>Null if it does not answer the outstanding request.</returns>
+    private VersionNotice[]? AnsweredBy(DocumentMessage answer) =>
+        _request is ({ Step: DocumentStep.Fetch } request, _) && answer.Request == request.Request
+            ? [.. request.Versions.Take(Math.Max(1, answer.Answered ?? 0))]
+            : null;
+
+    private static int BytesOf(DocumentMessage answer) => answer.Entries.Sum(entry => entry.Utf8.Length);
+
+    private void Download()
+    {
+        if (_isInLine)
+            return;
+        _isInLine = true;
+        Transport.Download(partner.Id, TryRequest);
     }
 
     private void Poll() => sync.Clock.Once((this, nameof(Poll)), PollInterval, Advance);

@@ -15,6 +15,8 @@ internal sealed class WantedVersions(PeerId partner, SyncComponents sync)
 
     public bool HasAnnounced => _announced.Count > 0;
 
+    public bool HasParts => _parts.Count > 0;
+
     /// <summary>How many remain, apart from recent changes.</summary>
     public int Backlog => _listed.Count + _parts.Count;
 
