@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Actors.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.TestKit;
 
@@ -21,6 +23,26 @@ public sealed class SessionRecoveryTests : MessagingSpec
         Pass(1);
 
         Assert.Equal("edge-1", Ask(_office, _edge.Id));
+    }
+
+    [Fact]
+    public void Hello_that_is_lost_before_the_first_link_is_repeated_at_once()
+    {
+        Serve(_edge);
+        Pass(20);
+        LinkTable links = ((PeerPigeonMesh)_office.Mesh).View.Overlay.LinksOf(_office.Mesh.NetworkName);
+        ActorSelection messaging = World.System.ActorSelection($"/user/pigeon/{_office.Id}/messaging");
+        messaging.Tell(LinkTable.Empty with { Network = links.Network });
+        Task<string> request;
+        using (World.PartitionOneWay(_office))
+        {
+            request = BeginAsk(_office, _edge.Id);
+            Pass(0.1);
+        }
+
+        messaging.Tell(links);
+
+        Assert.InRange(SecondsOf(() => World.Run(() => request)), 0, 0.3);
     }
 
     [Theory]

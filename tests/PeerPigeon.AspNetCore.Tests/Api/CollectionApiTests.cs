@@ -27,6 +27,8 @@ public sealed class CollectionApiTests : IAsyncLifetime
                 ("POST", "/api/sets/s", "[1]", """{"changed":true}"""),
                 ("POST", "/api/sets/s", "[1]", """{"changed":false}"""),
                 ("GET", "/api/sets/s", null, """{"name":"s","value":[[1]]}"""),
+                ("GET", "/api/sets/s?element=[1.0]", null, """{"name":"s","value":true}"""),
+                ("GET", "/api/sets/s?element=%22[1]%22", null, """{"name":"s","value":false}"""),
                 ("POST", "/api/sets/s?remove", "[1]", """{"changed":true}"""),
                 ("POST", "/api/counters/c", null, """{"name":"c","value":1}"""),
                 ("POST", "/api/counters/c?amount=-5", null, """{"name":"c","value":-4}"""),
@@ -39,6 +41,7 @@ public sealed class CollectionApiTests : IAsyncLifetime
     [Theory]
     [InlineData("PUT", "/api/maps/m", 400)]
     [InlineData("GET", "/api/maps/m?field=none", 404)]
+    [InlineData("GET", "/api/sets/s?element=pear", 400)]
     [InlineData("DELETE", "/api/sets/s?field=x", 400)]
     [InlineData("DELETE", "/api/sets/s?element=x", 400)]
     [InlineData("DELETE", "/api/maps/m?feild=x", 400)]

@@ -4,6 +4,7 @@ using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
@@ -17,7 +18,8 @@ public sealed class RawValueTests
     public void Content_is_printed_like_its_tree(string element, int count)
     {
         CommandFields fields = CommandFields.Read(Encoding.UTF8.GetBytes($"{{\"v\":[{string.Join(',', Enumerable.Repeat(element, count))}]}}"), "line");
-        (JToken tree, JToken raw) = (fields.Value("v"), fields.Content("v"));
+        JToken tree = RawJson.From(fields.Value("v")).ToToken();      // as the mesh delivers it
+        JToken raw = fields.Content("v");
 
         Assert.False(raw.HasValues);
         Assert.Equal(JsonText.Of(tree, Formatting.Indented), JsonText.Of(raw, Formatting.Indented));

@@ -14,7 +14,8 @@ internal static class BenchmarkPage
     [
         ServicesBenchmark.Services, ServicesBenchmark.Topics, PagesBenchmark.Section,
         DurableBenchmark.Section, EventsBenchmark.Section, BacklogBenchmark.Section,
-        WolverineBenchmark.Section, DocumentRateBenchmark.Section, StartBenchmark.Section, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
+        WolverineBenchmark.Section, DocumentRateBenchmark.Section, InterfacesBenchmark.Section, StartBenchmark.Section,
+        ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
         CommandBenchmarks.Records, CommandBenchmarks.Hub, DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
         ShopLineBenchmark.MixedLoad, ShopLineBenchmark.Bytes, FleetBenchmark.Section,
     ];

@@ -200,7 +200,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         using MeshCommands commands = new(MeshOf(_office), TimeProvider.System);
         var fields = CommandFields.Read(Encoding.UTF8.GetBytes("""{"id":1,"cmd":"memberQueueRetry","member":"shop-1","all":true}"""), "line");
         Operation retry = Operations.All.Single(operation => operation.Command == "memberQueueRetry");
-        Assert.Equal(0, (int)(await retry.RunAsync(commands, fields, CancellationToken.None))["retried"]!);
+        Assert.Equal(0, (int)BodyJson.Of(await retry.RunAsync(commands, fields, CancellationToken.None))["retried"]!);
     }
 
     private async Task<ApiHost> AdmitAsync(string name)

@@ -14,6 +14,7 @@ public sealed partial class StoreVerbTests
                 ("map put stock apple 3", "written"), ("map get stock", """{"apple":3}"""), ("map get stock apple", "3"),
                 ("map remove stock plum", "not present"), ("set add fruit pear", "added"), ("set add fruit pear", "already present"),
                 ("set add fruit 7 --text", "added"), ("set remove fruit pear", "removed"), ("set get fruit", """["7"]"""),
+                ("set contains fruit 7 --text", "true"), ("set contains fruit 7", "false"),
                 ("counter add visits", "1"), ("counter add visits -5", "-4"), ("counter clear visits", "cleared"), ("counter get visits", "0"),
                 ("reencrypt", "0 re-encrypted, 0 left"),
             ])
