@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
@@ -31,7 +32,8 @@ internal sealed class ToolPublisher(ChildProcess node, ChildProcess pipe, HttpCl
         while (subscriber.FindMembers(To.Name("node")).Count == 0)
             await Task.Delay(5, stop);
         await subscriber.WaitUntilKnownAsync(To.Name("node"), stop);
-        return new(node, Tool.Start(Tool.Pigeon("pub", Topic, "--lines", "--node", url)), new HttpClient { BaseAddress = new(url) });
+        ProcessStartInfo pipe = OwnProgram.With(Path.Combine(AppContext.BaseDirectory, "pigeon.dll"), ["pub", Topic, "--lines", "--node", url]);
+        return new(node, Tool.Start(pipe), new HttpClient { BaseAddress = new(url) });
     }
 
     public Task PublishJsonLinesAsync(Order order, int count) =>
