@@ -15,8 +15,9 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
     private MembersProtocol.Expect _reported = new(Members: null);
 
     /// <summary>Whether the hub has introduced every peer of a small network, so that no better choice of links will come.</summary>
-    public bool KnowsSmallNetwork =>
-        _hasHub && _counts is { Active: > 1 and <= SmallNetwork } counts && topology.State.Known.Count == counts.Active - 1;
+    public bool KnowsSmallNetwork => _hasHub && _counts is { Active: > 1 and <= SmallNetwork } counts && PresentPeers == counts.Active - 1;
+
+    private int PresentPeers => topology.State.Known.Values.Count(known => !known.IsAbsent);
 
     /// <summary>A member's hub knows only newcomers, so its count is not that of the network.</summary>
     public void OnHub(NetworkProtocol.HubAvailability hub)
@@ -55,7 +56,7 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members, Ma
         int? expected = _hasHub ? CountExpected() : null;
 
         // The first peers of a large network that starts keep their low count for seconds, but the hub introduces others to them.
-        bool isSmall = expected <= SmallNetwork && topology.State.Known.Values.Count(known => !known.IsAbsent) < SmallNetwork;
+        bool isSmall = expected <= SmallNetwork && PresentPeers < SmallNetwork;
         if (expected == _reported.Members && isSmall == _reported.IsSmall && ReferenceEquals(_counts, _reported.Counts))
             return;
         _reported = new(expected, _counts) { IsSmall = isSmall };

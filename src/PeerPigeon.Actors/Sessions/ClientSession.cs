@@ -14,6 +14,7 @@ internal sealed class ClientSession : Session
     private readonly LinkDemand _link;
     private byte[] _welcome = [];
     private int _hellos;
+    private bool _isHelloRepeated;
     private int _reportedRetries;
     private MonotonicTime _helloSentAt = MonotonicTime.Start, _helloTimerStart = MonotonicTime.Start;
 
@@ -64,6 +65,7 @@ internal sealed class ClientSession : Session
     {
         if (Cipher is not null)
             return;
+        _isHelloRepeated = _hellos > 0;
         _hellos = 0;
         Path.Release();
         TransmitSoon();
@@ -124,7 +126,7 @@ internal sealed class ClientSession : Session
     // After a retry it is unknown which hello was answered, so the round trip is not measured (Karn's algorithm).
     private void OnWelcome()
     {
-        if (_hellos == 1)
+        if (_hellos == 1 && !_isHelloRepeated)
         {
             Channel.Sender.Measure(Now - _helloSentAt, Now);
             Path.OnAcknowledged();

@@ -11,6 +11,9 @@ internal static class MessagingFields
     // The host may have chosen a default serializer that cannot handle a JToken.
     private static readonly CallOptions Calling = new() { Serializer = RawTokens.Serializer };
 
+    // These clients cannot set the capacity, so only messaging.receive-bytes limits their queue.
+    private static readonly ReceiveOptions Subscribing = new() { Serializer = RawTokens.Serializer, Capacity = int.MaxValue };
+
     public static ReceiveOptions Serving { get; } = new() { Serializer = RawTokens.Serializer, MaxConcurrency = MaxUnansweredPerTopic };
 
     /// <summary>The options of a call with these headers, if any.</summary>
@@ -45,7 +48,7 @@ internal static class MessagingFields
     /// <exception cref="MeshException">The group's name is invalid, or a group is to be a monitor.</exception>
     public static ReceiveOptions SubscribeOptions(string? group, bool? isMonitor) => group is not null && isMonitor == true
         ? throw new MeshException(MeshErrors.BadCommand, "a monitor skips messages, which a member of a group must not; omit group or monitor")
-        : Checked(MeshErrors.BadName, () => new ReceiveOptions { Serializer = RawTokens.Serializer, Group = group, IsMonitor = isMonitor });
+        : Checked(MeshErrors.BadName, () => Subscribing with { Group = group, IsMonitor = isMonitor });
 
     /// <exception cref="MeshException">A header is invalid, or they exceed a limit.</exception>
     public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>

@@ -79,6 +79,8 @@ internal sealed partial class NodeApiEndpoints
             ISharedValue<T> shared = find(http);
             CommandFields fields = QueryOf(http);
             (shared as SharedCalls<T>)?.ReadsRaw = true;
+            if (fields.OptionalFlag("watch") && (fields.Has("field") || fields.Has("element")))
+                throw new MeshException(MeshErrors.BadCommand, $"'watch' streams the whole {what}; omit it to read one item");
             if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
                 await OkAsync(http, await FieldAsync(map, field, http.RequestAborted));
             else if (shared is ISharedSet set && fields.OptionalText("element") is { } element)
@@ -124,7 +126,7 @@ internal sealed partial class NodeApiEndpoints
     };
 
     private static JToken ElementOf(string json) => JsonText.TryTyped(json)?.Text.ToToken() ?? throw new MeshException(
-        MeshErrors.BadContent, $"'element' is {Printable.Brief(json)}, which is not JSON; put a text in double quotes");
+        MeshErrors.BadContent, $"'element' is '{Printable.Brief(json)}', which is not JSON; put a text in double quotes");
 
     // The entries are strings, so that tools which reformat JSON cannot invalidate their signatures.
     private static async Task<CollectionBody> ExportCounterAsync(StorageCalls storage, string name, CancellationToken stop)

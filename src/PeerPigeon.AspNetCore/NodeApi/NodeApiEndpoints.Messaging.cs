@@ -36,6 +36,6 @@ internal sealed partial class NodeApiEndpoints
             http,
             stop => _commands.Messaging.SubscribeAsync(topic, options, stop),
             message => _eventLines.Of("message", EventFields.FieldsOf(message, options.Group)),
-            capacity: options.Group is null ? MaxQueuedChanges : 1);
+            capacity: options.Group is null && _commands.Heap is null ? MaxQueuedChanges : 1);
     }
 }

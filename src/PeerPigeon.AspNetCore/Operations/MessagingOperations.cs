@@ -16,8 +16,9 @@ internal static class MessagingOperations
             command: null, "POST", "/api/publish/batch", "Publish several messages on a topic",
             static async (mesh, request, stop) => await mesh.Messaging.PublishAsync(request, stop), status: 202) with
         {
-            Description = "It stops at the first message that fails, and after a second if subscribers are slow.",
-            Problems = [400, 413],
+            Description = "It stops after a second if the line is slow, and at the first message that fails. "
+                + "The response is a problem only if nothing was published.",
+            Problems = [400, 409, 413, 503],
         };
 
     public static Operation<WaitUntilKnownRequest, KnownBody> WaitUntilKnown { get; } = Operation.WithBody<WaitUntilKnownRequest, KnownBody>(

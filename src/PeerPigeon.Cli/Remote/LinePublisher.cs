@@ -10,6 +10,11 @@ namespace PeerPigeon.Cli.Remote;
 /// <param name="isJson">Whether to print an event for each line.</param>
 internal sealed class LinePublisher(NodeClient node, PublishRequest message, bool isJson, CliEnvironment env)
 {
+    // A smaller batch shows that the input is slower than the peer.
+    private const int MinLinesToRest = 256;
+
+    private static readonly TimeSpan MaxRest = TimeSpan.FromMilliseconds(100);
+
     private bool _hasJson, _hasText;
 
     public long Published { get; private set; }
@@ -22,14 +27,25 @@ internal sealed class LinePublisher(NodeClient node, PublishRequest message, boo
         lines.ForEach(WarnIfMixed);
         while (lines.Count > 0)
         {
+            long start = env.Time.GetTimestamp();
             PublishedBatchBody answer = await SendAsync(lines);
+            TimeSpan took = env.Time.GetElapsedTime(start);
             List<ValueLine> confirmed = [.. lines.Take(answer.Published)];
             lines.RemoveRange(0, confirmed.Count);
             await ReportAsync(confirmed);
             if (answer.Error is { } error && lines is [var refused, ..])
                 throw Failed($"{Printable.Of(error.Message)} ({Printable.Of(error.Code)})", $"at line {refused.Number}");
+
+            // Only connections pace a publisher, and readers do not. Printing a small message takes twice as long as publishing it, so without
+            // this rest a long input would overflow the queue of a pigeon sub on a similar machine.
+            if (confirmed.Count >= MinLinesToRest)
+                await Task.Delay(took < MaxRest ? took : MaxRest, env.Time, node.Stopping);
         }
     }
+
+    private static string Uncertain(List<ValueLine> lines) => lines is [var only]
+        ? $"line {only.Number} may have been published"
+        : $"lines {lines[0].Number} to {lines[^1].Number} may have been published";
 
     private async Task<PublishedBatchBody> SendAsync(List<ValueLine> lines)
     {
@@ -44,10 +60,20 @@ internal sealed class LinePublisher(NodeClient node, PublishRequest message, boo
             await node.CallAsync(PeerOperations.Status);
             throw Failed("--lines needs a peer of version 0.8.0 or later; upgrade that peer", $"at line {lines[0].Number}");
         }
+        catch (CliException invalid) when (invalid.ErrorCode == MeshErrors.BadCommand && lines.Count > 1)
+        {
+            // One line can make the whole request invalid. Halving publishes those before it, and finds it.
+            return await SendAsync(lines[..(lines.Count / 2)]);
+        }
         catch (CliException lost) when (lost.MayHaveRun)
         {
-            string uncertain = lines is [var only] ? $"line {only.Number}" : $"lines {lines[0].Number} to {lines[^1].Number}";
-            throw Failed(lost.Detail, $"{uncertain} may have been published");
+            // After an answer, the causes that a first request suggests, such as a wrong URL, are ruled out.
+            throw Failed(Published == 0 ? lost.Detail : "the peer has stopped answering; check that it is running", Uncertain(lines));
+        }
+        catch (OperationCanceledException)
+        {
+            env.Error.WriteLine($"pigeon pub: interrupted ({Uncertain(lines)}, {Progress})");
+            throw;
         }
         catch (CliException refused)
         {

@@ -11,6 +11,9 @@ namespace PeerPigeon.Cli.Remote;
 // store map, store set and store counter.
 internal static partial class StoreCommand
 {
+    // Web servers accept a request line of 8 kB.
+    private const int MaxElementInUrl = 6000;
+
     private static readonly Argument<string> Collection = new("NAME") { Description = "Collection name; pigeon store usage lists them" };
     private static readonly Argument<string> Field = new("FIELD") { Description = "Field name" };
 
@@ -66,7 +69,8 @@ internal static partial class StoreCommand
         Verb verb = new(kind, description)
         {
             Sub(
-                parent, "get", $"Print the {kind}.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
+                parent, "get", kind == "map" ? "Print the map, or one field." : $"Print the {kind}.", env,
+                (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
                 kind == "map" ? [Collection, OnlyField] : [Collection], [], [$"pigeon {parent} get {example}"],
                 [$"One {kind} line: name, value{(kind == "map" ? "; with FIELD also conflicts" : "")}."]),
         };
@@ -109,8 +113,16 @@ internal static partial class StoreCommand
 
     private static async Task ContainsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JToken element = await ValueInput.ReadAsync("store set contains", parsed, env, node.Stopping);
-        Show("set", await node.GetAsync<CollectionBody>(CollectionPath("set", parsed, ("element", JsonText.Of(element)))), parsed, env);
+        const string Verb = "store set contains";
+        string element = JsonText.Of(await ValueInput.ReadAsync(Verb, parsed, env, node.Stopping));
+        if (Uri.EscapeDataString(element).Length is > MaxElementInUrl and var length)
+            throw Usage.Error(Verb, $"the element takes {length} characters in a URL, and the limit is {MaxElementInUrl}; use pigeon store set get");
+        CollectionBody answer = await node.GetAsync<CollectionBody>(CollectionPath("set", parsed, ("element", element)));
+
+        // An older peer ignores the element, and returns the whole set.
+        if (answer.Value?.Token.Type != JTokenType.Boolean)
+            throw new CliException(ExitCodes.Failed, $"pigeon {Verb}: this needs a peer of version 0.8.0 or later; upgrade that peer");
+        Show("set", answer, parsed, env);
     }
 
     private static async Task ChangeAsync(

@@ -24,7 +24,7 @@ internal static class SubscribeCommand
 
     private static readonly Option<bool> Monitor = new("--monitor")
     {
-        Description = "Skip messages instead of slowing publishers down; --monitor false turns it off [default: for '>', and on a terminal]",
+        Description = "On a slow line, skip messages instead of slowing publishers down; --monitor false turns it off [default: for '>', and on a terminal]",
     };
 
     private static readonly Option<bool> Wait = new("--wait") { Description = "Report ready only when the other members know the subscription" };
@@ -41,6 +41,7 @@ internal static class SubscribeCommand
                 "pigeon sub orders.new --group billing",
             ],
             ("Output", ["One line for each message: topic, sender, content as JSON, and any headers. Missed messages are counted on standard error."]),
+            ("Slow readers", ["Up to 32 MiB wait in the peer, and then the oldest are skipped. With --group, publishers wait for the reader instead."]),
             ("With --json",
                 ["A ready line, then a message line for each: topic, from, fromName, content, headers, group, missed (messages lost before it)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("sub", parsed, env, node => PrintAsync(node, parsed, env)));

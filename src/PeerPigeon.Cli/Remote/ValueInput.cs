@@ -56,7 +56,8 @@ internal static class ValueInput
         _ => null,
     };
 
-    public static FileStream Open(FileInfo file) => file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+    // With a buffer, closing a named pipe would wait for a pending read.
+    public static FileStream Open(FileInfo file) => new(file.FullName, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
 
     /// <summary>Prints only the value: a string as plain text, anything else as JSON.</summary>
     public static void Write(JToken value, CliEnvironment env)

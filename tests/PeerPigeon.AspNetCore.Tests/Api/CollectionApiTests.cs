@@ -42,6 +42,7 @@ public sealed class CollectionApiTests : IAsyncLifetime
     [InlineData("PUT", "/api/maps/m", 400)]
     [InlineData("GET", "/api/maps/m?field=none", 404)]
     [InlineData("GET", "/api/sets/s?element=pear", 400)]
+    [InlineData("GET", "/api/sets/s?element=1&watch=true", 400)]
     [InlineData("DELETE", "/api/sets/s?field=x", 400)]
     [InlineData("DELETE", "/api/sets/s?element=x", 400)]
     [InlineData("DELETE", "/api/maps/m?feild=x", 400)]

@@ -50,6 +50,18 @@ public sealed class PublishLinesTests : IDisposable
     }
 
     [Fact]
+    public async Task Line_that_makes_its_whole_batch_invalid_is_found()
+    {
+        await using TwoPeers peers = await TwoPeers.StartOwnersAsync();
+        await peers.LinkedAsync();
+
+        Assert.Equal(1, await PublishAsync(peers.Host.Url, $"{string.Join('\n', Enumerable.Range(1, 499))}\n{{\"\\ud800\":1}}\n1"));
+
+        Assert.Equal(Enumerable.Range(1, 499), PublishedLines());
+        Assert.Contains("at line 500", Assert.Single(_error.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Batch_ends_at_its_first_invalid_message()
     {
         await using TwoPeers peers = await TwoPeers.StartOwnersAsync();

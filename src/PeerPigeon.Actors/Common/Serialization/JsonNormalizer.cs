@@ -177,12 +177,14 @@ internal struct JsonNormalizer(int capacity, Func<JToken, RawJson>? spellNumber 
 
     private void Copy(ReadOnlySpan<byte> utf8, int position, int length)
     {
-        if (_end == 0)
+        bool isFirstToken = _end == 0;
+        if (isFirstToken)
         {
             _start = position;
             _end = position;
         }
 
+        // In valid JSON, a single byte where a separator is due can only be that separator.
         bool isUnchanged = _output is null && position == (_separator == 0 ? _end : _end + 1);
         if (isUnchanged)
             _end = position + length;

@@ -184,8 +184,12 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         ArgumentNullException.ThrowIfNull(element);
         RawJson value = ApplicationJson.Write(element);
         SharedSet home = new(InCurrentNetwork(), Name);
-        string item = await ItemOfAsync(value, home.FindAsync, cancellationToken);
-        return await home.FindAsync(item, cancellationToken) is { } found && CanonicalJson.AreEqual(found.Value, value);
+        string item = await home.ItemOfAsync(value, cancellationToken);
+        if (await home.FindAsync(item, cancellationToken) is { } found)
+            return CanonicalJson.AreEqual(found.Value, value);
+
+        // While the read waited, the element may have arrived under its former item.
+        return await home.ItemOfAsync(value, cancellationToken) != item;
     }
 
     public async Task<bool> AddAsync(JToken element, CancellationToken cancellationToken = default)
@@ -222,10 +226,10 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
     private async Task<bool> ChangeAsync(RawJson element, RawJson value, CancellationToken stop)
     {
         SharedSet home = new(InCurrentNetwork(), Name);
-        return await home.SetAsync(await ItemOfAsync(element, home.FindLocallyAsync, stop), value, stop);
+        return await home.SetAsync(await home.ItemOfAsync(element, stop), value, stop);
     }
 
-    // A write never waits for other members.
+    // It never waits for other members, because a write must not.
     private async Task<StorageProtocol.Item?> FindLocallyAsync(string item, CancellationToken stop)
     {
         try
@@ -239,8 +243,7 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
     }
 
     // An element's item name is its canonical hash, so that the order of an object's fields does not matter.
-    private static async Task<string> ItemOfAsync(
-        RawJson value, Func<string, CancellationToken, Task<StorageProtocol.Item?>> find, CancellationToken stop)
+    private async Task<string> ItemOfAsync(RawJson value, CancellationToken stop)
     {
         if (!CanonicalJson.TryHash(value, out string? hash, out Rejection rejection))
             throw new MeshException(MeshErrors.BadContent, $"the element cannot be compared with others: {rejection.Detail}");
@@ -251,7 +254,7 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         ArrayBufferWriter<byte> rounded = new();
         CanonicalJson.TryWrite(value, rounded, out _);
         string former = Convert.ToHexStringLower(SHA256.HashData(rounded.WrittenSpan));
-        return await find(former, stop) is { } item && CanonicalJson.AreEqual(item.Value, value) ? former : hash;
+        return await FindLocallyAsync(former, stop) is { } item && CanonicalJson.AreEqual(item.Value, value) ? former : hash;
     }
 }
 

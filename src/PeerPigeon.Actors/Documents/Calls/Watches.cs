@@ -27,19 +27,8 @@ internal static class Watches
         {
             if (await UntilCaughtUpAsync(() => storage.ListAsync(query, stop)) is not (true, { } page))
                 break;
-            for (var next = 0; next < page.Documents.Length;)
-            {
-                Document[] documents = await ReadPageAsync(storage, page, next, stop);
-                foreach (Document document in documents)
-                    yield return new(document.Name, document, IsDeleted: false);
-                next += documents.Length;
-                if (documents.Length > 0)
-                    continue;
-                DocumentInfo listed = page.Documents[next++];
-                if (listed.Arrived == listed.Bytes && await ReadAsync(storage, listed.Name, listed.Space, stop) is { } change)
-                    yield return change;
-            }
-
+            await foreach (DocumentChange existing in ReadListedAsync(storage, page, stop))
+                yield return existing;
             query = page.Next is null ? null : query with { After = page.Next };
         }
     }
@@ -86,6 +75,21 @@ internal static class Watches
         catch (MeshException refused) when (refused.Code == MeshErrors.NotReadable)
         {
             return new(name, Document: null, IsDeleted: false);
+        }
+    }
+
+    private static async IAsyncEnumerable<DocumentChange> ReadListedAsync(
+        IMeshStorage storage, DocumentPage listing, [EnumeratorCancellation] CancellationToken stop)
+    {
+        for (var next = 0; next < listing.Documents.Length;)
+        {
+            Document[] page = await ReadPageAsync(storage, listing, next, stop);
+            foreach (Document document in page)
+                yield return new(document.Name, document, IsDeleted: false);
+            DocumentInfo first = listing.Documents[next];
+            if (page.Length == 0 && first.Arrived == first.Bytes && await ReadAsync(storage, first.Name, first.Space, stop) is { } change)
+                yield return change;
+            next += Math.Max(1, page.Length);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
     public ProvenEntry? Find(EntryHead head) => TryLoad(head, out _);
 
     /// <summary>Runs a scan of some heads, whose entries are loaded with one query. An unreadable one is reported when the scan uses it.</summary>
-    /// <remarks>A scan evicts nothing. One that is larger than the cache would otherwise leave nothing that is read again.</remarks>
+    /// <remarks>These entries evict no others. A scan that is larger than the cache would otherwise leave nothing that is read again.</remarks>
     public T Scan<T>(IEnumerable<EntryHead> heads, Func<T> scan)
     {
         EntryHead[] loaded = TryLoadAll([.. heads.Where(head => head.Entry is null)]);

@@ -153,7 +153,8 @@ internal sealed class DocumentIntake(
     private RecordProof?[] ProveInParallel(EntryHead?[] heads)
     {
         var proofs = new RecordProof?[heads.Length];
-        if (heads.Length < MinParallelEntries || context.Mesh.Ports.Verifier is not EcdsaSignatureVerifier verifier)
+        bool mayRefuseAll = refused.IsFull || isDiskBehind();
+        if (heads.Length < MinParallelEntries || mayRefuseAll || context.Mesh.Ports.Verifier is not EcdsaSignatureVerifier verifier)
             return proofs;
         int[] likely = [.. Enumerable.Range(0, heads.Length).Where(i => heads[i] is { } head && !IsKnown(head) && IsNewer(head))];
         Parallel.ForEach(likely, Verifying, i => proofs[i] = verifier.Prove(heads[i]!.Entry!.Entry));
@@ -164,7 +165,7 @@ internal sealed class DocumentIntake(
 
     private bool IsNewer(EntryHead head) => !isUnwanted(head) && IsKeptHere(head) && table.Replica.Replaces(head) is not null;
 
-    // The signature is verified last, because most entries that are refused need no check.
+    // A signature without a proof is verified last, because most entries that are refused need no check.
     private RecordVerdict Take(PeerId from, EntryHead head, RecordProof? proof)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
