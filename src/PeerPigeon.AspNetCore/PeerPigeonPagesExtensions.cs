@@ -54,8 +54,8 @@ public static class PeerPigeonPagesExtensions
 
     /// <summary>Disconnects a user's pages in this network, at every replica. They reconnect, and the gateway's callback decides anew.</summary>
     /// <remarks>
-    /// They are disconnected once more after five seconds, in case one has returned before the change took effect, such as the deletion of its cookie.
-    /// Any member can call this, also one without a gateway.
+    /// They are disconnected once more after five seconds, in case one has returned before the change took effect, such as the deletion of
+    /// its cookie. Any member can call this, also one without a gateway.
     /// </remarks>
     /// <param name="mesh">The room's mesh, or the declared one.</param>
     /// <param name="user">The <see cref="PageRights.User"/>.</param>

@@ -60,7 +60,7 @@ internal sealed class ClientSession : Session
     }
 
     /// <summary>Repeats an unanswered hello at once, because it had no link to leave by.</summary>
-    /// <remarks>A neighbour's announcement can overtake the news of the link that carries it, and a request then finds its member too early.</remarks>
+    /// <remarks>A neighbour's announcement can overtake the news of the link that carries it, so a request can come too early.</remarks>
     public void OnFirstLink()
     {
         if (Cipher is not null)
