@@ -25,14 +25,14 @@ public abstract class EventSpec(string settings = "") : DurableSpec(settings)
         return replica;
     }
 
-    protected IAsyncDisposable Listen(TestPeer peer, string subscriber, string pattern = Paid) =>
+    protected IAsyncDisposable Listen(TestPeer peer, string subscriber, string pattern = Paid, int? maxConcurrency = null) =>
         peer.Mesh.Handle<int, int>(pattern, (_, message, _) =>
         {
             if (IsFailing(message))
                 throw new IOException("the database is down");
             Handled.Add(message);
             return Task.FromResult(0);
-        }, new ReceiveOptions { Subscriber = subscriber });
+        }, new ReceiveOptions { Subscriber = subscriber, MaxConcurrency = maxConcurrency ?? ReceiveOptions.Default.MaxConcurrency });
 
     protected void AwaitSubscribed(TestPeer replica) => World.Run(() => replica.Mesh.Queue.WaitUntilSubscribedAsync());
 

@@ -151,7 +151,9 @@ public sealed class WorkLogTests : EventSpec
     [Fact]
     public void Part_that_a_batch_has_revived_is_not_overtaken_by_a_later_event()
     {
-        TestPeer shipping = AddReplica("shipping");
+        // Concurrent handlers would start in any order.
+        TestPeer shipping = Add("shipping").OnStart(peer => Listen(peer, "shipping", maxConcurrency: 1));
+        AwaitSubscribed(shipping);
         Stop(shipping);
         CallOptions keyed = new() { DeduplicationKey = "order-1" };
         EnqueuedMessage expired = Enqueue(1, Paid, seconds: 60, To.Subscribers, keyed);

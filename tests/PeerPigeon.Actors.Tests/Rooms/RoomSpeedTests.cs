@@ -29,11 +29,11 @@ public sealed class RoomSpeedTests : MessagingSpec
 
         MeshHandle newcomer = Open(type);
         Task<int> reply = World.Runtime.Begin(() => newcomer.Mesh.AskAsync<int>(To.Any, "echo", 7));
-        double untilLink = SecondsOf(() => World.WaitUntil(() => newcomer.Mesh.GetPeers().Count > 0));
-        double untilReply = untilLink + SecondsOf(() => World.WaitUntil(() => reply.IsCompleted));
+        World.WaitUntil(() => newcomer.Mesh.GetPeers().Count > 0);
+        double afterLink = SecondsOf(() => World.WaitUntil(() => reply.IsCompleted));
 
         Assert.Equal(7, World.Run(() => reply));
-        Assert.InRange(untilReply, untilLink, 1.5 * untilLink);
+        Assert.InRange(afterLink, 0, 25 * Latency.TotalSeconds);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -136,7 +136,8 @@ public sealed class OpenApiTests : IAsyncLifetime
     private static IEnumerable<string> FieldsReadInSource() =>
         Repository.SourcesOf("src/PeerPigeon.AspNetCore")
             .SelectMany(file => Regex.Matches(
-                File.ReadAllText(file), @"(?<=\.(?:Optional\w+|Text|Flag|Number|Value|Peer)\("")\w+", RegexOptions.None, TimeSpan.FromMinutes(1)))
+                File.ReadAllText(file), @"(?<=(?<!Results)\.(?:Optional\w+|Text|Flag|Number|Value|Peer)\("")\w+",
+                RegexOptions.None, TimeSpan.FromMinutes(1)))
             .Select(match => match.Value)
             .Distinct();
 }

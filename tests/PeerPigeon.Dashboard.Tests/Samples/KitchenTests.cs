@@ -41,8 +41,9 @@ public sealed class KitchenTests(Chromium chromium, Postgres postgres) : IClassF
         TenantsProcess second = await StartReplicaAsync();
         await using CuttableProxy balancer = CuttableProxy.To(first.Url);
         balancer.Balance(first.Url, second.Url);
+        await using CuttableProxy guestLine = CuttableProxy.To(balancer.Url);
         await using BrowserPage cook = await OpenAsync(acme, await LinkAsync(first, "acme", "user=anna&role=cook"), balancer);
-        await using BrowserPage guest = await OpenAsync(acme, await LinkAsync(second, "acme", "user=ben&role=guest"), balancer);
+        await using BrowserPage guest = await OpenAsync(acme, await LinkAsync(second, "acme", "user=ben&role=guest"), guestLine);
         await using BrowserPage other = await OpenAsync(globex, await LinkAsync(first, "globex", "user=cleo&role=cook"), balancer);
         await OrderEverywhereAsync(Markup);
         await Expect(cook.Page.Locator("strong > *")).ToHaveCountAsync(0);
@@ -65,9 +66,12 @@ public sealed class KitchenTests(Chromium chromium, Postgres postgres) : IClassF
         await OrderEverywhereAsync("pie");
         balancer.Balance(fourth.Url);
 
+        // Chromium's offline mode lets a new WebSocket through.
         await guest.SetOfflineAsync(true);
+        await guestLine.CutAsync();
         await Expect(guest.Page.Locator("#status")).ToContainTextAsync("Reconnecting");
         await MarkFirstReadyAsync(acme, cook, except: guest);
+        guestLine.Restore(balancer.Url);
         await guest.SetOfflineAsync(false);
         await ExpectRightAsync(acme);
 
@@ -154,9 +158,9 @@ public sealed class KitchenTests(Chromium chromium, Postgres postgres) : IClassF
         return restaurant;
     }
 
-    private async Task<BrowserPage> OpenAsync(Restaurant restaurant, string link, CuttableProxy balancer)
+    private async Task<BrowserPage> OpenAsync(Restaurant restaurant, string link, CuttableProxy line)
     {
-        BrowserPage display = await chromium.OpenAsync(balancer.Url + link, width: 390);
+        BrowserPage display = await chromium.OpenAsync(line.Url + link, width: 390);
         restaurant.Displays.Add(display);
         return display;
     }
