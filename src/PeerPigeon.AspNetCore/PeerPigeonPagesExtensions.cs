@@ -52,7 +52,7 @@ public static class PeerPigeonPagesExtensions
         return PageEndpoints.Map(endpoints, path, gateway);
     }
 
-    /// <summary>Disconnects a user's pages in this network, at every replica. They reconnect, and the gateway's callback decides anew.</summary>
+    /// <summary>Disconnects a user's pages in this network, at every replica. They reconnect, and the gateway's callback runs again.</summary>
     /// <remarks>
     /// They are disconnected once more after five seconds, in case one has returned before the change took effect, such as the deletion of
     /// its cookie. Any member can call this, also one without a gateway.
