@@ -70,6 +70,7 @@ internal static class PageServer
 
     private static async Task WaitForReplicaAsync(IPeerPigeonMesh mesh)
     {
+        // The other replica is another process, so the benchmark polls in real time.
         while (mesh.FindMembers(To.All).Count == 0)
             await Task.Delay(100);
         await mesh.WaitUntilKnownAsync();

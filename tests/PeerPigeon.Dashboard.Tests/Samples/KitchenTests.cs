@@ -169,6 +169,7 @@ public sealed class KitchenTests(Chromium chromium, Postgres postgres) : IClassF
 
     private sealed class BrowserAndPostgresFactAttribute : FactAttribute
     {
+        // Skipped where Chromium or PostgreSQL is not installed. CI requires both.
         public BrowserAndPostgresFactAttribute() => Skip = BrowserSetup.Missing ?? Postgres.SkipReason;
     }
 }

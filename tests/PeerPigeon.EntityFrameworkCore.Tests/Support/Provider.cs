@@ -21,6 +21,7 @@ internal sealed class OnSqliteAttribute : DataAttribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class OnPostgresAttribute : DataAttribute
 {
+    // Skipped where PostgreSQL is not installed. CI requires it.
     public OnPostgresAttribute() => Skip = Postgres.SkipReason;
 
     public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Provider.Postgres]];
