@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
@@ -33,6 +35,9 @@ internal sealed class LimitsAttribute(long min, long max) : Attribute
 /// <summary>Converts between JSON and an <see cref="IBody"/>. A serializer would copy the application's values, and round their numbers.</summary>
 internal static class BodyJson
 {
+    // Activator searches for the constructor at each call, which costs more than reading the fields.
+    private static readonly ConcurrentDictionary<Type, ConstructorInfo> Constructors = [];
+
     public static JObject ToJson(this IBody body)
     {
         JObject json = [];
@@ -46,7 +51,31 @@ internal static class BodyJson
 
     /// <exception cref="MeshException">A field is missing or invalid.</exception>
     public static T Read<T>(this CommandFields fields)
-        where T : IBody => (T)Activator.CreateInstance(typeof(T), [.. BodyField.AllOf(typeof(T)).Select(field => field.Read(fields))])!;
+        where T : IBody => (T)Create(typeof(T), Array.ConvertAll(BodyField.AllOf(typeof(T)), field => field.Read(fields)));
+
+    /// <param name="values">One for each of its fields.</param>
+    public static IBody Create(Type type, object?[] values)
+    {
+        ConstructorInfo constructor = Constructors.GetOrAdd(type, static type => type.GetConstructors().Single());
+        int parameters = constructor.GetParameters().Length;
+        var body = (IBody)constructor.Invoke(values[..parameters]);
+        BodyField[] fields = BodyField.AllOf(type);
+        for (int i = parameters; i < fields.Length; i++)
+            fields[i].Property.SetValue(body, values[i]);
+        return body;
+    }
+
+    /// <summary>The fields that are written, in their order.</summary>
+    public static IEnumerable<(string Name, object? Value)> FieldsOf(IBody body)
+    {
+        foreach (BodyField field in BodyField.AllOf(body.GetType()))
+        {
+            object? value = field.Property.GetValue(body);
+            bool isUnset = value is null || (value is false && field.Property.PropertyType == typeof(bool));
+            if (!isUnset || !field.IsOptional || field.Companion?.GetValue(body) is not null)
+                yield return (field.Name, value);
+        }
+    }
 
     /// <summary>The fields of a request as parameters of a query.</summary>
     public static IEnumerable<(string Name, string Type, string Meaning)> ParametersOf(Type request) =>
@@ -101,17 +130,6 @@ internal static class BodyJson
             default:
                 JsonText.Write(Of(value), writer);
                 break;
-        }
-    }
-
-    private static IEnumerable<(string Name, object? Value)> FieldsOf(IBody body)
-    {
-        foreach (BodyField field in BodyField.AllOf(body.GetType()))
-        {
-            object? value = field.Property.GetValue(body);
-            bool isUnset = value is null || (value is false && field.Property.PropertyType == typeof(bool));
-            if (!isUnset || !field.IsOptional || field.Companion?.GetValue(body) is not null)
-                yield return (field.Name, value);
         }
     }
 }

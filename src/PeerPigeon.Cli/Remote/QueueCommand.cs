@@ -245,18 +245,20 @@ internal static partial class QueueCommand
         // Another member may take a minute for each reply, so a page and the message that shows whether more follow must fit into one.
         int pageSize = member is null ? QueueFields.DefaultLimit : AdministrationHandler.PageSize - 1;
         int left = limit;
-        string? next = null;
-        do
-        {
-            MessagesQuery query = filter with { After = next, Limit = Math.Min(left, pageSize) };
-            QueuePageBody page = await node.CallAsync(member is null ? QueueOperations.List : FleetOperations.MemberList, query, member);
+        var hasMore = false;
+        await foreach (QueuePageBody page in NodeClient.ReadAheadAsync(RequestAsync(after: null), RequestNextAsync))
             onPage(page.Messages);
-            next = page.Messages.Length == 0 ? null : page.Next;
-            left -= page.Messages.Length;
-        }
-        while (next is not null && left > 0);
+        return hasMore;
 
-        return next is not null;
+        Task<QueuePageBody>? RequestNextAsync(QueuePageBody page)
+        {
+            left -= page.Messages.Length;
+            hasMore = page is { Messages.Length: > 0, Next: not null };
+            return hasMore && left > 0 ? RequestAsync(page.Next) : null;
+        }
+
+        Task<QueuePageBody> RequestAsync(string? after) => node.CallAsync(
+            member is null ? QueueOperations.List : FleetOperations.MemberList, filter with { After = after, Limit = Math.Min(left, pageSize) }, member);
     }
 
     private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

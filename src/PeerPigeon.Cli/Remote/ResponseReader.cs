@@ -1,5 +1,7 @@
 using System.Collections;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Common;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -9,55 +11,59 @@ internal static class ResponseReader
 {
     /// <typeparam name="T">An <see cref="IBody"/>, or an array of them.</typeparam>
     /// <exception cref="FormatException">The response has another shape. The message is "no field PATH" or "no list".</exception>
-    public static T Read<T>(JToken response) =>
+    public static T Read<T>(RawJson response) =>
         (T)(ReadValue(response, typeof(T), path: "") ?? throw new FormatException("no list"));
 
     private static FormatException NoField(string path) => new($"no field {path}");
 
     /// <returns>Null if the JSON has another type.</returns>
-    private static object? ReadValue(JToken json, Type type, string path) => json switch
+    private static object? ReadValue(RawJson json, Type type, string path) => json.Kind switch
     {
-        _ when type == typeof(AnyJson) => new AnyJson(json),
-        _ when type.IsAssignableTo(typeof(IBody)) => ReadBody(json as JObject ?? [], type, path),
-        JArray items when type.IsArray => ReadArray(items, type.GetElementType()!, path),
-        JObject map when type.IsAssignableTo(typeof(IDictionary)) => ReadMap(map, type, path),
-        JValue { Value: long number and >= int.MinValue and <= int.MaxValue } when type == typeof(int) => (int)number,
-        JValue { Type: JTokenType.Integer or JTokenType.Float } when type == typeof(double) => (double)json,
-        JValue { Value: { } value } when value.GetType() == type => value,
+        RawJsonKind.String when type == typeof(string) => json.TryGetString(out string? text) ? text : null,
+        _ when type == typeof(AnyJson) => new AnyJson(json.ToToken()),
+        _ when type.IsAssignableTo(typeof(IBody)) => ReadBody(json, type, path),
+        RawJsonKind.Array => type.IsArray ? ReadArray(json, type.GetElementType()!, path) : null,
+        RawJsonKind.Object => type.IsAssignableTo(typeof(IDictionary)) ? ReadMap(json, type, path) : null,
+        _ => ReadScalar((JValue)json.ToToken(), type),
+    };
+
+    private static object? ReadScalar(JValue json, Type type) => json switch
+    {
+        { Value: long number and >= int.MinValue and <= int.MaxValue } when type == typeof(int) => (int)number,
+        { Type: JTokenType.Integer or JTokenType.Float } when type == typeof(double) => (double)json,
+        { Value: { } value } when value.GetType() == type => value,
         _ => null,
     };
 
-    private static object ReadBody(JObject json, Type type, string path)
+    private static object ReadBody(RawJson json, Type type, string path)
     {
-        BodyField[] fields = BodyField.AllOf(type);
-        object?[] values = Array.ConvertAll(fields, field => ReadField(json, field, path.Length == 0 ? field.Name : $"{path}.{field.Name}"));
-        int parameters = type.GetConstructors()[0].GetParameters().Length;
-        object body = Activator.CreateInstance(type, values[..parameters])!;
-        for (int i = parameters; i < fields.Length; i++)
-            fields[i].Property.SetValue(body, values[i]);
-        return body;
+        OrderedDictionary<string, RawJson> given = json.Kind == RawJsonKind.Object ? JsonChildren.FieldsOf(json) : [];
+        object?[] values = Array.ConvertAll(
+            BodyField.AllOf(type),
+            field => ReadField(given.GetValueOrDefault(field.Name), field, path.Length == 0 ? field.Name : $"{path}.{field.Name}"));
+        return BodyJson.Create(type, values);
     }
 
-    private static object? ReadField(JObject body, BodyField field, string path) => body[field.Name] switch
+    private static object? ReadField(RawJson json, BodyField field, string path) => json.Kind switch
     {
-        null => field.IsOptional ? null : throw NoField(path),
-        { Type: JTokenType.Null } when field.ValueType != typeof(AnyJson) => field.IsNullable ? null : throw NoField(path),
-        var value => ReadValue(value, field.ValueType, path) ?? throw NoField(path),
+        RawJsonKind.Absent => field.IsOptional ? null : throw NoField(path),
+        RawJsonKind.Null when field.ValueType != typeof(AnyJson) => field.IsNullable ? null : throw NoField(path),
+        _ => ReadValue(json, field.ValueType, path) ?? throw NoField(path),
     };
 
-    private static Array ReadArray(JArray items, Type itemType, string path)
+    private static Array ReadArray(RawJson json, Type itemType, string path)
     {
-        var array = Array.CreateInstance(itemType, items.Count);
-        for (var i = 0; i < items.Count; i++)
-            array.SetValue(ReadValue(items[i], itemType, path) ?? throw NoField(path), i);
-        return array;
+        ArrayList items = [];
+        for (JsonChildren item = new(json); item.MoveNext();)
+            items.Add(ReadValue(item.Value, itemType, path) ?? throw NoField(path));
+        return items.ToArray(itemType);
     }
 
-    private static IDictionary ReadMap(JObject json, Type type, string path)
+    private static IDictionary ReadMap(RawJson json, Type type, string path)
     {
         var map = (IDictionary)Activator.CreateInstance(type)!;
-        foreach (JProperty entry in json.Properties())
-            map[entry.Name] = ReadValue(entry.Value, type.GenericTypeArguments[1], path) ?? throw NoField(path);
+        foreach ((string name, RawJson value) in JsonChildren.FieldsOf(json))
+            map[name] = ReadValue(value, type.GenericTypeArguments[1], path) ?? throw NoField(path);
         return map;
     }
 }

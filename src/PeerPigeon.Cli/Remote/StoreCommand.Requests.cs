@@ -57,16 +57,12 @@ internal static partial class StoreCommand
 
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        string? owner = await OwnerAsync(node, parsed), next = null;
+        string? owner = await OwnerAsync(node, parsed);
         bool json = parsed.GetValue(NodeUrl.Json);
         int left = parsed.GetValue(Limit) ?? int.MaxValue;
         var isFirst = true;
-        do
+        await foreach (DocumentsBody page in NodeClient.ReadAheadAsync(RequestAsync(after: null), RequestNextAsync))
         {
-            DocumentsBody page = await node.GetAsync<DocumentsBody>(
-                Path + Query(
-                    ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", next), BucketOf(parsed),
-                    ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))));
             DocumentInfoBody[] documents = page.Documents;
             if (isFirst && page.Unreadable > 0)
                 env.Error.WriteLine($"pigeon store list: {Unreadable(page.Unreadable)}");
@@ -80,11 +76,19 @@ internal static partial class StoreCommand
                     env.Out.WriteLine(DocumentRow.Of(document));
             }
 
-            left -= documents.Length;
-            next = documents.Length > 0 ? page.Next : null;
             isFirst = false;
         }
-        while (next is not null && left > 0);
+
+        Task<DocumentsBody>? RequestNextAsync(DocumentsBody page)
+        {
+            left -= page.Documents.Length;
+            return page is { Documents.Length: > 0, Next: not null } && left > 0 ? RequestAsync(page.Next) : null;
+        }
+
+        Task<DocumentsBody> RequestAsync(string? after) => node.GetAsync<DocumentsBody>(
+            Path + Query(
+                ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", after), BucketOf(parsed),
+                ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))));
     }
 
     private static async Task WatchAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
