@@ -2,7 +2,7 @@ using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Actors.Tests.Documents;
 
-/// <summary>Members on a link so slow that one synchronization message takes longer than its first timeout.</summary>
+/// <summary>Members on a link with little bandwidth or a long round trip.</summary>
 public sealed class SlowLineTests : DocumentBench
 {
     private const long BytesPerSecond = 8_000;
@@ -22,6 +22,25 @@ public sealed class SlowLineTests : DocumentBench
         World.Advance(5 * Minute);
 
         Assert.Equal((8, CatchUpState.Compared), (Names(peers[1]).Length, peers[1].Mesh.Storage.CatchUp));
+    }
+
+    [Theory, InlineData(4_500), InlineData(9_000), InlineData(15_000)]
+    public void Newcomer_fetches_several_documents_in_each_round_trip(int bytes)
+    {
+        const int Documents = 120;
+        TimeSpan roundTrip = Second / 5;
+        SimulatedPeer[] peers = Members(2);
+        RestartOffline(peers[1]);
+        for (var i = 0; i < Documents; i++)
+            Store(peers[0], $"d{i}", new string('x', bytes));
+        World.Advance(Minute);
+        World.Links.Options = new() { MinLatency = roundTrip / 2, MaxLatency = roundTrip / 2 };
+
+        peers[1].Join();
+        TimeSpan took = TimeUntil(() => peers[1].Mesh.Storage.CatchUp == CatchUpState.Compared, Minute);
+
+        Assert.Equal(Documents, Names(peers[1]).Length);
+        Assert.InRange(took / roundTrip, 1, Documents * 2 / 3);
     }
 
     [Fact]

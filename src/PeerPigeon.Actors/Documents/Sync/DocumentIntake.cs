@@ -16,7 +16,7 @@ internal sealed class DocumentIntake(
     StorageContext context, DocumentTable table, PendingEntries pending, RefusedEntries refused, Custody custody, Func<EntryHead, bool> isUnwanted,
     Func<bool> isDiskBehind)
 {
-    private const int MinParallelEntries = 16;
+    private const int MinParallelEntries = 8;
 
     private static readonly ParallelOptions Verifying = new() { MaxDegreeOfParallelism = Math.Min(Environment.ProcessorCount, 4) };
 
@@ -79,8 +79,7 @@ internal sealed class DocumentIntake(
     /// <summary>Whether to fetch an announced version from a member.</summary>
     public bool Wants(VersionNotice version, PeerId from)
     {
-        if (VersionsAt(version.Place).Any(head => head.Id == version.Id) || refused.Contains(version.Place, version.Id, from)
-            || IsRefusedByDisk(version.IsExempt))
+        if (IsKnown(version.Place, version.Id) || refused.Contains(version.Place, version.Id, from) || IsRefusedByDisk(version.IsExempt))
             return false;
         if (refused.MayFit(version) && refused.MayFitInMemory(version))
             return true;
@@ -128,6 +127,8 @@ internal sealed class DocumentIntake(
         return DocumentReplica.IsWellFormed(head, entry.Key) ? head : null;
     }
 
+    private static bool HasVersion(IReadOnlyList<EntryHead> versions, ulong id) => versions.Count > 0 && versions.Any(head => head.Id == id);
+
     private IEnumerable<(ulong Place, EntryHead Document)> MissingPartsOf(EntryHead document)
     {
         if (table.Cache.Find(document) is not { } found)
@@ -161,7 +162,10 @@ internal sealed class DocumentIntake(
         return proofs;
     }
 
-    private bool IsKnown(EntryHead head) => VersionsAt(head.Place).Any(held => held.Id == head.Id);
+    private bool IsKnown(EntryHead head) => IsKnown(head.Place, head.Id);
+
+    // Each answer checks all versions that are still wanted, and most of their places are empty.
+    private bool IsKnown(ulong place, ulong id) => HasVersion(table.Entries.At(place), id) || HasVersion(table.Arriving(place), id);
 
     private bool IsNewer(EntryHead head) => !isUnwanted(head) && IsKeptHere(head) && table.Replica.Replaces(head) is not null;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Common;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Documents;
@@ -113,8 +114,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     public void OnFetched(DocumentMessage answer)
     {
-        bool isDownloading = _comparison is not null && !_wanted.HasAnnounced && !_wanted.HasParts && !_mustOpen
-            && !sync.Intake.MustPause();
+        bool isBulk = _wanted.HasAnnounced ? BytesOf(answer) > OutgoingChanges.EagerBytes : _comparison is not null;
+        bool isDownloading = isBulk && !_wanted.HasParts && !_mustOpen && !sync.Intake.MustPause();
         if (isDownloading && Transport.HasHeadroom(partner.Id) && AnsweredBy(answer) is { } fetched)
             RequestNextAndStore(answer, fetched);
         else
@@ -165,8 +166,8 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     private void RequestNextAndStore(DocumentMessage answer, VersionNotice[] answered)
     {
         _wanted.OnAnswered(answered);
-        OnAnswer(BytesOf(answer));
-        if (Transport.HasHeadroom(partner.Id))
+        OnAnswer(BudgetUsedBy(answer, answered));
+        if (Transport.HasHeadroom(partner.Id) && (_comparison is not null || _wanted.HasAnnounced))
             Download();
         if (host.Take(partner, answer).Invalid > 0)
             sync.Intake.OnInvalid(answered, partner.Id);
@@ -181,19 +182,18 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         IntakeResult result = host.Take(partner, answer);
         if (AnsweredBy(answer) is { } answered)
         {
-            int bytes = BytesOf(answer);
             if (result.Invalid > 0)
                 sync.Intake.OnInvalid(answered, partner.Id);
             // This partner was the first with a small change, so it should send the next one without asking.
             bool wasFirst = result.Taken > 0 && _wanted.HasAnnounced;
-            if (partner.IsLazy && wasFirst && bytes <= OutgoingChanges.EagerBytes)
+            if (partner.IsLazy && wasFirst && BytesOf(answer) <= OutgoingChanges.EagerBytes)
             {
                 partner.IsLazy = false;
                 _wantsEager = true;
             }
 
             _wanted.OnAnswered(answered);
-            OnAnswer(bytes);
+            OnAnswer(BudgetUsedBy(answer, answered));
         }
     }
 
@@ -204,6 +204,14 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
             : null;
 
     private static int BytesOf(DocumentMessage answer) => answer.Entries.Sum(entry => entry.Utf8.Length);
+
+    // A request is limited by the announced sizes, which include the store's overhead. A budget of twice the bytes of one document would
+    // therefore never admit a second one. The announced sizes are not used as they are, because some are guesses.
+    private static int BudgetUsedBy(DocumentMessage answer, VersionNotice[] answered)
+    {
+        int bytes = BytesOf(answer);
+        return Math.Clamp(answered.Sum(version => version.Size), bytes, bytes + (answer.Entries.Length * StoreBounds.PerRecord));
+    }
 
     private void Download()
     {

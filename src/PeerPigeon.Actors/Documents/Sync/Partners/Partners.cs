@@ -288,7 +288,21 @@ internal sealed class Partners : IPartnerHost
             ? answer with { Entries = ImmutableArray.CreateRange(answer.Entries, packing.Pack), IsPacked = true }
             : answer;
 
-    private DocumentMessage Fetch(DocumentMessage request)
+    private DocumentMessage Fetch(DocumentMessage request) => _sync.Table.Cache.Scan(FirstBatchOf(request), () => AnswerFetch(request));
+
+    private IEnumerable<EntryHead> FirstBatchOf(DocumentMessage request)
+    {
+        long bytes = 0;
+        foreach (EntryHead head in request.Versions.SelectMany(CurrentOf).Distinct())
+        {
+            yield return head;
+            bytes += head.Size;
+            if (bytes >= DocumentBatches.EnoughBytes)
+                break;
+        }
+    }
+
+    private DocumentMessage AnswerFetch(DocumentMessage request)
     {
         List<RawJson> entries = [];
         var answered = 0;
