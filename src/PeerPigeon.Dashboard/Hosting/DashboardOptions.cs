@@ -23,7 +23,7 @@ public sealed class DashboardOptions
     /// <summary>
     /// The token that every browser must present, at least 16 characters. Local browsers need it too, because behind a proxy all look local.
     /// Outside Development, it or <see cref="AuthorizationPolicy"/> is required. With neither, only browsers on this machine are served. The token is
-    /// never logged.
+    /// never logged. The login cookie lasts until the process or the browser stops.
     /// </summary>
     public string? Token { get; set; }
 
@@ -39,7 +39,7 @@ public sealed class DashboardOptions
     /// </summary>
     /// <remarks>
     /// It applies after the check of <see cref="Token"/>. The user comes from the host's authentication, and is anonymous without one. An open page
-    /// asks again every 30 seconds, and an exception counts as a refusal.
+    /// asks again every 30 seconds, and an exception counts as a refusal. It does not guard the tabs of the default mesh or the hub.
     /// </remarks>
     /// <example><c>options.AuthorizeRoom = (user, room) => ValueTask.FromResult(user.HasClaim("tenant", room));</c></example>
     public Func<ClaimsPrincipal, string, ValueTask<bool>>? AuthorizeRoom { get; set; }

@@ -12,6 +12,7 @@ public sealed partial class MeshRoster
     private ImmutableArray<MeshMembers.Entry> Table => _view.Runtime.MemberTable?.Read() ?? [];
 
     /// <summary>Sets the hubs of all members, also of those that are off now. Each keeps the hubs that last worked as a reserve.</summary>
+    /// <remarks>Members send their hub token to these URLs. Unlike <c>pigeon hubs set</c>, this call does not check what answers there.</remarks>
     /// <param name="hubs">Up to 16, the preferred one first. Without any, each member returns to its own.</param>
     /// <param name="includeTokens">Whether the URLs may contain an <c>access_token</c>, which every member can then read.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -57,7 +58,10 @@ public sealed partial class MeshRoster
     }
 
     /// <summary>The durable messages of a member. An admin can list, retry and cancel them, and the member logs each change.</summary>
-    /// <remarks>Reading their content, purging, decrypting and deleting a subscriber fail with <see cref="MeshErrors.Forbidden"/>.</remarks>
+    /// <remarks>
+    /// Reading their content, purging, decrypting and deleting a subscriber fail with <see cref="MeshErrors.Forbidden"/>. A member that reaches none
+    /// of its servers refuses to cancel, because it may have missed the removal of an admin.
+    /// </remarks>
     public IMeshQueue QueueOf(To member)
     {
         _ = Network;

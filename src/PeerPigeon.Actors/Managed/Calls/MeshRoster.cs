@@ -166,7 +166,7 @@ public sealed partial class MeshRoster
         return ChangeAsync(admin => admin.Withdraw(invitation), cancellationToken);
     }
 
-    /// <summary>Replaces a member's roles.</summary>
+    /// <summary>Replaces a member's roles, of which it can have 16. A role that the policy does not list grants nothing.</summary>
     public Task SetRolesAsync(To member, IEnumerable<string> roles, CancellationToken cancellationToken = default) =>
         SetRolesAsync(member, roles, force: false, cancellationToken);
 
@@ -204,6 +204,7 @@ public sealed partial class MeshRoster
         ReviewAsync(statementIds, static (repairs, ids) => repairs.SignAgain(ids), cancellationToken);
 
     /// <summary>Leaves statements void, and ends their report.</summary>
+    /// <remarks>After dismissing an admission, remove that member, so that its stored messages can be released or discarded.</remarks>
     /// <inheritdoc cref="RepairAsync" />
     public Task<ImmutableArray<Statement>> DismissAsync(IEnumerable<string>? statementIds, CancellationToken cancellationToken = default) =>
         ReviewAsync(statementIds, static (repairs, ids) => repairs.Dismiss(ids), cancellationToken);
@@ -237,6 +238,7 @@ public sealed partial class MeshRoster
     }
 
     /// <summary>Replaces the policy. Whatever it does not list is denied.</summary>
+    /// <remarks>A publication that is denied on its way counts in the subscription's <c>Missed</c>. Denied records are hidden, not erased.</remarks>
     /// <param name="json">The policy; null lets every member do everything except administer.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/> if it is invalid.</exception>
