@@ -5,7 +5,11 @@ namespace PeerPigeon.EntityFrameworkCore;
 /// <summary>Adds the tables of the outbox and the inbox to a model. Call these methods in <c>OnModelCreating</c>, and then add a migration.</summary>
 public static class MeshModelExtensions
 {
-    /// <summary>Adds the table <c>PeerPigeonOutbox</c>, and nine further ones whose names begin with it.</summary>
+    /// <summary>Adds the table <c>PeerPigeonOutbox</c>, and ten further ones whose names begin with it.</summary>
+    /// <remarks>
+    /// The model's conventions apply to them, but the outbox ignores query filters. If the names of two networks in one database differ only in
+    /// case, give the columns <c>Network</c> a binary collation on MySQL and SQL Server.
+    /// </remarks>
     /// <param name="model">The model of the context that saves the messages.</param>
     /// <param name="schema">The schema of the tables, or null for the model's default.</param>
     public static ModelBuilder AddMeshOutbox(this ModelBuilder model, string? schema = null)

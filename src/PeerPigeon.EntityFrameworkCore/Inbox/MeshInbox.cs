@@ -40,6 +40,7 @@ public sealed class MeshInbox<TContext>
     /// <remarks>
     /// Nothing is saved if the effect throws, or calls <see cref="TopicMessage{T}.Reject"/> or <see cref="TopicMessage{T}.RetryAfter"/>. A message
     /// that is older than <see cref="MeshInboxOptions.Retention"/> does not run, and becomes a dead letter when the handler returns.
+    /// PostgreSQL aborts the transaction at the first SQL error, even if the effect catches it, so avoid the error or roll back to a savepoint.
     /// </remarks>
     /// <param name="db">A context without tracked entities or a transaction. It tracks nothing afterwards either.</param>
     /// <param name="message">

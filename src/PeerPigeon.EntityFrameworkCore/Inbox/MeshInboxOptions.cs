@@ -36,6 +36,7 @@ public sealed class MeshInboxOptions
     /// How long after its creation a message is recognized as a repetition. An older one becomes a dead letter instead of running. The default is
     /// 400 days, and the range is 1 to 36,500 days.
     /// </summary>
+    /// <remarks>Consumers in one database share the tables, so the shortest retention applies to all of them.</remarks>
     public TimeSpan Retention
     {
         get;

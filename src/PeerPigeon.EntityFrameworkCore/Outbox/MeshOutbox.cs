@@ -29,14 +29,19 @@ public sealed class MeshOutbox<TContext>
     }
 
     /// <summary>Adds a message for the current home network to a context. The next <c>SaveChanges</c> stores it with the other changes.</summary>
-    /// <remarks>If the call is inside a transaction that is rolled back, no later <c>SaveChanges</c> stores the message.</remarks>
+    /// <remarks>
+    /// If the call is inside a transaction that is rolled back, no later <c>SaveChanges</c> stores the message. The check for a relay cannot
+    /// detect one that has stopped for good, a copy of the database on another server, or a database or schema that only the user name or a
+    /// connection interceptor selects.
+    /// </remarks>
     /// <param name="db">The context that has the changes which the message reports. It must use a database that a relay reads.</param>
     /// <param name="to">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. It is resolved when the message is sent.</param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB. It is serialized at once, so it cannot contain a key that the database generates.</param>
     /// <param name="options">
     /// As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. With a <see cref="CallOptions.DeduplicationKey"/>, the call queries the context,
-    /// and adds nothing if its database already has that key for the addressee and topic.
+    /// and adds nothing if its database already has that key for the addressee and topic. The query is synchronous, so finish the context's
+    /// other queries first. If two contexts add one key at the same time, the second <c>SaveChanges</c> throws <c>DbUpdateException</c>.
     /// </param>
     /// <returns>The <see cref="OutboxMessage.Id"/> of the message, or of the earlier one with its key.</returns>
     /// <exception cref="MeshException">The topic is not valid, or the value cannot be serialized or is too large.</exception>
@@ -60,7 +65,10 @@ public sealed class MeshOutbox<TContext>
         Add(db, StoredAddressee.Format(to, to.IsAll), topic, value, options);
 
     /// <summary>Adds a message for every member of a selection, as <see cref="IPeerPigeonMesh.EnqueueAllAsync"/> sends it.</summary>
-    /// <remarks>Its row stays until all have handled it. A retry sends it to all members that match then.</remarks>
+    /// <remarks>
+    /// Its row stays until all have handled it. A retry sends it to all members that match then. The row fails if the sender's member list may
+    /// be incomplete, or turns out to have lacked a member. Outside a managed network, that is always so at a leaf, so send from a server.
+    /// </remarks>
     /// <inheritdoc cref="Add{T}(TContext, To, string, T, CallOptions)" />
     public Guid AddForAll<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
         Add(db, StoredAddressee.Format(to, isForAll: !to.IsSingle), topic, value, options);

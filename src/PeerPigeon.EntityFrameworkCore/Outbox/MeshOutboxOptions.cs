@@ -16,6 +16,7 @@ public sealed class MeshOutboxOptions
     public bool? UseRooms { get; set; }
 
     /// <summary>How often the outbox looks for receipts, and for rows of other instances. The default is 1 second.</summary>
+    /// <remarks>A commit through EF Core wakes the outbox at once. Each replica polls each database, and so keeps a connection to each.</remarks>
     public TimeSpan PollInterval { get; set => field = Check(value); } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the outbox waits after the mesh has refused a message, or the database has failed. The default is 10 seconds.</summary>
@@ -37,6 +38,10 @@ public sealed class MeshOutboxOptions
     /// How long an event stays in the table from its creation, so that <see cref="IMeshQueue.ReplayAsync"/> can send it again: up to 100 years. By
     /// default it is deleted when its subscribers have handled it.
     /// </summary>
+    /// <remarks>
+    /// The longest period among the instances of a database applies, until a day after the last instance with that period has stopped. Only an
+    /// instance with this option starts a replay or deletes kept events.
+    /// </remarks>
     public TimeSpan? KeepEvents
     {
         get;

@@ -46,6 +46,7 @@ public interface IMeshQueue
     Task RetryAsync(string messageId, CancellationToken cancellationToken = default);
 
     /// <summary>Retries failed messages in the order in which they were first enqueued.</summary>
+    /// <remarks>A large selection takes several commits, so repeat the call after a crash.</remarks>
     /// <param name="query">Selects them. The default is all.</param>
     /// <param name="expiresIn">Their new lifetime, or <see cref="Timeout.InfiniteTimeSpan"/>. By default, each gets its former one.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -70,6 +71,10 @@ public interface IMeshQueue
     Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default);
 
     /// <summary>Delivers the incoming messages that are encrypted for a machine that this member of a managed network has replaced.</summary>
+    /// <remarks>
+    /// Messages that have expired meanwhile also need a retry, and one that was already handled can run again. The encrypted copies use up to
+    /// half of this peer's quota, so call it again if more arrive.
+    /// </remarks>
     /// <param name="oldKey">That machine's <see cref="PeerState.Key"/>. It is not stored.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were decrypted.</returns>
@@ -95,7 +100,8 @@ public interface IMeshQueue
     /// <returns>The topics that were deleted.</returns>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: a running replica still handles such a topic;
-    /// <see cref="MeshErrors.Forbidden"/>: this member is no admin, and may not subscribe to it.
+    /// <see cref="MeshErrors.Forbidden"/>: this member is no admin, and may not subscribe to it;
+    /// <c>not_connected</c>: this peer has not caught up with the network's subscribers.
     /// </exception>
     Task<IReadOnlyList<string>> DeleteSubscriberAsync(string subscriber, string? topic = null, CancellationToken cancellationToken = default);
 

@@ -36,7 +36,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Enqueues durable messages in one commit and in their order: all of them, or none, also after a crash.</summary>
     /// <remarks>
     /// Each is then delivered like a message of <see cref="EnqueueAsync"/>, and has its own id, expiry and outcome. A deduplication key also
-    /// matches the messages before it in the batch (docs/reference/durable-messages.md).
+    /// matches the messages before it in the batch.
     /// </remarks>
     /// <param name="messages">Up to 1,000 messages with 8 MiB in all, none of them for <see cref="To.All"/>. They are enumerated once.</param>
     /// <param name="cancellationToken">Cancels the wait. The batch may still be stored.</param>
