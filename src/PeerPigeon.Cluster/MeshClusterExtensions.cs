@@ -19,7 +19,8 @@ public static class MeshClusterExtensions
     /// <summary>Makes this actor system a node of the cluster that the allowed members with the same system name form.</summary>
     /// <remarks>
     /// Call it after <c>WithPeerPigeonRemoting</c>, in place of <c>WithClustering</c>. A node joins through any node of a running cluster. If there
-    /// is none, the first seed forms one once all seeds have confirmed that.
+    /// is none, the first seed forms one once all seeds have confirmed that. After 30 s without a cluster, log event 1722 gives the reason. This
+    /// method turns <c>akka.remote.use-passive-connections</c> off, because two nodes that connect to each other at once could otherwise be downed.
     /// </remarks>
     /// <param name="akka">The builder of the host's actor system.</param>
     /// <param name="seeds">The seed members, by <see cref="To.Name"/> or id. Give every node the same list, in the same order.</param>

@@ -16,7 +16,12 @@ public static class MeshRemotingExtensions
     private static readonly Config Reference = HoconConfig.FromResource("PeerPigeon.Remote.reference.conf", typeof(MeshTransport).Assembly);
 
     /// <summary>Enables Akka.Remote between the members of a private network. It opens no TCP port.</summary>
-    /// <remarks>Call it after <c>WithPeerPigeon</c>, and after the configuration of any other Akka.Remote transport.</remarks>
+    /// <remarks>
+    /// Call it after <c>WithPeerPigeon</c>, and after the configuration of any other Akka.Remote transport. It makes <c>DeadlineFailureDetector</c>
+    /// the default for remote watches and, if the mesh is the only transport, for Akka.Cluster. Associations never pass through "global" or a bridge.
+    /// With <c>WithStrictSerialization</c>, an incoming JSON message may contain only bound types, the declared types of their fields and properties,
+    /// their subclasses, collections of those, and actor references. Local data, such as a journal, is not checked.
+    /// </remarks>
     /// <exception cref="ValidationException">The mesh has no network key or no identity key, or no member is allowed.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeonRemoting(this AkkaConfigurationBuilder akka, Action<MeshRemotingOptions> configure)
     {

@@ -21,7 +21,7 @@ internal sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 }
 
 /// <summary>
-/// Carries messages between two networks, each with a mesh of this process as a member (docs/browsers/bridges.md, "What a bridge carries").
+/// Carries messages between two networks, each with a mesh of this process as a member (docs/browsers/bridges.md).
 /// </summary>
 /// <remarks>
 /// <see cref="BridgePolicy"/> makes all decisions. The other mesh republishes a forwarded message under its own id. The actor stops when either mesh

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Bridges;
 
-/// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/browsers/bridges.md, "What a member accepts").</summary>
+/// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/browsers/bridges.md).</summary>
 internal sealed class BridgedMessages(MeshContext mesh, IMeshClock clock)
 {
     private readonly BridgeAdmission _admission = mesh.Settings.Bridge.Admission(mesh.Self, clock.Now);

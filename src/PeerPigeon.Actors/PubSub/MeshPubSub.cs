@@ -56,7 +56,8 @@ public sealed partial class MeshPubSub
         Akka.Streams.Dsl.Source.FromGraph(new TopicSourceStage<T>(_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
 
     /// <summary>
-    /// Publishes each element, in order. It backpressures while the connections to all subscribers are behind, and during a fallback.
+    /// Publishes each element, in order. It backpressures while the connections to all subscribers are behind, and during a fallback unless
+    /// this peer subscribes itself.
     /// </summary>
     public Sink<T, Task<Done>> Sink<T>(string topic, CallOptions? options = null) => CreateSink<T>(topic, _ => options ?? CallOptions.Default);
 

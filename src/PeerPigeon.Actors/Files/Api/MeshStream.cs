@@ -10,7 +10,8 @@ namespace PeerPigeon.Actors;
 /// <summary>An incoming stream from another member. Read it to its end, or abort it.</summary>
 /// <remarks>
 /// A slow reader applies backpressure to the sender. The stream is aborted if nothing is read for <c>peerpigeon.stream.patience</c>. It can be read
-/// once, from any thread.
+/// once, from any thread. If this peer restarts with the same peer id before it has confirmed the stream, a sender with a seekable source sends it
+/// again with the same <c>Id</c>. A stream never moves to another peer id, even if it was sent to a name.
 /// </remarks>
 public sealed class MeshStream
 {
@@ -150,7 +151,8 @@ public sealed class MeshStream
     /// <remarks>
     /// The sender compares the checksum of the partial content with its own and skips those bytes if they match. If they do not match, or the sender
     /// cannot seek, the partial content is truncated to zero length. The sender learns its length and checksum, so offer it
-    /// only to the peer that it came from: see <see cref="IsProven"/>.
+    /// only to the peer that it came from: see <see cref="IsProven"/>. A stream that was sent with <c>Confirm = false</c> resumes only if it has
+    /// more than 4 MiB.
     /// </remarks>
     /// <param name="partial">The partial content. It must be readable, writable and seekable, and is left positioned at its end.</param>
     /// <param name="cancellationToken">Aborts the stream.</param>

@@ -15,6 +15,7 @@ public sealed record StreamOptions
     public string? MimeType { get; init => field = CheckLength(value, nameof(MimeType)); }
 
     /// <summary>The size in bytes to declare to the receiver. If null, the remaining length of the source is used when it can seek.</summary>
+    /// <remarks>A source that ends before this size fails the stream at both ends with <c>stream_aborted</c>.</remarks>
     public long? TotalSize
     {
         get;

@@ -20,7 +20,9 @@ public partial interface IPeerPigeonMesh
     /// <param name="service">The name that was given to <see cref="Accept"/> or <c>--expose</c>.</param>
     /// <param name="cancellationToken">Ends the wait, but not the stream.</param>
     /// <remarks>
-    /// With one candidate that announces the service and is in session, this does not wait for it, so a refusal fails the first read.
+    /// With one candidate that announces the service and is in session, this does not wait for it, so a refusal fails the first read. With
+    /// several, it tries the next one after a refusal, or after 4 s without an answer. Such a balanced stream breaks as soon as its member leaves
+    /// the member list, if another member can take over.
     /// </remarks>
     /// <exception cref="MeshException">No member has accepted the stream.</exception>
     /// <example>

@@ -13,6 +13,7 @@ namespace PeerPigeon.Actors;
 /// A read returns 0 only if the other end has completed its writes or disposed the stream. If the stream breaks, reads return what has arrived and
 /// then throw an <see cref="IOException"/>, whose inner <see cref="MeshException"/> has the code. Disposing sends the queued bytes and then
 /// closes cleanly, and only <see cref="DisposeAsync"/> waits for that. To report a failure to the other end, call <see cref="Abort"/> first.
+/// Log event 1901 reports bytes that are lost after <c>Dispose</c>. Only a response proves that the other end has processed the bytes.
 /// </remarks>
 public sealed class ServiceStream : Stream
 {
