@@ -7,7 +7,10 @@ namespace PeerPigeon.Hub;
 /// Decides which clients may use a hub. Register it with <see cref="HubAdmissionExtensions"/>; the hub resolves it from the host's services and keeps
 /// the tokens of browsers out of the logs. Without one, every client is admitted.
 /// </summary>
-/// <remarks>Calls are concurrent. A call that throws, or does not complete within <c>admission-wait</c>, refuses the client.</remarks>
+/// <remarks>
+/// Calls are concurrent. A call that throws, or does not complete within <c>admission-wait</c>, refuses the client, with status 503 for a
+/// connection. Health probes and metrics need no admission.
+/// </remarks>
 public interface IHubAdmission
 {
     /// <summary>

@@ -37,10 +37,13 @@ public static class HubEndpointExtensions
     /// <c>/networks/{name}</c> and <c>/metrics</c>. The host's own endpoints take precedence. The exception is a WebSocket request to <c>/</c>,
     /// which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at <see cref="PagePath"/>.
     /// </summary>
-    /// <remarks>Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB, unless the host has set it.</remarks>
+    /// <remarks>
+    /// The pattern moves the WebSockets, but not the HTTP routes. Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB,
+    /// unless the host has set it.
+    /// </remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="pattern">The route that clients connect to; <see cref="AnyPath"/> matches every path that no other endpoint matches.</param>
-    /// <returns>A builder whose conventions, such as <c>RequireAuthorization</c>, apply to all of these routes.</returns>
+    /// <returns>A builder whose conventions, such as <c>RequireAuthorization</c>, apply to all of these routes, also the health probes.</returns>
     public static IEndpointConventionBuilder MapPeerPigeonHub(this IEndpointRouteBuilder endpoints, string pattern = "/")
     {
         ArgumentNullException.ThrowIfNull(endpoints);

@@ -22,10 +22,10 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
     [LinuxFact(NeedsBash)]
     public async Task Chat_peers_on_two_machines_link()
     {
-        const string Page = "docs/start/two-machines.md";
+        const string Page = "docs/operate/connectivity.md";
         string join = Example(Page, "pigeon join").Single();
 
-        await _shell.RunAsync([.. Example(Page, "pigeon hub"), join, $"{join} --http 8080"]);
+        await _shell.RunAsync([.. Example(Page, "pigeon hub --listen \"http"), join, $"{join} --http 8080"]);
 
         Assert.Contains("gaming", await _shell.RunAsync(WaitFor("8080/api/peers", "connected")), StringComparison.Ordinal);
     }
