@@ -84,7 +84,7 @@ public static class PeerPigeonHostingExtensions
     /// <param name="configuration">
     /// A configuration section, or the root configuration, whose <c>PeerPigeon</c> section is then used. The section holds the properties of
     /// <see cref="MeshOptions"/> and any HOCON settings: <c>Fallback:ReturnDwell</c> sets <c>peerpigeon.fallback.return-dwell</c>. An unknown key
-    /// logs a warning.
+    /// logs a warning. A duration has a HOCON unit or the form <c>00:01:00</c>, and a single value replaces a whole list.
     /// </param>
     /// <exception cref="ValidationException">The section is missing, or an option is invalid.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, IConfiguration configuration) =>
@@ -120,7 +120,10 @@ public static class PeerPigeonHostingExtensions
     }
 
     /// <summary>Reads the settings, and the default options of the rooms that <see cref="MeshRegistry"/> opens. It adds no mesh.</summary>
-    /// <remarks><c>NetworkName</c> is ignored. With a <c>StatePath</c>, each room gets a directory in its folder <c>rooms</c>.</remarks>
+    /// <remarks>
+    /// <c>NetworkName</c> is ignored, and <c>Invitation</c> and <c>PeerId</c> are refused. With a <c>StatePath</c>, each room gets a directory in its
+    /// folder <c>rooms</c>. A room's own options override the defaults, and the token of the default hubs is not sent to another hub.
+    /// </remarks>
     /// <inheritdoc cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)" />
     public static AkkaConfigurationBuilder WithPeerPigeonRooms(this AkkaConfigurationBuilder akka, IConfiguration configuration)
     {

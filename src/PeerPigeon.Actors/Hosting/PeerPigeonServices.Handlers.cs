@@ -19,7 +19,8 @@ public static partial class PeerPigeonServices
     /// Its result is the reply to a request; without one, the reply is null. With an <c>IReadOnlyList&lt;TopicMessage&lt;T&gt;&gt;</c> instead, it
     /// gets the batches of <see cref="IPeerPigeonMesh.HandleBatch"/>, each in one scope.
     /// </param>
-    /// <exception cref="ArgumentException">The pattern is invalid or already has a handler, or the signature is not supported.</exception>
+    /// <exception cref="ArgumentException">The pattern is invalid or already has a handler, or the signature is not supported, as
+    /// <c>async void</c> and F#'s <c>Async</c> are not.</exception>
     /// <example>
     /// <code>
     /// builder.Services.AddMeshHandler("greet", (TopicMessage&lt;string&gt; name) => $"Hello {name.Value}");

@@ -56,6 +56,10 @@ public static partial class PeerPigeonServices
     /// Registers <see cref="IPeerPigeonMesh"/>, also by key, and <see cref="MeshRegistry"/>, for the meshes that <c>WithPeerPigeon</c> adds inside
     /// your <c>AddAkka</c>, and for the rooms that the registry opens. In a host without an actor system, the first room starts one.
     /// </summary>
+    /// <remarks>
+    /// If a host calls Akka.Hosting's own <c>AkkaHostingExtensions.AddAkka&lt;T&gt;</c>, and has a third-party container or a hosted service that is
+    /// not a singleton, call this method afterwards. Otherwise the peer leaves before the services that were registered earlier have stopped.
+    /// </remarks>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -84,6 +84,7 @@ public class MeshHandle : IAsyncDisposable
     /// <remarks>
     /// <c>HostOptions.ShutdownTimeout</c> (30 s) limits the wait for handlers and messages. Inside one of the room's own request handlers, the call
     /// returns at once, and the room closes after that handler has replied. Work that the handler has started can await <see cref="Closed"/>.
+    /// An actor that serves requests should not await the call, because the requests in its mailbox count as running.
     /// </remarks>
     [SuppressMessage("Usage", "CA1816", Justification = "Only this assembly can derive from it, and has no finalizer.")]
     public ValueTask DisposeAsync()

@@ -59,8 +59,8 @@ public sealed partial class MeshRegistry
     /// </code>
     /// </example>
     /// <param name="name">
-    /// The name of the room in this process. It is also the default of <see cref="MeshOptions.NetworkName"/>, and must then follow that option's
-    /// rules. As a default, <c>global</c> is refused if the fallback is forbidden, and otherwise causes a warning.
+    /// The name of the room in this process: 1 to 256 characters, without control characters. It is also the default of
+    /// <see cref="MeshOptions.NetworkName"/>, and must then follow that option's rules, and be neither <c>global</c> nor <c>pigeonhub-mesh</c>.
     /// </param>
     /// <param name="options">The options, which are copied.</param>
     /// <param name="cancellationToken">Cancels the opening. It has no effect afterwards.</param>

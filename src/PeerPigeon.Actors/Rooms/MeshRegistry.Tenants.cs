@@ -43,7 +43,8 @@ public sealed partial class MeshRegistry
     /// <summary>Closes a room if it is open, and deletes its state directory and its rows in the outbox. This cannot be undone.</summary>
     /// <remarks>
     /// Remove the room from the <see cref="IRoomSource"/> first. Other members keep their copies of its documents, so call it on every replica that
-    /// has a state directory. If it fails, call it again.
+    /// has a state directory. If it fails, call it again. With <c>ShareStatePath</c>, it deletes all of the room's directories that no replica is
+    /// using. Other replicas serve the room until their next read of the source, so do not give its name to another tenant.
     /// </remarks>
     /// <param name="name">The name of the room, which need not have been open in this process.</param>
     /// <param name="cancellationToken">Cancels the steps that have not begun.</param>

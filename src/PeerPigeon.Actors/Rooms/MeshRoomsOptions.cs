@@ -22,6 +22,10 @@ public sealed class MeshRoomsOptions
 
     /// <summary>How long the readiness check waits for the initial rooms to open and catch up. It then passes, and reports the late ones.</summary>
     /// <value>Up to one day; the default is two minutes. With zero, the check does not wait for rooms.</value>
+    /// <remarks>
+    /// It counts from the first check that has no other reason to fail. A room without a state directory that is alone at a hub which has just
+    /// started is not ready until that hub has run for <c>fallback.hub-warmup</c>.
+    /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative or too long.</exception>
     public TimeSpan ReadyTimeout
     {

@@ -11,7 +11,8 @@ public static partial class PeerPigeonServices
     /// The list is read when the host has started its services, at every <see cref="MeshRoomsOptions.PollInterval"/>, and at
     /// <see cref="MeshRegistry.RefreshAsync"/>. The library opens and closes the rooms, retries those that fail, and passes a rotated key to a room
     /// without closing it. <see cref="MeshRegistry.GetProblems"/>, the log and the readiness check report what it cannot do. Rooms that the
-    /// application opens itself are left alone.
+    /// application opens itself are left alone. If a rotation drops a key or makes stored entries readable, the room loads its documents again, and
+    /// waiting storage calls fail. With an outbox, a room without a key opens only while its database answers and shows that it never had one.
     /// </remarks>
     /// <typeparam name="TSource">The list. It is added as a scoped service, unless it is already registered.</typeparam>
     /// <param name="services">The services of the host.</param>

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>A message from the gateway to its pages. It is serialized once, however many pages get it.</summary>
-/// <remarks>docs/reference/page-protocol.md describes each.</remarks>
+/// <remarks>docs/internals/page-protocol.md describes each.</remarks>
 internal sealed class PageMessage
 {
     // The names, and the objects that keep a message in memory.

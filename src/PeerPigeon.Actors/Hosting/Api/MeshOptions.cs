@@ -6,7 +6,12 @@ using PeerPigeon.Actors.Hosting;
 namespace PeerPigeon.Actors;
 
 /// <summary>The options of one mesh. Tuning settings are in HOCON, under <c>peerpigeon.*</c>.</summary>
-/// <remarks>An option that is not set uses the value saved in <see cref="StatePath"/>, if there is one, and otherwise its default.</remarks>
+/// <remarks>
+/// An option that is not set uses the value saved in <see cref="StatePath"/>, if there is one, and otherwise its default. In a host, the options
+/// pattern applies: the argument of <c>AddPeerPigeon</c> or <c>WithPeerPigeon</c> counts as a <c>Configure</c> step at the first call of
+/// <c>AddPeerPigeon</c> or <c>AddAkka</c>. The options are built once, and do not follow a reload. A first read of <c>IOptions</c> inside
+/// <c>AddAkka</c>, before <c>WithPeerPigeon</c>, lacks that call's values.
+/// </remarks>
 public sealed class MeshOptions
 {
     // For a key that the configuration lacks, the configuration binder reads the property and writes the result back. That must not turn a default

@@ -81,6 +81,10 @@ public partial interface IPeerPigeonMesh
     void SetNetworkName(string name);
 
     /// <summary>Sets whether this peer may fall back to the global network when its home network has too few peers.</summary>
+    /// <remarks>
+    /// With false, a peer in the global network returns at once, without sending the messages queued there. Every later call belongs to the home
+    /// network, even with <c>InGlobal</c> or <c>Carry</c>. The call does not unlist the network.
+    /// </remarks>
     void SetAllowGlobalFallback(bool allow);
 
     /// <summary>Gets the latest status snapshot of this mesh.</summary>
@@ -116,7 +120,8 @@ public partial interface IPeerPigeonMesh
     /// <summary>Leaves the network gracefully. Completes when all links and the hub connection are closed.</summary>
     /// <remarks>
     /// Recent publications first wait for members that are returning from a fallback, by default for at most 20 seconds. Once the running request
-    /// handlers have finished, new publications and requests fail with <see cref="MeshErrors.NotConnected"/>.
+    /// handlers have finished, new publications and requests fail with <see cref="MeshErrors.NotConnected"/>. Queued requests move to other
+    /// instances. Running handlers are cancelled after two seconds, unless the call is waiting for such a member.
     /// </remarks>
     Task DisconnectAsync(CancellationToken cancellationToken = default);
 

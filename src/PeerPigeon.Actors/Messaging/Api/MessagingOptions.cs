@@ -113,6 +113,10 @@ public sealed record CallOptions
     /// <summary>
     /// Headers that travel beside the value: up to 128, and 16 KiB in total. Names are case-sensitive printable ASCII, without ':' or '='.
     /// </summary>
+    /// <remarks>
+    /// The baggage of <c>Activity.Current</c> counts against these limits, and is left out if it does not fit. A durable message's
+    /// <c>DeduplicationKey</c>, <c>NotBefore</c> and <c>WorkTimeout</c> count too, and the call fails with <c>too_large</c> if they do not fit.
+    /// </remarks>
     public IReadOnlyDictionary<string, string> Headers
     {
         get => SortedHeaders;
@@ -198,6 +202,11 @@ public sealed record ReceiveOptions
     /// <summary>
     /// The group of a subscription, or null. Subscriptions in one group share their topic: each message goes to one of them, on any member.
     /// </summary>
+    /// <remarks>
+    /// A member holds up to 256 unread messages from each publisher; for long jobs, lower that with <c>Capacity</c>. If it stops, they go to another
+    /// member and keep their sender. If their publisher has left and no other member is running, a stopping host keeps reading them for up to 20
+    /// seconds. Messages that cannot be passed on are logged as event 1702. Those of a crashed member count in another member's <c>Missed</c>.
+    /// </remarks>
     public string? Group
     {
         get;

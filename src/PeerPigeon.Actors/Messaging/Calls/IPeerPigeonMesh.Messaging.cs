@@ -133,7 +133,8 @@ public partial interface IPeerPigeonMesh
     /// <summary>Sends a request to every matching member that handles the topic, and yields one outcome for each as it becomes known.</summary>
     /// <remarks>
     /// The enumeration ends when all have replied, or at the deadline. A member that fails, does not reply, or withdraws its handler
-    /// meanwhile yields a <see cref="MemberReply{T}.Error"/>. Leaving the loop early cancels the remaining handlers.
+    /// meanwhile yields a <see cref="MemberReply{T}.Error"/>. Leaving the loop early cancels the remaining handlers. The call first waits until this
+    /// peer knows every reachable member, and fails with <c>not_connected</c> if that takes three quarters of the timeout.
     /// </remarks>
     IAsyncEnumerable<MemberReply<TReply>> AskAllAsync<TReply>(To to, string topic, object? request, CancellationToken cancellationToken = default) =>
         AskAllAsync<TReply>(to, topic, request, CallOptions.Default, cancellationToken);
