@@ -7,7 +7,8 @@ namespace PeerPigeon.TestKit;
 /// <summary>A SQLite database that the processes of a <see cref="TestWorld"/> share, as replicas share a database server.</summary>
 /// <remarks>
 /// An asynchronous command takes a millisecond of virtual time, and waits in virtual time for the transaction of another connection. A crash
-/// rolls back the open transactions of its process.
+/// rolls back the open transactions of its process. One transaction writes at a time; another writer fails after its command timeout, and readers
+/// never wait.
 /// </remarks>
 public sealed class TestDatabase
 {

@@ -51,6 +51,10 @@ public sealed class TestMachine
     /// The configuration of the next start, which overrides the program's own. It begins with <c>urls</c>, and with <c>SignalingUrl</c>,
     /// <c>Name</c> and <c>StatePath</c> in the section <c>PeerPigeon</c>.
     /// </summary>
+    /// <remarks>
+    /// The values also arrive as command-line arguments, so code before <c>Build()</c> can read them. A state path in the program's code is moved
+    /// to <c>state</c> in the machine's directory, or to <c>state-NAME</c> for a named mesh.
+    /// </remarks>
     public IDictionary<string, string?> Settings => _settings;
 
     /// <summary>How far the machine's wall clock is ahead, or behind if negative. A change applies at once, and does not affect timers.</summary>
@@ -99,6 +103,10 @@ public sealed class TestMachine
     }
 
     /// <summary>Runs the entry point of a program, and completes when its host has started.</summary>
+    /// <remarks>
+    /// The content root is the program's project folder, or the test's output directory if that is not found. The setting <c>contentRoot</c>
+    /// overrides it. If the program throws during its start, so does this call.
+    /// </remarks>
     /// <typeparam name="TProgram">Any type in the program's assembly, usually <c>Program</c>.</typeparam>
     /// <param name="configure">Adds or replaces services, after the program has registered its own.</param>
     /// <exception cref="InvalidOperationException">A host is running already, or the program has returned without starting one.</exception>
@@ -169,7 +177,8 @@ public sealed class TestMachine
     }
 
     /// <inheritdoc cref="Attach(IHostApplicationBuilder)" />
-    /// <param name="builder">The builder in <c>WebApplicationFactory.WithWebHostBuilder</c>.</param>
+    /// <param name="builder">The builder in <c>WebApplicationFactory.WithWebHostBuilder</c>, whose server does not serve
+    /// <c>ListenOnMesh</c>.</param>
     public void Attach(IWebHostBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -197,7 +206,7 @@ public sealed class TestMachine
     /// <remarks>
     /// Threads cannot be killed, so the host is then disposed. That runs cancellation callbacks, <c>Dispose</c> and <c>PostStop</c>, and
     /// <c>StopAsync</c> only of hosted services that are not disposable. Their writes to <see cref="Directory"/> are undone, but not
-    /// those to anything outside it.
+    /// those to anything outside it. Code that nothing cancels, or a handler that ignores its token for more than two seconds, can also write inside.
     /// </remarks>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>

@@ -125,7 +125,10 @@ public sealed class TestPeer : IProcessMeshes
         State ?? throw new InvalidOperationException($"the peer {Id} has no disk; set MeshOptions.StatePath to any text to give it one");
 
     /// <summary>Runs the application's start now, and again at each restart. Register handlers and create actors in it.</summary>
-    /// <remarks>It runs inside the world, before the peer connects. The actors that it creates belong to this peer's process.</remarks>
+    /// <remarks>
+    /// It runs inside the world, before the peer connects. The actors that it creates belong to this peer's process. After a crash, other actors
+    /// that watch them get no <c>Terminated</c>.
+    /// </remarks>
     /// <returns>This peer.</returns>
     public TestPeer OnStart(Action<TestPeer> start)
     {

@@ -19,7 +19,8 @@ namespace PeerPigeon.TestKit;
 /// A complete network in a test: the production hub and peers, running on the test's thread in virtual time, with fault injection for links and hubs.
 /// It only runs while the test drives it with <see cref="Advance"/>, <see cref="WaitUntil"/> or <see cref="Run(Func{Task}, TimeSpan?)"/>.
 /// </summary>
-/// <remarks>A <see cref="RealTimeWorld"/> runs code that needs real threads, sockets or files.</remarks>
+/// <remarks>A <see cref="RealTimeWorld"/> runs code that needs real threads, sockets or files. With <c>akka.loglevel</c> and
+/// <c>akka.stdout-loglevel</c> at <c>INFO</c>, the log also shows the faults.</remarks>
 /// <example>
 /// <code>
 /// using var world = new TestWorld(seed: 7);

@@ -11,7 +11,8 @@ namespace PeerPigeon.TestKit;
 /// </summary>
 /// <remarks>
 /// The environment variable <c>PIGEON_SEED</c> runs only that seed, and <c>PIGEON_FAULTS</c> only the listed faults of its schedule. A failure
-/// prints the command that sets both.
+/// prints the command that sets both. A replay skips the check of <c>Sometimes</c>. Faults begin five seconds after the set-up, and the recovery
+/// lasts at least 30 seconds.
 /// </remarks>
 /// <example>
 /// <code>

@@ -5,7 +5,8 @@ namespace PeerPigeon.TestKit;
 /// <summary>A .NET host that runs in virtual time as a simulated process. Each start builds a new host, with an actor system of its own.</summary>
 /// <remarks>
 /// Its <see cref="TimeProvider"/> service is the virtual clock. Each <c>StatePath</c> is a simulated directory of this host, and a hub URL that
-/// the world does not have leads to the first hub.
+/// the world does not have leads to the first hub. The world's <c>peerpigeon</c> settings override the host's. Its logs appear in the world's log,
+/// except that the categories <c>Microsoft.*</c> show only errors. A host that has stopped by itself stays down.
 /// </remarks>
 public sealed class TestHost : IProcessMeshes
 {
